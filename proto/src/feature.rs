@@ -147,6 +147,7 @@ features! {
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
         RetentionDelay: "Admins can preview a maximum age of messages, and `threads.retention_delay_seconds` can delay a shorter one.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
+        AppSurfaces: "Slack apps have a Home tab, shortcuts and assistant threads, and cards have pickers and feedback buttons.",
         SafeGrowth: "In a cluster of two nodes, all shards move to the first node, and the second keeps a copy of each.",
         ReplicaCount: "Operators can change the number of replicas with `messenger cluster replicas`.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",

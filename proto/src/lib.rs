@@ -49,6 +49,7 @@ pub use cluster::{meta, node_settings, node_stats, redundancy, restore, slot, sp
 pub use devices::{device_list, envelope, keys, private_data};
 pub use files::{asset, asset_repair, file_name};
 pub use imports::import;
+pub use integrations::app_home;
 pub use integrations::app_post;
 pub use integrations::card;
 pub use integrations::streams;

@@ -174,6 +174,7 @@ macro_rules! command_table {
             167 => ForgetReleasedAssets(ForgetReleasedAssets) -> Done, Files, thread, |op| op.assets.len() * ITEM;
             250 => CreateWebhook($crate::webhook::CreateWebhook) -> Done, Webhooks, webhooks, |op| op.webhook.weight();
             251 => ChangeWebhook($crate::webhook::ChangeWebhook) -> Done, Webhooks, webhooks, |op| BASE + of_text(op.url.as_ref());
+            1870 => PutAppHome($crate::app_home::PutAppHome) -> Done, AppSurfaces, user, |op| op.home.view.len();
             840 => PutSlackApp($crate::slack_app::PutSlackApp) -> Done, SlackApps, webhooks, |op| op.webhook.weight();
             841 => NoteSlackApp($crate::slack_app::NoteSlackApp) -> Done, SlackApps, webhooks, |op| BASE + of_text(op.verified_url.as_ref());
             252 => DeleteWebhook($crate::webhook::DeleteWebhook) -> Done, Webhooks, webhooks;

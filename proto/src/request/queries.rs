@@ -103,6 +103,7 @@ macro_rules! query_table {
             627 => NameInUse($crate::channel_names::NameInUseQuery) -> NameInUse($crate::channel_names::NameInUse), UniqueChannelNames, for_shard, |query| query.name.len();
             241 => Partners(PartnersQuery) -> Partners(PartnersAnswer), MutualContacts, for_shard, |query| query.threads.len() * ITEM;
             242 => Accepted(AcceptedQuery) -> Accepted(AcceptedAnswer), MutualContacts, for_shard, |query| query.ids() * ITEM;
+            1870 => AppHome($crate::app_home::AppHomeQuery) -> AppHome($crate::app_home::FoundAppHome), AppSurfaces, user;
             840 => SlackApp($crate::slack_app::SlackAppQuery) -> SlackApp($crate::slack_app::FoundSlackApp), SlackApps, webhooks;
             250 => Webhooks($crate::webhook::WebhooksQuery) -> Webhooks($crate::webhook::Registry), Webhooks, webhooks;
             251 => Deliveries($crate::delivery::DeliveriesQuery) -> Deliveries($crate::delivery::Deliveries), Webhooks, for_shard;

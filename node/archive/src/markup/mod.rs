@@ -50,6 +50,14 @@ pub trait SlackNames {
     fn user(&self, slack_id: &str) -> Option<String>;
     /// The name of this channel, which follows `#`.
     fn channel(&self, slack_id: &str) -> Option<String>;
+    /// Whether the message may have pickers, dates and feedback buttons.
+    fn allows_pickers(&self) -> bool {
+        false
+    }
+    /// Our id of a user or a channel that a picker has selected.
+    fn native_id(&self, _slack_id: &str) -> Option<String> {
+        None
+    }
 }
 
 impl SlackNames for () {

@@ -4,6 +4,7 @@
 //! operators' routes show them; and where a request comes from.
 //! Must not know: routes, limits, who is told what, what is recorded.
 
+pub mod app_surfaces;
 pub mod card;
 pub mod error;
 pub mod frames;

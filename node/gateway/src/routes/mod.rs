@@ -98,6 +98,7 @@ const FEATURES: &[&[Operation]] = &[
     integrations::incoming_webhooks::OPERATIONS,
     integrations::bot_commands::OPERATIONS,
     integrations::interactions::OPERATIONS,
+    integrations::interactions::apps::OPERATIONS,
     integrations::interactions::responses::OPERATIONS,
     integrations::streams::OPERATIONS,
     // Before the user whose id would be `search`.

@@ -222,6 +222,7 @@ pub async fn finish(
     if let Some(card) = card.as_deref().filter(|_| text.content.is_empty()).and_then(|card| Card::parse(card).ok()) {
         text.content = card.fallback();
     }
+    Card::check_version(card.as_deref(), actor.router.version())?;
     (op.text, op.card) = (Some(text), card);
     review(actor, hook, &mut op).await?;
     write(actor, op).await

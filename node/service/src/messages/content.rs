@@ -45,6 +45,7 @@ impl Sealed {
         }
         if self.card.is_some() {
             active.require(Feature::Cards)?;
+            Card::check_version(self.card.as_deref(), active)?;
         }
         let names_list = self.envelopes.as_ref().is_some_and(|envelopes| envelopes.device_list.is_some());
         if names_list && !active.has(Feature::DeviceLists) { Err(Feature::DeviceLists.inactive()) } else { Ok(()) }

@@ -85,6 +85,7 @@ pub(crate) struct Directory {
     channels: BTreeMap<ThreadId, String>,
     groups: BTreeMap<GroupId, String>,
     has_broadcast: bool,
+    allows_pickers: bool,
 }
 
 /// A name without the characters that would end a mention or start markup in it.
@@ -129,7 +130,8 @@ impl Directory {
             Visible::Public(entry) => Some((entry.id, entry.title?)),
         });
         let users = seen.iter().map(|seen| (seen.user.clone(), label(seen))).collect();
-        Ok(Self { users, channels: titles.collect(), groups, has_broadcast })
+        let allows_pickers = actor.router.has(Feature::AppSurfaces);
+        Ok(Self { users, channels: titles.collect(), groups, has_broadcast, allows_pickers })
     }
 
     /// Replaces Slack's tags in Markdown.
@@ -179,6 +181,16 @@ impl Directory {
 }
 
 impl Names for Directory {
+    fn allows_pickers(&self) -> bool {
+        self.allows_pickers
+    }
+
+    fn native_id(&self, slack_id: &str) -> Option<String> {
+        ids::parse_user(slack_id)
+            .map(|user| user.to_string())
+            .or_else(|| Some(ids::parse_channel(slack_id)?.to_string()))
+    }
+
     fn group(&self, slack_id: &str) -> Option<String> {
         self.groups.get(&ids::parse_group(slack_id)?).cloned()
     }
@@ -254,7 +266,13 @@ mod tests {
 
     fn directory() -> Directory {
         let users = BTreeMap::from([(UserId::new("ann").unwrap(), "Ann_B".to_owned())]);
-        Directory { users, channels: BTreeMap::new(), groups: BTreeMap::new(), has_broadcast: false }
+        Directory {
+            users,
+            channels: BTreeMap::new(),
+            groups: BTreeMap::new(),
+            has_broadcast: false,
+            allows_pickers: true,
+        }
     }
 
     #[test]

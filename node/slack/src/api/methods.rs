@@ -6,8 +6,8 @@
 
 use super::lookup::{HISTORY, MANAGE, READ};
 use super::{
-    Call, Outcome, SlackError, chat, conversations, files, history, listing, reactions, scheduled, streams, usergroups,
-    users,
+    Call, Outcome, SlackError, chat, conversations, files, history, listing, reactions, scheduled, streams, surfaces,
+    usergroups, users,
 };
 use futures_util::future::BoxFuture;
 use messenger_service::integrations::slack_apps::EMAIL_SCOPE;
@@ -44,7 +44,9 @@ const USERS: &[&str] = &["users:read"];
 
 const METHODS: &[Method] = methods! {
     POST "apps.connections.open", Token::App, &[], open_connection;
-    POST "assistant.threads.setStatus", Token::Bot("editMessage"), &["assistant:write", "chat:write"], streams::set_status;
+    POST "assistant.threads.setStatus", Token::Bot("editMessage"), &["assistant:write", "chat:write"], surfaces::set_status;
+    POST "assistant.threads.setSuggestedPrompts", Token::Bot("editMessage"), &["assistant:write"], surfaces::set_prompts;
+    POST "assistant.threads.setTitle", Token::Bot("editMessage"), &["assistant:write"], surfaces::set_title;
     GET "auth.test", Token::Bot("getMe"), &[], users::auth_test;
     GET "bots.info", Token::Bot("getUser"), USERS, users::bot;
     POST "chat.appendStream", Token::Bot("appendToStream"), CHAT, streams::append;
@@ -96,6 +98,7 @@ const METHODS: &[Method] = methods! {
     GET "users.lookupByEmail", Token::Bot("getUser"), &[EMAIL_SCOPE], users::by_email;
     GET "users.profile.get", Token::Bot("getUser"), &["users.profile:read"], users::profile;
     POST "views.open", Token::Bot("editMessage"), &[], open_view;
+    POST "views.publish", Token::Bot("editMessage"), &[], surfaces::publish;
     POST "views.push", Token::Bot("editMessage"), &[], push_view;
     POST "views.update", Token::Bot("editMessage"), &[], update_view;
 };
@@ -120,6 +123,9 @@ async fn push_view(call: Call<'_>) -> Outcome {
 }
 
 async fn update_view(call: Call<'_>) -> Outcome {
+    if let Some(user) = call.args.text("view_id").and_then(|id| crate::interactions::views::home_owner(&id)) {
+        return surfaces::publish_for(call, user).await;
+    }
     crate::interactions::views::call(call.slack, call.caller, "views.update", call.args.all()).await
 }
 

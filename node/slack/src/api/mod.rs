@@ -21,6 +21,7 @@ mod methods;
 mod reactions;
 mod scheduled;
 mod streams;
+mod surfaces;
 mod usergroups;
 mod users;
 

@@ -73,10 +73,3 @@ pub(super) async fn stop(call: Call<'_>) -> Outcome {
     let finished = streams::finish(call.actor(), call.gateway().send_hook(), at, ending).await.map_err(stream_error)?;
     Ok(chat::own_message(call, &thread, &finished).await)
 }
-
-/// Shows the bot as typing, which is the nearest equivalent of a status.
-pub(super) async fn set_status(call: Call<'_>) -> Outcome {
-    let thread = lookup::joined(call, lookup::channel_id(call, "channel_id")?).await?;
-    call.slack.realtime.notify_typing(call.actor(), thread.id, call.args.text("status").is_none()).await?;
-    Ok(json!({}))
-}

@@ -10,6 +10,7 @@
 
 pub(crate) mod commands;
 mod payloads;
+pub(crate) mod surfaces;
 mod workspace;
 
 use crate::Slack;

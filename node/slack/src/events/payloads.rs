@@ -120,6 +120,10 @@ fn of_message(
         EventType::MessageCreated if !is_command(app, message) => {
             let mut event = render::message(message, authors);
             event["channel"] = json!(channel);
+            // In Slack, every message to an assistant is in a thread, and Bolt ignores any other.
+            if channel_type == "im" && app.manifest.surfaces().assistant.is_some() && event.get("thread_ts").is_none() {
+                event["thread_ts"] = event["ts"].clone();
+            }
             let is_mention = channel_type != "im" && message.sender != app.bot && render::mentions(message, &app.bot);
             let mut mention = event.clone();
             (mention["type"], event["channel_type"]) = ("app_mention".into(), channel_type.into());

@@ -6,6 +6,8 @@
 //! Owns: those payloads, and the meaning of the app's acknowledgement.
 //! Must not know: who may click, or what a token allows.
 
+pub(crate) mod assistant;
+pub(crate) mod pickers;
 pub(crate) mod responses;
 pub(crate) mod views;
 
@@ -16,12 +18,12 @@ use messenger_base::api::card::{Card, Element};
 use messenger_erased::{BoxFuture, boxed};
 use messenger_gateway::routes::graphql::actor;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, UserId};
-use messenger_proto::model::{Message, Thread};
+use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
+use messenger_proto::model::{Message, Thread, ThreadKind};
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
 use messenger_service::integrations::interactions::{
-    Action, Handler, Interaction, InvokedCommand, Kind, Outcome, Source, bot_unavailable,
+    Action, AppNotice, HOME_ID, Handler, Interaction, InvokedCommand, Kind, Outcome, Source, bot_unavailable,
 };
 use messenger_service::integrations::slack_apps::{App, LEGACY_TOKEN, TokenKind, app_id};
 use messenger_service::threads;
@@ -32,6 +34,14 @@ use tokio::time::{Instant, timeout_at};
 impl Handler for Slack {
     fn invoke<'a>(&'a self, command: &'a InvokedCommand, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>> {
         boxed(crate::events::commands::invoke(self, command, deadline))
+    }
+
+    fn notify<'a>(&'a self, notice: &'a AppNotice<'a>, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>> {
+        boxed(crate::events::surfaces::notify(self, notice, deadline))
+    }
+
+    fn create_root<'a>(&'a self, app: &'a App, thread: ThreadId) -> BoxFuture<'a, Result<MessageId, Refusal>> {
+        boxed(assistant::create_root(self, app, thread))
     }
 
     fn deliver<'a>(
@@ -83,40 +93,57 @@ pub(crate) fn channel_name(thread: &Thread) -> String {
     }
 }
 
-fn action(element: Option<&Element>, action: &Action, at: Millis) -> Value {
-    let mut entry = element.map_or_else(|| json!({}), |element| block_kit::element_state(element, &action.values));
+fn state_of(app: &App, element: &Element, values: &[String]) -> Value {
+    let mut state = block_kit::element_state(element, values);
+    pickers::translate(app, &mut state);
+    state
+}
+
+fn action(app: &App, element: Option<&Element>, action: &Action, at: Millis) -> Value {
+    let mut entry = element.map_or_else(|| json!({}), |element| state_of(app, element, &action.values));
     entry["block_id"] = json!(action.block_id);
     entry["action_id"] = json!(action.element_id);
     entry["action_ts"] = ids::ts_at(at).into();
     entry
 }
 
-async fn payload(slack: &Slack, app: &App, bot: Actor<'_>, interaction: &Interaction) -> Result<Value, Refusal> {
-    let Interaction { token, user, source, kind, created_at, .. } = interaction;
-    let (thread, name) = tokio::try_join!(threads::one(bot, interaction.thread), username(bot, user))?;
-    let (kind_name, click, inputs) = match kind {
-        Kind::Click { action, values } => ("block_actions", Some(action), values.as_slice()),
-        Kind::Submit { values } => ("view_submission", None, values.as_slice()),
-        Kind::Cancel => ("view_closed", None, [].as_slice()),
-    };
-    let mut payload = json!({
-        "type": kind_name,
+/// The members that all interactions and shortcuts have.
+pub(crate) async fn base_payload(bot: Actor<'_>, kind: &str, user: &UserId, token: &str) -> Result<Value, Refusal> {
+    let name = username(bot, user).await?;
+    Ok(json!({
+        "type": kind,
         "token": LEGACY_TOKEN,
-        "api_app_id": app_id(&app.bot),
+        "api_app_id": app_id(&bot.identity.user),
         "team": { "id": ids::TEAM, "domain": "messenger" },
         "user": { "id": ids::user(user), "username": name, "name": name, "team_id": ids::TEAM },
         "enterprise": null,
         "is_enterprise_install": false,
         "trigger_id": token,
-    });
+    }))
+}
+
+async fn payload(slack: &Slack, app: &App, bot: Actor<'_>, interaction: &Interaction) -> Result<Value, Refusal> {
+    let Interaction { token, user, source, kind, created_at, .. } = interaction;
+    let (kind_name, click, inputs) = match kind {
+        Kind::Click { action, values } => ("block_actions", Some(action), values.as_slice()),
+        Kind::Submit { values } => ("view_submission", None, values.as_slice()),
+        Kind::Cancel => ("view_closed", None, [].as_slice()),
+    };
+    let (thread, payload) =
+        tokio::join!(threads::one(bot, interaction.thread), base_payload(bot, kind_name, user, token));
+    let mut payload = payload?;
     let (card, message_ts) = match source {
         Source::Form(open) => {
-            payload["view"] = views::render(&app.bot, &open.id, &open.form, inputs);
+            payload["view"] = if open.id == HOME_ID {
+                views::render_home(app, user, &open.form, inputs)
+            } else {
+                views::render(app, &open.id, &open.form, inputs)
+            };
             match (click, kind) {
                 (Some(click), _) => {
                     let element = open.form.form.element(&click.block_id, &click.element_id);
-                    payload["actions"] = json!([action(element, click, *created_at)]);
-                    payload["container"] = json!({ "type": "view", "view_id": open.id });
+                    payload["actions"] = json!([action(app, element, click, *created_at)]);
+                    payload["container"] = json!({ "type": "view", "view_id": payload["view"]["id"] });
                 }
                 (None, Kind::Cancel) => payload["is_cleared"] = false.into(),
                 (None, _) => payload["response_urls"] = json!([]),
@@ -126,28 +153,34 @@ async fn payload(slack: &Slack, app: &App, bot: Actor<'_>, interaction: &Interac
         Source::Message(message) => {
             let authors =
                 Authors::load(bot, app, std::slice::from_ref::<Message>(message), slack.base_url(app)).await?;
-            payload["message"] = render::message(message, &authors.in_thread(&thread));
+            payload["message"] = render::message(message, &authors.in_thread(thread.as_ref().map_err(Refusal::clone)?));
             (Card::of(message), ids::ts(message.id))
         }
         Source::Private(private) => (private.card.clone(), ids::ts_at(*created_at)),
     };
-    let channel = ids::channel(app, thread.id, thread.kind);
+    let (thread_kind, name) = match thread {
+        Ok(thread) => (thread.kind, channel_name(&thread)),
+        // The private reply to a shortcut can be in a thread that the bot cannot read.
+        Err(refusal) if refusal.code.status() < 500 => (ThreadKind::Group, "privategroup".to_owned()),
+        Err(refusal) => return Err(refusal),
+    };
+    let channel = ids::channel(app, interaction.thread, thread_kind);
     let is_ephemeral = matches!(source, Source::Private(_));
     payload["container"] =
         json!({ "type": "message", "message_ts": message_ts, "channel_id": channel, "is_ephemeral": is_ephemeral });
     if let Some(root) = payload["message"].get("thread_ts").cloned() {
         payload["container"]["thread_ts"] = root;
     }
-    payload["channel"] = json!({ "id": channel, "name": channel_name(&thread) });
+    payload["channel"] = json!({ "id": channel, "name": name });
     payload["response_url"] = responses::url(slack, app, token).into();
     payload["state"] = json!({ "values": {} });
     if let Some(click) = click {
         let element = card.as_ref().and_then(|card| card.element(&click.block_id, &click.element_id));
         if let Some(element) = element.filter(|element| !matches!(element, Element::Button(_))) {
-            let state = block_kit::element_state(element, &click.values);
+            let state = state_of(app, element, &click.values);
             payload["state"]["values"][&click.block_id][&click.element_id] = state;
         }
-        payload["actions"] = json!([action(element, click, *created_at)]);
+        payload["actions"] = json!([action(app, element, click, *created_at)]);
     }
     Ok(payload)
 }

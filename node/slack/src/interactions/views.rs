@@ -1,9 +1,10 @@
-//! Modal views, which are forms.
+//! Modal views and Home tabs, which are forms.
 //!
 //! Owns: `views.open`, `views.push` and `views.update`, the view object, and the response actions of a submission.
 //! Must not know: how a form reaches the user.
 //! Invariants: `private_metadata` travels only in the form's sealed state, so the user cannot read or change it.
 
+use super::pickers;
 use crate::api::content::Directory;
 use crate::auth::Caller;
 use crate::error::SlackError;
@@ -14,25 +15,31 @@ use messenger_proto::ids::UserId;
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
 use messenger_service::integrations::interactions::{Action, NewForm, Outcome};
-use messenger_service::integrations::slack_apps::{app_id, bot_id};
+use messenger_service::integrations::slack_apps::{App, app_id, bot_id};
 use serde_json::{Map, Value, json};
 
 /// The members of a view that a form does not have, and the maximum length of each in characters.
 const EXTRAS: [(&str, usize); 2] = [("private_metadata", 3_000), ("external_id", 255)];
+/// The view id of a Home tab is this and the id of its user.
+const HOME_PREFIX: &str = "VHOME";
 
 fn invalid(why: impl Into<String>) -> SlackError {
     SlackError::new("invalid_arguments").because(why)
 }
 
-/// Converts a view, which a form body carries as JSON text.
 async fn read(bot: Actor<'_>, view: Option<&Value>) -> Result<NewForm, SlackError> {
+    read_as("modal", bot, view).await
+}
+
+/// Converts a view of the type `modal` or `home`, which a form body carries as JSON text.
+pub(crate) async fn read_as(kind: &str, bot: Actor<'_>, view: Option<&Value>) -> Result<NewForm, SlackError> {
     let view: Value = match view {
         Some(Value::String(text)) => serde_json::from_str(text).map_err(|_| invalid("view must be JSON"))?,
         Some(view) => view.clone(),
         None => return Err(invalid("missing required field: view")),
     };
-    if view["type"] != "modal" {
-        return Err(invalid("view.type must be modal"));
+    if view["type"] != kind {
+        return Err(invalid(format!("view.type must be {kind}")));
     }
     let mut extras = Map::new();
     for (name, limit) in EXTRAS {
@@ -44,8 +51,13 @@ async fn read(bot: Actor<'_>, view: Option<&Value>) -> Result<NewForm, SlackErro
     }
     messenger_archive::check_view_size(&view).map_err(|error| invalid(error.to_string()))?;
     let names = Directory::load(bot, &view).await?;
+    let form = if kind == "home" {
+        block_kit::home_from_slack(&view, &names)
+    } else {
+        block_kit::form_from_slack(&view, &names)
+    };
     Ok(NewForm {
-        form: block_kit::form_from_slack(&view, &names).map_err(|problem| invalid(format!("view: {problem}")))?,
+        form: form.map_err(|problem| invalid(format!("view: {problem}")))?,
         callback_id: view["callback_id"].as_str().unwrap_or_default().to_owned(),
         metadata: Value::Object(extras).to_string(),
         notify_on_cancel: view["notify_on_close"] == true,
@@ -53,7 +65,7 @@ async fn read(bot: Actor<'_>, view: Option<&Value>) -> Result<NewForm, SlackErro
 }
 
 /// The view object of a form, with the values of its inputs.
-pub(super) fn render(bot: &UserId, id: &str, form: &NewForm, inputs: &[Action]) -> Value {
+pub(super) fn render(app: &App, id: &str, form: &NewForm, inputs: &[Action]) -> Value {
     let mut view = block_kit::form_to_slack(&form.form, &render::mrkdwn);
     let mut values = json!({});
     for Action { block_id, element_id, values: chosen } in inputs {
@@ -71,8 +83,8 @@ pub(super) fn render(bot: &UserId, id: &str, form: &NewForm, inputs: &[Action]) 
         ("previous_view_id", Value::Null),
         ("team_id", json!(ids::TEAM)),
         ("app_installed_team_id", json!(ids::TEAM)),
-        ("app_id", json!(app_id(bot))),
-        ("bot_id", json!(bot_id(bot))),
+        ("app_id", json!(app_id(&app.bot))),
+        ("bot_id", json!(bot_id(&app.bot))),
         ("callback_id", json!(form.callback_id)),
         ("notify_on_close", json!(form.notify_on_cancel)),
         ("clear_on_close", json!(false)),
@@ -82,7 +94,20 @@ pub(super) fn render(bot: &UserId, id: &str, form: &NewForm, inputs: &[Action]) 
     for (name, value) in members {
         view[name] = value;
     }
+    pickers::translate(app, &mut view);
     view
+}
+
+/// The view object of a user's Home tab.
+pub(crate) fn render_home(app: &App, user: &UserId, form: &NewForm, inputs: &[Action]) -> Value {
+    let mut view = render(app, &format!("{HOME_PREFIX}{}", ids::user(user)), form, inputs);
+    view["type"] = "home".into();
+    view
+}
+
+/// The user whose Home tab has this view id.
+pub(crate) fn home_owner(view_id: &str) -> Option<UserId> {
+    ids::parse_user(view_id.strip_prefix(HOME_PREFIX)?)
 }
 
 /// What the acknowledgement of a `view_submission` asks for.
@@ -122,5 +147,5 @@ pub(crate) async fn call(
         interactions.open_form(bot, id, form.clone()).await
     };
     let sent = sent.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::InteractionExpired, expired)]))?;
-    Ok(json!({ "view": render(&caller.app.bot, &sent.id, &form, &[]) }))
+    Ok(json!({ "view": render(&caller.app, &sent.id, &form, &[]) }))
 }

@@ -6,6 +6,7 @@
 use super::authors::{Authors, root_id};
 use super::mrkdwn::{Tags, with_tags};
 use super::typed;
+use crate::interactions::{assistant, pickers};
 use crate::{ids, source};
 use messenger_base::api::card::Card;
 use messenger_proto::asset::AssetId;
@@ -39,6 +40,9 @@ pub(crate) fn message(message: &Message, authors: &Authors<'_>) -> Value {
     }
     add_content(&mut object, message, authors);
     add_replies(&mut object, message, authors);
+    if message.sender == authors.app.bot && assistant::is_root(message) {
+        object["subtype"] = "assistant_app_thread".into();
+    }
     if message.deleted {
         (object["subtype"], object["text"]) = ("tombstone".into(), "This message was deleted.".into());
     }
@@ -82,6 +86,11 @@ fn add_content(object: &mut Value, message: &Message, authors: &Authors<'_>) {
             let parts = block_kit::card_to_slack(&card, &|text: &str| with_tags(text, tags));
             add_list(object, "blocks", parts.blocks.into());
             add_list(object, "attachments", parts.attachments.into());
+            for name in ["blocks", "attachments"] {
+                if let Some(list) = object.get_mut(name) {
+                    pickers::translate(authors.app, list);
+                }
+            }
         }
     }
     source::add_other_ids(object, message);

@@ -4,6 +4,7 @@
 //! Must not know: consensus, or how rows are stored.
 
 pub(crate) mod api_keys;
+pub(crate) mod app_home;
 pub(crate) mod app_posts;
 pub(crate) mod apps;
 pub(crate) mod bot_commands;

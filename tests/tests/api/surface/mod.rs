@@ -323,6 +323,7 @@ async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_i
     replies::all(&scene).await;
     polls::all(&scene).await;
     integrations::streams::all(&scene).await;
+    Box::pin(integrations::app_surfaces::all(&scene)).await;
     bots::all(&scene).await;
     channels::all(&scene).await;
     workspace::all(&scene).await;

@@ -66,7 +66,7 @@ impl Scene {
         self.device(node, &self.user(name), "phone")
     }
 
-    fn is_thread_there(&self, thread: &str) -> bool {
+    pub fn is_thread_there(&self, thread: &str) -> bool {
         self.is_led_there(Slot::of_thread(thread.parse::<ThreadId>().expect("a thread id")))
     }
 

@@ -16,6 +16,7 @@ use messenger_tests::http::{Answer, Http};
 use serde_json::{Value, json};
 
 const SCOPES: &[&str] = &[
+    "assistant:write",
     "channels:history",
     "channels:join",
     "channels:manage",

@@ -4,6 +4,7 @@ mod commands;
 mod events;
 mod management;
 mod socket_mode;
+pub(crate) mod surfaces;
 mod workspace;
 
 use crate::moderation::administration::with_role;

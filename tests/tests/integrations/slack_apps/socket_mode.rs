@@ -9,22 +9,22 @@ use tokio::net::TcpStream;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::{Error, Message};
 
-struct AppSocket(WebSocketStream<TcpStream>);
+pub(super) struct AppSocket(WebSocketStream<TcpStream>);
 
 impl AppSocket {
     /// Requests a URL from node 2.
-    async fn url(app: &Installed) -> String {
+    pub(super) async fn url(app: &Installed) -> String {
         let token = text(&app.credentials, "app_token");
         text(&call(&app.cluster, 2, &token, ("apps.connections.open", json!({}))).await, "url")
     }
 
     /// Connects to node 3, which is neither the node of the URL nor Ann's.
-    async fn open(app: &Installed, url: &str) -> Result<Self, Error> {
+    pub(super) async fn open(app: &Installed, url: &str) -> Result<Self, Error> {
         let stream = TcpStream::connect(app.cluster.client_addr(3)).await?;
         Ok(Self(tokio_tungstenite::client_async(url, stream).await?.0))
     }
 
-    async fn next_of(&mut self, kind: &str) -> Value {
+    pub(super) async fn next_of(&mut self, kind: &str) -> Value {
         loop {
             let message = tokio::time::timeout(PATIENCE, self.0.next()).await.expect("a message in time");
             if let Message::Text(text) = message.expect("an open socket").expect("a valid message") {
@@ -37,7 +37,7 @@ impl AppSocket {
     }
 
     /// Acknowledges the next envelope of a kind with `response`, and returns its payload.
-    async fn handle(&mut self, kind: &str, response: Value) -> Value {
+    pub(super) async fn handle(&mut self, kind: &str, response: Value) -> Value {
         let mut envelope = self.next_of(kind).await;
         let acknowledgement = json!({ "envelope_id": envelope["envelope_id"], "payload": response });
         self.0.send(Message::text(acknowledgement.to_string())).await.expect("an open socket");
@@ -45,7 +45,7 @@ impl AppSocket {
     }
 }
 
-fn plain(text: &str) -> Value {
+pub(super) fn plain(text: &str) -> Value {
     json!({ "type": "plain_text", "text": text })
 }
 

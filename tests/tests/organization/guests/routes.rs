@@ -39,6 +39,8 @@ fn input(id: &str) -> (&'static str, Option<Value>) {
         "addPin" => json!({"message_id": "{message_id}"}),
         "clickCard" => json!({"block_id": "a", "element_id": "b"}),
         "createInteraction" => json!({"state": "none", "type": "cancel"}),
+        "reportAppEvent" => json!({"type": "home_opened"}),
+        "runShortcut" => json!({"bot_id": "{user_id}", "callback_id": "a", "message_id": "{message_id}"}),
         "voteInPoll" => json!({"options": [0]}),
         "appendToStream" => json!({"text": "more"}),
         "updateReplyThread" => json!({"following": true}),
@@ -58,7 +60,8 @@ fn failure_when_visible(id: &str) -> Option<u16> {
         "updateParticipant" | "removeParticipant" => Some(403),
         // A click needs a card, and a submission needs a form; see `integrations/interactions`.
         "createInteraction" => Some(410),
-        "clickCard" | "runCommand" | "getUserNamedBatch" => Some(404),
+        // The last three need an app; see `integrations/slack_apps/surfaces`.
+        "clickCard" | "runCommand" | "getUserNamedBatch" | "getAppHome" | "reportAppEvent" | "runShortcut" => Some(404),
         // These need an upgrade and the id of an event.
         "connect" => Some(426),
         "acknowledgeEvents" => Some(400),

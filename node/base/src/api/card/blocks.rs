@@ -89,7 +89,7 @@ pub struct Section {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = FIELDS_MAX))]
     pub fields: Vec<Field>,
-    /// A button or a menu.
+    /// A button, a menu, a picker, a date or a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accessory: Option<Element>,
     /// A thumbnail.
@@ -195,7 +195,7 @@ pub struct Actions {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = ID_MAX))]
     pub id: String,
-    /// Buttons and menus.
+    /// Buttons, menus, pickers, dates and times.
     #[schemars(length(min = 1, max = ELEMENTS_MAX))]
     pub elements: Vec<Element>,
 }

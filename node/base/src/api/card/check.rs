@@ -8,8 +8,8 @@ use super::locate::explain;
 use super::values::number;
 use super::{
     BLOCKS_MAX, Block, Button, Card, Confirm, ELEMENTS_MAX, Element, FIELDS_MAX, Form, Group, ID_MAX, INPUT_MAX,
-    ITEMS_MAX, LABEL_MAX, Menu, MenuStyle, NumberInput, OPTIONS_MAX, Picture, Section, TextInput, URL_MAX, VALUE_MAX,
-    flattened,
+    ITEMS_MAX, LABEL_MAX, Menu, MenuStyle, NumberInput, OPTIONS_MAX, Picture, Section, TextFormat, TextInput, URL_MAX,
+    VALUE_MAX, flattened,
 };
 use messenger_proto::asset::AssetId;
 use messenger_proto::card::CARD_BYTES_MAX;
@@ -254,7 +254,11 @@ fn picture(picture: Option<&Picture>) -> Checked {
 
 /// Checks an element outside an input block.
 fn action(action: &mut Element, ids: &mut Ids) -> Checked {
-    require(matches!(action, Element::Button(_) | Element::Menu(_)), "type", "must be button or menu")?;
+    let needs_input = match &*action {
+        Element::Text(text) => text.format != Some(TextFormat::Time),
+        other => matches!(other, Element::Number(_)),
+    };
+    require(!needs_input, "type", "must be button, menu, picker, date, date_time, or text with the format time")?;
     element(action, ids)
 }
 
@@ -275,7 +279,12 @@ fn element(element: &mut Element, ids: &mut Ids) -> Checked {
             number_input(it)?;
             (it.placeholder.clone(), it.initial.iter().cloned().collect())
         }
-        Element::Date(it) => (it.placeholder.clone(), it.initial.iter().cloned().collect()),
+        Element::Picker(it) => {
+            max_selected(it.max_selected, it.multiple)?;
+            confirm(it.confirm.as_ref())?;
+            (it.placeholder.clone(), it.initial.clone())
+        }
+        Element::Date(it) | Element::DateTime(it) => (it.placeholder.clone(), it.initial.iter().cloned().collect()),
     };
     optional("placeholder", placeholder.as_deref(), LABEL_MAX)?;
     element.check_values(&initial).map_err(|problem| Invalid::new("initial", problem))
@@ -300,12 +309,18 @@ fn confirm(confirm: Option<&Confirm>) -> Checked {
     optional("confirm.cancel_label", confirm.cancel_label.as_deref(), LABEL_MAX)
 }
 
+fn max_selected(max: Option<u32>, multiple: bool) -> Checked {
+    let is_allowed = |max: u32| multiple && (1..=OPTIONS_MAX).contains(&(max as usize));
+    require(max.is_none_or(is_allowed), "max_selected", "must be 1 to 100, and requires multiple")
+}
+
 fn menu(menu: &mut Menu) -> Checked {
     menu.multiple |= menu.style == Some(MenuStyle::Checkboxes);
-    let is_single = matches!(menu.style, Some(MenuStyle::Overflow | MenuStyle::Radio));
-    require(!(menu.multiple && is_single), "multiple", "must be false with the styles overflow and radio")?;
-    let is_allowed = |max: u32| menu.multiple && (1..=OPTIONS_MAX).contains(&(max as usize));
-    require(menu.max_selected.is_none_or(is_allowed), "max_selected", "must be 1 to 100, and requires multiple")?;
+    let is_single = matches!(menu.style, Some(MenuStyle::Overflow | MenuStyle::Radio | MenuStyle::Feedback));
+    require(!(menu.multiple && is_single), "multiple", "must be false with the styles overflow, radio and feedback")?;
+    max_selected(menu.max_selected, menu.multiple)?;
+    let is_complete = menu.style != Some(MenuStyle::Feedback) || menu.options.len() == 2;
+    require(is_complete, "options", "must have 2 elements with the style feedback")?;
     let (mut values, has_links) = (BTreeSet::new(), menu.style == Some(MenuStyle::Overflow));
     each("options", &mut menu.options, (1, OPTIONS_MAX), |option| {
         required("label", &option.label, LABEL_MAX)?;

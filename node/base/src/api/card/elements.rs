@@ -7,7 +7,7 @@ use super::{ID_MAX, INPUT_MAX, LABEL_MAX, OPTIONS_MAX, URL_MAX, VALUE_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A control. Cards have buttons and menus; the other types are for the inputs of forms.
+/// A control. Numbers, and texts other than times, are only for the inputs of forms. Skip a type that you do not know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[schemars(rename = "CardElement")]
@@ -22,6 +22,10 @@ pub enum Element {
     Number(NumberInput),
     /// A date field.
     Date(DateInput),
+    /// A field for an instant, which the user enters in local time.
+    DateTime(DateInput),
+    /// A choice of users or conversations.
+    Picker(Picker),
 }
 
 impl Element {
@@ -33,7 +37,9 @@ impl Element {
             | Self::Menu(Menu { id, .. })
             | Self::Text(TextInput { id, .. })
             | Self::Number(NumberInput { id, .. })
-            | Self::Date(DateInput { id, .. }) => id,
+            | Self::Date(DateInput { id, .. })
+            | Self::DateTime(DateInput { id, .. })
+            | Self::Picker(Picker { id, .. }) => id,
         }
     }
 
@@ -43,7 +49,9 @@ impl Element {
             | Self::Menu(Menu { id, .. })
             | Self::Text(TextInput { id, .. })
             | Self::Number(NumberInput { id, .. })
-            | Self::Date(DateInput { id, .. }) => id,
+            | Self::Date(DateInput { id, .. })
+            | Self::DateTime(DateInput { id, .. })
+            | Self::Picker(Picker { id, .. }) => id,
         }
     }
 }
@@ -126,7 +134,7 @@ pub struct Menu {
     /// Omitted for a drop-down list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub style: Option<MenuStyle>,
-    /// Several options can be chosen. Implied by `checkboxes`, and not allowed with `radio` and `overflow`.
+    /// Several options can be chosen. Implied by `checkboxes`, and not allowed with the other styles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub multiple: bool,
     /// The values that are chosen at first.
@@ -145,7 +153,7 @@ pub struct Menu {
     pub confirm: Option<Confirm>,
 }
 
-/// How the options of a menu are displayed.
+/// How the options of a menu are displayed. `feedback` has two options: a thumb up, then a thumb down.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "CardMenuLayout")]
@@ -154,6 +162,7 @@ pub enum MenuStyle {
     Overflow,
     Checkboxes,
     Radio,
+    Feedback,
 }
 
 /// An option of a menu.
@@ -257,11 +266,56 @@ pub struct DateInput {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = ID_MAX))]
     pub id: String,
-    /// The date at first, as `YYYY-MM-DD`.
+    /// The initial value: `YYYY-MM-DD` for `date`, and `YYYY-MM-DDTHH:MM:SSZ` for `date_time`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub initial: Option<String>,
     /// Shown while nothing is entered or chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = LABEL_MAX))]
     pub placeholder: Option<String>,
+}
+
+/// A choice of users or conversations. Its values are user ids or thread ids.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "CardPicker")]
+pub struct Picker {
+    /// Unique within the block. The server assigns one if it is omitted.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = ID_MAX))]
+    pub id: String,
+    /// What the user chooses from.
+    pub source: PickerSource,
+    /// Several values can be chosen.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub multiple: bool,
+    /// The ids that are chosen at first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = OPTIONS_MAX))]
+    pub initial: Vec<String>,
+    /// In an input without `initial`, the form's thread is chosen at first if the source includes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub default_to_current: bool,
+    /// With `multiple`, the maximum number of values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = OPTIONS_MAX))]
+    pub max_selected: Option<u32>,
+    /// Shown while nothing is chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = LABEL_MAX))]
+    pub placeholder: Option<String>,
+    /// A question that the user must confirm first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirm: Option<Confirm>,
+}
+
+/// `channels` are the public channels. `conversations` adds the user's private channels and server-readable groups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "CardPickerKind")]
+#[allow(missing_docs, reason = "documented variants would turn the schema into a union")]
+pub enum PickerSource {
+    Users,
+    Channels,
+    Conversations,
 }

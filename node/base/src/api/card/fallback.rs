@@ -33,7 +33,9 @@ fn of_element(element: &Element) -> String {
             let options = menu.options.iter().map(|option| labeled(&option.label, option.url.as_deref()));
             joined(menu.placeholder.clone().into_iter().chain(options), " ")
         }
-        Element::Text(_) | Element::Number(_) | Element::Date(_) => String::new(),
+        Element::Text(_) | Element::Number(_) | Element::Date(_) | Element::DateTime(_) | Element::Picker(_) => {
+            String::new()
+        }
     }
 }
 

@@ -6,8 +6,8 @@
 //! Invariants: this runs only after parsing has failed, and parses up to [`DEPTH_MAX`] parts of the input again.
 
 use super::{
-    Actions, Button, Context, DateInput, Divider, Group, Header, Input, Invalid, Menu, NumberInput, PictureBlock,
-    Section, TextInput,
+    Actions, Button, Context, DateInput, Divider, Group, Header, Input, Invalid, Menu, NumberInput, Picker,
+    PictureBlock, Section, TextInput,
 };
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -92,7 +92,8 @@ fn of_element(kind: &str, members: &Value) -> Option<Failure> {
         "menu" => attempt::<Menu>(members),
         "text" => attempt::<TextInput>(members),
         "number" => attempt::<NumberInput>(members),
-        "date" => attempt::<DateInput>(members),
+        "date" | "date_time" => attempt::<DateInput>(members),
+        "picker" => attempt::<Picker>(members),
         _ => None,
     }
 }

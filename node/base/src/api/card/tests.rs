@@ -106,7 +106,7 @@ fn the_fallback_has_the_texts_labels_and_links() {
 #[test]
 fn submitted_values_are_checked_against_their_element() {
     type Values<'a> = &'a [&'a str];
-    let cases: [(Value, Values, &[Values]); 8] = [
+    let cases: [(Value, Values, &[Values]); 11] = [
         (json!({ "type": "menu", "options": options(&["a", "b"]) }), &["a"], &[&["c"], &["a", "b"], &[]]),
         (
             json!({ "type": "menu", "style": "checkboxes", "options": options(&["a", "b"]) }),
@@ -130,6 +130,9 @@ fn submitted_values_are_checked_against_their_element() {
             &["-1"],
             &[&["6"], &["-2"], &["1.5"], &["NaN"], &["1e0"]],
         ),
+        (json!({ "type": "date_time" }), &["2028-02-29T09:30:00Z"], &[&["2027-02-29T09:30:00Z"], &["2028-02-29"]]),
+        (json!({ "type": "picker", "source": "users" }), &["ann"], &[&["ann", "ben"], &["not an id"]]),
+        (json!({ "type": "picker", "source": "channels" }), &["0b9c6d1e-52f4-4c0e-9a57-3f1d8e2b7a64"], &[&["ann"]]),
         (json!({ "type": "date" }), &["2028-02-29"], &[&["2027-02-29"], &["20280229"]]),
     ];
     for (element, valid, invalid) in cases {
@@ -174,5 +177,22 @@ proptest! {
         let mut json = json!({ "blocks": [block] }).to_string();
         json.insert_str(json.floor_char_boundary(at.index(json.len())), &damage);
         let _ = (Card::parse(&json), Form::parse(&json));
+    }
+}
+
+#[test]
+fn pickers_dates_and_feedback_in_a_card_require_version_10() {
+    let options = json!([{ "label": "Good", "value": "1" }, { "label": "Bad", "value": "0" }]);
+    for (element, is_released) in [
+        (json!({ "type": "menu", "options": options }), true),
+        (json!({ "type": "menu", "options": options, "style": "feedback" }), false),
+        (json!({ "type": "picker", "source": "users" }), false),
+        (json!({ "type": "text", "format": "time" }), false),
+        (json!({ "type": "date_time" }), false),
+    ] {
+        let card = json!({ "blocks": [{ "type": "actions", "elements": [element] }] }).to_string();
+        let stored = Card::parse(&card).unwrap().to_json();
+        let accepted = [Version::NINE, Version::TEN].map(|active| Card::check_version(Some(&stored), active).is_ok());
+        assert_eq!(accepted, [is_released, true], "{card}");
     }
 }

@@ -1,10 +1,13 @@
 //! The values that a user may submit for an element.
 //!
-//! Owns: the rules for chosen options, texts, numbers and dates.
+//! Owns: the rules for chosen options and ids, texts, numbers and dates.
 //! Must not know: who submits them.
 //! Invariants: a problem never quotes a value.
 
-use super::{Element, INPUT_MAX, Input, Menu, NumberInput, TextFormat, TextInput, is_web_url};
+use super::{
+    Element, INPUT_MAX, Input, Menu, NumberInput, OPTIONS_MAX, Picker, PickerSource, TextFormat, TextInput, is_web_url,
+};
+use messenger_proto::ids::{ThreadId, UserId};
 use std::collections::BTreeSet;
 
 /// The maximum length of a number, in bytes.
@@ -68,6 +71,23 @@ fn check_date(text: &str) -> Checked {
     require(is_date, "must be a date of the form YYYY-MM-DD")
 }
 
+fn check_instant(text: &str) -> Checked {
+    let is_instant = has_shape(text, "0000-00-00T00:00:00Z") && text.parse::<jiff::Timestamp>().is_ok();
+    require(is_instant, "must be a time of the form YYYY-MM-DDTHH:MM:SSZ")
+}
+
+fn check_ids(picker: &Picker, values: &[String]) -> Checked {
+    let max = if picker.multiple { picker.max_selected.map_or(OPTIONS_MAX, |max| max as usize) } else { 1 };
+    require(values.len() <= max, "has too many values")?;
+    require(values.iter().collect::<BTreeSet<_>>().len() == values.len(), "must not contain duplicates")?;
+    if picker.source == PickerSource::Users {
+        return require(values.iter().all(|id| UserId::new(id).is_ok()), "must contain user ids");
+    }
+    let is_canonical =
+        |text: &String| text.parse::<ThreadId>().is_ok_and(|id| id.to_string().as_str() == text.as_str());
+    require(values.iter().all(is_canonical), "must contain thread ids")
+}
+
 impl Element {
     /// Checks the values that a user sent: the chosen options of a menu, or the one text of a field. A button takes none. An empty
     /// list is always valid.
@@ -82,6 +102,8 @@ impl Element {
             (Self::Text(input), [text]) => check_text(input, text),
             (Self::Number(input), [text]) => check_number(input, text),
             (Self::Date(_), [text]) => check_date(text),
+            (Self::DateTime(_), [text]) => check_instant(text),
+            (Self::Picker(picker), _) => check_ids(picker, values),
             _ => Err("must have one value"),
         }
     }

@@ -82,6 +82,7 @@ const SCOPED: &[&str] = &[
     "listReplyThreads", "listFollowedReplyThreads", "deleteMessagesForMe", "listMessagesDeletedForMe",
     "clickCard", "createInteraction",
     "getStream", "appendToStream", "finishStream", "stopStream",
+    "listInstalledApps", "getAppHome", "reportAppEvent", "runShortcut",
     "getUnread", "listUnreadMessages", "listInbox", "searchMessages",
     "listSavedMessages", "saveMessage", "unsaveMessage", "listReminders", "createReminder", "scheduleMessage",
     "listScheduledMessages",

@@ -8,7 +8,7 @@
 use super::model::{Interaction, Kind, NewForm, OpenForm, Outcome, PrivateMessage, Source};
 use super::seals::Seals;
 use super::tokens::{Context, FormId, State, Token};
-use super::{Interactions, bot_unavailable, expired, invalid, is_blocked, membership};
+use super::{HOME_ID, Interactions, bot_unavailable, expired, invalid, is_blocked, membership, picked};
 use crate::actor::Actor;
 use crate::{channels, messages};
 use messenger_base::api::card::{Card, Element, Form};
@@ -77,13 +77,15 @@ impl Interactions {
         }
         let card = Card::of(&message);
         let element = card.as_ref().and_then(|card| card.element(&click.block_id, &click.element_id));
-        let kind = Kind::Click { action: action(element, click)?, values: Vec::new() };
+        let mut kind = Kind::Click { action: action(element, click)?, values: Vec::new() };
         // The holder of an incoming webhook may only post. Its cards must not reach the creator as if the creator had written them.
         if message.incoming_webhook().is_some() {
             return Err(bot_unavailable());
         }
         let context = Context::of_click(&actor.identity.user, &message);
-        let (id, _) = self.dispatch(actor, &seals, context, (Source::Message(Box::new(message)), kind)).await?;
+        let source = Source::Message(Box::new(message));
+        picked::check(actor, &source, &mut kind).await?;
+        let (id, _) = self.dispatch(actor, &seals, context, (source, kind)).await?;
         Ok(id.to_string())
     }
 
@@ -102,10 +104,14 @@ impl Interactions {
         membership(actor, state.context.thread, user).await?.ok_or_else(expired)?;
         let (context, form_id) = (state.context.clone(), state.form_id.clone());
         let source = source_of(state).ok_or_else(expired)?;
-        let kind = match check(&source, submission)? {
+        let mut kind = match check(&source, submission)? {
             Ok(kind) => kind,
             Err(completion) => return Ok((ConnectionId(rand::random()).to_string(), completion)),
         };
+        let errors = picked::check(actor, &source, &mut kind).await?;
+        if !errors.is_empty() {
+            return Ok((ConnectionId(rand::random()).to_string(), Completion::Errors(errors)));
+        }
         let (id, outcome) = self.dispatch(actor, &seals, context.clone(), (source, kind)).await?;
         let view = |form_id: String, form: NewForm| seals.form_view(context.clone(), form_id, form, self.now());
         let completion = match outcome {
@@ -131,7 +137,8 @@ impl Interactions {
         (source, kind): (Source, Kind),
     ) -> Result<(ConnectionId, Outcome), Refusal> {
         let (bot, user, thread) = (context.bot.clone(), context.user.clone(), context.thread);
-        let (member, is_blocked) = tokio::try_join!(membership(actor, thread, &bot), is_blocked(actor, &bot, &user))?;
+        let (member, is_blocked) =
+            tokio::try_join!(membership(actor, thread, context.sponsor()), is_blocked(actor, &bot, &user))?;
         let seen = member.filter(|_| !is_blocked).ok_or_else(bot_unavailable)?;
         if !matches!(kind, Kind::Cancel) {
             channels::check_open(&seen)?;
@@ -184,6 +191,7 @@ fn check(source: &Source, submission: Submission) -> Result<Result<Kind, Complet
             let element = open.form.form.element(&click.block_id, &click.element_id);
             Ok(Kind::Click { action: action(element, click)?, values: values(&open.form.form, inputs).0 })
         }
+        (Source::Form(open), _) if open.id == HOME_ID => return Err(invalid("type", "must be click for a Home tab")),
         (Source::Form(open), Submission::Submit(inputs)) => match values(&open.form.form, inputs) {
             (values, errors) if errors.is_empty() => Ok(Kind::Submit { values }),
             (_, errors) => Err(Completion::Errors(errors)),

@@ -69,15 +69,7 @@ impl Interactions {
             return Err(bot_unavailable());
         }
         let handler = self.0.handler.get().and_then(Weak::upgrade).ok_or_else(bot_unavailable)?;
-        let context = Context {
-            bot: bot.clone(),
-            user: user.clone(),
-            thread,
-            message: None,
-            is_command: true,
-            root,
-            private_id: None,
-        };
+        let context = Context { is_command: true, root, ..Context::new(bot.clone(), user.clone(), thread) };
         let (id, issued_at) = (ConnectionId(rand::random()), self.now());
         let token = Token { context, device, issued_at, id, node: None, is_from_form: false, is_submission: false };
         let token = self.seals()?.seal(&token, issued_at);

@@ -7,20 +7,25 @@
 //!
 //! Owns: the handle that these modules share, and the checks that apply in both directions.
 //! Must not know: routes, sockets, or Slack's formats.
-//! Invariants: nothing here is stored, except the edits and deletions that a bot requests. The user of an interaction always
-//! comes from a credential, and its values from a stored or sealed card. Everything requires version 9.
+//! Invariants: nothing here is stored, except Home tabs and the edits and deletions that a bot requests. The user of an interaction
+//! always comes from a credential, and its values from a stored or sealed card. Everything requires version 9.
 
 #![allow(clippy::similar_names, reason = "an interaction has a context, and a message has content")]
 
+mod app_views;
+mod apps;
 mod clicks;
 mod commands;
 pub mod connections;
 mod delivery;
 mod model;
+mod picked;
 mod responses;
 mod seals;
 mod tokens;
 
+pub use app_views::{HOME_ID, Home};
+pub use apps::{AppEvent, AppNotice, Reported, UserEvent};
 pub use clicks::{Click, Completion, Inputs, Submission};
 pub use commands::InvokedCommand;
 pub use messenger_base::api::interactions::Action;
@@ -29,6 +34,7 @@ pub use tokens::{Grant, Origin, command_token};
 
 use crate::actor::Actor;
 use crate::integrations::send_hook::SendHook;
+use crate::integrations::slack_apps::App;
 use crate::integrations::webhooks::WebhookSender;
 use crate::users::presence;
 use bytes::Bytes;
@@ -37,7 +43,7 @@ use messenger_base::auth::Clock;
 use messenger_erased::{BoxFuture, Opaque};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::model::Thread;
 use messenger_proto::query::ThreadQuery;
 use messenger_router::Router;
@@ -54,6 +60,12 @@ const WAITING_MAX: usize = 512;
 pub trait Handler: Send + Sync {
     /// Sends a private slash command, and waits for its acknowledgement.
     fn invoke<'a>(&'a self, command: &'a InvokedCommand, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>>;
+
+    /// Sends an event or a shortcut to an app once, and waits for its acknowledgement.
+    fn notify<'a>(&'a self, notice: &'a AppNotice<'a>, deadline: Instant) -> BoxFuture<'a, Result<(), Refusal>>;
+
+    /// Posts the root of a new assistant thread as the app's bot.
+    fn create_root<'a>(&'a self, app: &'a App, thread: ThreadId) -> BoxFuture<'a, Result<MessageId, Refusal>>;
 
     /// Returns `None` if the bot is not one of this handler's.
     fn deliver<'a>(
@@ -75,6 +87,7 @@ struct Inner {
     clock: Clock,
     handler: OnceLock<Weak<dyn Handler>>,
     waiting: Semaphore,
+    apps: apps::AppList,
 }
 
 /// The refusal of an interaction that its bot did not acknowledge.
@@ -97,7 +110,8 @@ impl Interactions {
     #[must_use]
     pub fn new(router: Router, sender: WebhookSender, hook: SendHook, clock: Clock) -> Self {
         let (connections, waiting) = (Connections::new(router.clone()), Semaphore::new(WAITING_MAX));
-        Self(Opaque::new(Inner { router, connections, sender, hook, clock, handler: OnceLock::new(), waiting }))
+        let (handler, apps) = (OnceLock::new(), apps::AppList::default());
+        Self(Opaque::new(Inner { router, connections, sender, hook, clock, handler, waiting, apps }))
     }
 
     /// The connections of the cluster's users.

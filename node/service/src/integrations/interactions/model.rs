@@ -27,7 +27,7 @@ pub struct Interaction {
     pub bot: UserId,
     /// The authenticated user.
     pub user: UserId,
-    /// The thread, of which both are members.
+    /// The thread. The user is a member, and so is the bot unless a shortcut led here.
     pub thread: ThreadId,
     /// The stored message that was clicked, or that led to the form or private message.
     pub message_id: Option<MessageId>,

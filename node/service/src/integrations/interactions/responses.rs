@@ -18,7 +18,7 @@ use crate::integrations::send_hook::Proposed;
 use crate::messages::{self, Sealed};
 use crate::threads::thread_limits::{self, Window};
 use bytes::Bytes;
-use messenger_base::api::card::Card;
+use messenger_base::api::card::{Card, check_version};
 use messenger_base::api::interactions::{FormFrame, FormOp, PrivateMessageFrame, PrivateMessageOp};
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::{Holder, Identity};
@@ -62,8 +62,9 @@ impl Interactions {
         if !is_plain && !token.is_submission {
             return Err(invalid("action", "requires the token of a form submission"));
         }
-        if matches!(outcome, Outcome::Replace(_) | Outcome::Push(_)) {
+        if let Outcome::Replace(new) | Outcome::Push(new) = &outcome {
             check_shows_forms(bot.identity)?;
+            check_version(&new.form.blocks, bot.router.version())?;
         }
         if self.forward(&token, &outcome).await || is_plain { Ok(()) } else { Err(expired()) }
     }
@@ -189,7 +190,7 @@ impl Interactions {
             return Ok(Sent { id, delivered: false });
         }
         let (user, private_id) = (user.clone(), Some(id));
-        let context = Context { bot: sender, user, thread, message: None, is_command: false, root, private_id };
+        let context = Context { root, private_id, ..Context::new(sender, user, thread) };
         self.push_private(bot, (context, None), PrivateMessageOp::Created, Some(content)).await
     }
 
@@ -258,6 +259,7 @@ impl Interactions {
         op: FormOp,
         form: NewForm,
     ) -> Result<Sent, Refusal> {
+        check_version(&form.form.blocks, bot.router.version())?;
         let form = self.seals()?.form_view(context.clone(), id.clone(), form, self.now())?;
         let frame = members(&FormFrame { op, form, interaction_id: &interaction.to_string() })?;
         Ok(Sent { id, delivered: self.push(bot, (&context.user, Some(&device)), frame).await? })
@@ -301,7 +303,12 @@ impl Interactions {
         Ok(Sent { id, delivered })
     }
 
-    async fn push(&self, bot: Actor<'_>, to: (&UserId, Option<&DeviceId>), frame: Bytes) -> Result<bool, Refusal> {
+    pub(super) async fn push(
+        &self,
+        bot: Actor<'_>,
+        to: (&UserId, Option<&DeviceId>),
+        frame: Bytes,
+    ) -> Result<bool, Refusal> {
         if is_blocked(bot, &bot.identity.user, to.0).await? {
             return Ok(false);
         }
@@ -311,6 +318,7 @@ impl Interactions {
     /// Passes a private message through the send hook. As for a stored message, a replaced text drops the card.
     pub(super) async fn review(&self, bot: Actor<'_>, thread: ThreadId, content: Content) -> Result<Content, Refusal> {
         let card = content.card.as_ref().map(Card::to_json);
+        Card::check_version(card.as_deref(), bot.router.version())?;
         let proposed = Proposed {
             id: idempotency::Origin::minted().id,
             thread,
@@ -355,10 +363,10 @@ fn own_message(context: &Context) -> Result<MessageId, Refusal> {
     context.message.filter(|_| !context.is_command).ok_or_else(none)
 }
 
-/// Returns the thread, if the bot and the user are both members.
+/// Returns the thread, if the bot and the user are both members. After a shortcut, only the user must be one.
 async fn check_members(bot: Actor<'_>, context: &Context) -> Result<Thread, Refusal> {
     let Context { thread, user, .. } = context;
-    let (own, other) = tokio::try_join!(membership(bot, *thread, &context.bot), membership(bot, *thread, user))?;
+    let (own, other) = tokio::try_join!(membership(bot, *thread, context.sponsor()), membership(bot, *thread, user))?;
     other.and(own).ok_or_else(expired)
 }
 

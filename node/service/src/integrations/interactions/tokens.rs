@@ -24,11 +24,13 @@ messenger_proto::wire_struct! {
         2 => user: UserId,
         3 => thread: ThreadId,
         4 => message: Option<MessageId>,
-        /// `message` is the user's slash command, and not a message of the bot.
+        /// `message` is the user's slash command or the subject of a shortcut, and the token cannot change it.
         5 => is_command: bool,
         6 => root: Option<MessageId>,
         /// The private message that was clicked last.
         7 => private_id: Option<String>,
+        /// The chain began with a shortcut, so the bot need not be a member of the thread.
+        20 [AppSurfaces] => is_shortcut: bool,
     }
 }
 
@@ -99,7 +101,18 @@ impl Context {
             is_command: false,
             root: message.extras.as_ref().and_then(|extras| extras.sent.audience.root),
             private_id: None,
+            is_shortcut: false,
         }
+    }
+
+    /// A context that did not begin with a message.
+    pub(super) fn new(bot: UserId, user: UserId, thread: ThreadId) -> Self {
+        Self { bot, user, thread, message: None, is_command: false, root: None, private_id: None, is_shortcut: false }
+    }
+
+    /// The party whose membership gives the bot access to the thread.
+    pub(super) fn sponsor(&self) -> &UserId {
+        if self.is_shortcut { &self.user } else { &self.bot }
     }
 }
 
@@ -155,7 +168,7 @@ impl Seals {
 pub enum Origin {
     /// A click on a stored message.
     Message,
-    /// A slash command.
+    /// A slash command or a shortcut.
     Command,
     /// A click on the private message with this id.
     Private(String),
@@ -192,7 +205,7 @@ impl Interactions {
     pub fn grant(&self, token: &str) -> Result<Grant, Refusal> {
         let token: Token = self.seals()?.open(token, self.now()).ok_or_else(expired)?;
         let Token { context, device, issued_at, is_from_form, .. } = token;
-        let Context { bot, user, thread, message, is_command, root, private_id } = context;
+        let Context { bot, user, thread, message, is_command, root, private_id, .. } = context;
         let origin = match private_id {
             _ if is_from_form => Origin::Form,
             Some(id) => Origin::Private(id),
@@ -225,6 +238,7 @@ mod tests {
             is_command: false,
             root: None,
             private_id: Some("p".into()),
+            is_shortcut: false,
         };
         let token = Token {
             context,

@@ -5,7 +5,7 @@
 //! Invariants: a parsed manifest has a URL for everything that it receives over HTTP, none in Socket Mode, and the scope of each
 //! of its events. Parsing its own JSON returns the same manifest.
 
-use super::yaml;
+use super::{Surfaces, yaml};
 use crate::users::profiles::tidy;
 use messenger_proto::bot_commands::{
     BotCommand, COMMAND_DESCRIPTION_MAX, COMMAND_USAGE_MAX, COMMANDS_MAX, is_command_name,
@@ -26,6 +26,9 @@ const JOINS: &[EventType] = &[EventType::MemberAdded, EventType::ThreadCreated];
 
 /// Each supported event, the scopes of which it needs one, and the queued events that produce it.
 const EVENTS: &[(&str, &[&str], &[EventType])] = &[
+    ("app_home_opened", &[], &[]),
+    ("assistant_thread_started", &["assistant:write"], &[]),
+    ("assistant_thread_context_changed", &["assistant:write"], &[]),
     ("app_mention", &["app_mentions:read"], &[EventType::MessageCreated]),
     ("message.channels", &["channels:history"], MESSAGES),
     ("message.groups", &["groups:history"], MESSAGES),
@@ -53,9 +56,6 @@ const EVENTS: &[(&str, &[&str], &[EventType])] = &[
 
 /// The parts of a manifest that ask for behavior that does not exist here.
 const UNSUPPORTED: &[&str] = &[
-    "/features/app_home/home_tab_enabled",
-    "/features/assistant_view",
-    "/features/shortcuts",
     "/features/unfurl_domains",
     "/features/workflow_steps",
     "/functions",
@@ -95,6 +95,8 @@ struct Display {
 struct Features {
     bot_user: BotUser,
     slash_commands: Vec<SlashCommand>,
+    #[serde(flatten)]
+    surfaces: Surfaces,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -169,7 +171,7 @@ fn is_set(value: &Value) -> bool {
 }
 
 /// Tidies a text and shortens it to `limit` bytes.
-fn shortened(text: Option<&str>, limit: usize) -> Option<String> {
+pub(super) fn shortened(text: Option<&str>, limit: usize) -> Option<String> {
     let mut text = tidy(text?)?;
     text.truncate(text.floor_char_boundary(limit));
     tidy(&text)
@@ -211,7 +213,9 @@ impl Manifest {
                 "settings.event_subscriptions has the unknown member {name:?}. List events in bot_events."
             ));
         }
+        let surfaces = Surfaces::take(&mut value, &mut warnings);
         let mut manifest: Self = serde_path_to_error::deserialize(value).map_err(|error| error.to_string())?;
+        manifest.features.surfaces = surfaces;
         manifest.settle_names()?;
         manifest.settle_commands()?;
         manifest.settle_scopes(&mut warnings)?;
@@ -340,6 +344,12 @@ impl Manifest {
     #[must_use]
     pub fn commands(&self) -> &[SlashCommand] {
         &self.features.slash_commands
+    }
+
+    /// The app's Home tab, shortcuts and assistant.
+    #[must_use]
+    pub fn surfaces(&self) -> &Surfaces {
+        &self.features.surfaces
     }
 
     /// Whether the app receives everything through Socket Mode.

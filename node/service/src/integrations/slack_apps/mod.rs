@@ -11,6 +11,7 @@
 mod emails;
 mod management;
 mod manifest;
+mod surfaces;
 #[cfg(test)]
 mod tests;
 mod yaml;
@@ -18,6 +19,7 @@ mod yaml;
 pub use emails::EMAIL_SCOPE;
 pub use management::{AppManager, Credentials, SavedApp};
 pub use manifest::{Manifest, SlashCommand, TEXT_MAX};
+pub use surfaces::{Assistant, Surfaces};
 
 use crate::integrations::webhooks::{AppFailure, AppRequest, WebhookSender, sync};
 use messenger_base::auth::ApiKeyText;

@@ -17,6 +17,8 @@ features:
   app_home: {home_tab_enabled: false}
   shortcuts:
     - name: Start
+    - {name: File, type: message, callback_id: file}
+  assistant_view: {assistant_description: Ask, suggested_prompts: [{title: Hi, message: Hello}]}
   slash_commands:
     - command: /Deploy
       url: https://example.com/unused
@@ -28,7 +30,7 @@ settings:
   event_subscriptions:
     bot_events:
       - app_mention
-      - app_home_opened
+      - link_shared
   interactivity:
   socket_mode_enabled: true
 ";
@@ -37,13 +39,16 @@ settings:
 fn a_manifest_keeps_what_is_supported_and_reports_the_rest() {
     let (manifest, warnings) = Manifest::parse(YAML).unwrap();
     let expected = [
-        "features.shortcuts is not supported.",
+        "features.shortcuts[0] was omitted. It needs a name, a distinct callback_id, and the type global or message.",
         "The scope app_mentions:read was added, because app_mention requires it.",
-        "The event app_home_opened is not supported.",
+        "The event link_shared is not supported.",
     ];
     assert_eq!(warnings, expected);
     assert_eq!((manifest.bot_name(), manifest.urls().count()), ("Deploy Bot", 0));
     assert_eq!(manifest.queued_events(), [EventType::MessageCreated, EventType::CommandInvoked]);
+    let surfaces = manifest.surfaces();
+    assert_eq!((surfaces.has_home(), surfaces.shortcuts.len()), (false, 1));
+    assert_eq!(surfaces.assistant.as_ref().unwrap().suggested_prompts[0].message, "Hello");
     let command = manifest.bot_commands().remove(0);
     assert_eq!((command.name.as_str(), command.description.as_deref()), ("deploy", Some("true")));
     assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, Vec::new())));

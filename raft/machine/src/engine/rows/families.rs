@@ -167,6 +167,7 @@ families! {
     integrations::delivered_batch::DeliveredBatchKey => Corrected, // one per batch of successful deliveries, up to 200 per webhook
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
+    integrations::app_home::AppHomeKey => Prefix, // one per user and app that has published a Home tab for that user
     integrations::task::TaskKey => Prefix, // one per background task, 500 of a user at most
     integrations::task_part::TaskPartKey => Prefix, // one per part of a task's input or output
     integrations::user_tasks::UserTasksKey => Prefix, // one per user with tasks

@@ -54,6 +54,7 @@ families! {
     begun_thread: BegunThreadKey,
     reactions_seen: ReactionsSeenKey,
     sidebar: SidebarKey,
+    app_home: AppHomeKey,
     export: ExportKey,
     saved_message: SavedMessageKey,
     task: TaskKey,

@@ -5,6 +5,7 @@
 
 pub mod api_key;
 pub mod app;
+pub mod app_home;
 pub mod bot_commands;
 pub mod delivered_batch;
 pub mod delivery;

@@ -1,6 +1,7 @@
 //! Tests of integrations: webhooks, bots, apps, API keys and background tasks.
 
 pub(crate) mod api_keys;
+mod app_home;
 pub(crate) mod apps;
 pub(crate) mod bots;
 pub(crate) mod deliveries;

@@ -3,6 +3,7 @@
 //! Owns: `POST /v1/threads/{id}/messages/{id}/interactions` and `POST /v1/interactions`.
 //! Must not know: how an interaction is checked or reaches its bot.
 
+pub(crate) mod apps;
 pub(crate) mod responses;
 mod values;
 

@@ -73,6 +73,24 @@ pub(super) enum BotAction {
     CloseForms,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(inline)]
+pub(super) enum AppEventType {
+    HomeOpened,
+    MessagesOpened,
+    AssistantStarted,
+    ContextChanged,
+}
+
+impl FromJson for AppEventType {
+    fn from_json(value: &RawValue) -> Result<Self, Wrong> {
+        let word = text(value)?;
+        let unknown = "must be one of home_opened, messages_opened, assistant_started, context_changed";
+        Self::deserialize(StrDeserializer::<Error>::new(&word)).map_err(|_| unknown.into())
+    }
+}
+
 impl FromJson for UserAction {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
         let word = text(value)?;

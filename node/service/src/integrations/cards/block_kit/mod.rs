@@ -8,6 +8,7 @@
 mod attachments;
 mod read_blocks;
 mod read_elements;
+mod read_pickers;
 #[cfg(test)]
 mod tests;
 mod write;
@@ -122,4 +123,13 @@ pub fn form_from_slack(view: &Value, names: &dyn Names) -> Result<Form, Invalid>
     }
     let (title, blocks) = (plain(&view["title"]).unwrap_or_default(), Reader::new(names, true).blocks(view)?);
     Form { title, submit_label: plain(&view["submit"]), close_label: plain(&view["close"]), blocks }.checked()
+}
+
+/// Converts the view of a Home tab, which has the blocks of a form.
+///
+/// # Errors
+/// The view has an unsupported input, or exceeds a limit.
+pub fn home_from_slack(view: &Value, names: &dyn Names) -> Result<Form, Invalid> {
+    let blocks = Reader::new(names, true).blocks(view)?;
+    Form { title: "Home".to_owned(), submit_label: None, close_label: None, blocks }.checked()
 }

@@ -4,7 +4,7 @@
 //! Must not know: the syntax of Slack's text, or how a card is validated.
 
 use super::read_elements::{self, url_of};
-use super::{Names, items, list, plain, string, unless_blank};
+use super::{Names, items, list, plain, read_pickers, string, unless_blank};
 use messenger_archive::slack_markdown;
 use messenger_base::api::card::{
     Actions, Block, Context, ContextItem, Divider, ELEMENTS_MAX, Element, FIELDS_MAX, Field, Header, ITEMS_MAX, Input,
@@ -86,15 +86,19 @@ impl<'a> Reader<'a> {
                     at_most(block, "elements", ITEMS_MAX)?.iter().filter_map(|it| self.item(it)).collect();
                 (!items.is_empty()).then_some(Block::Context(Context { id, items }))
             }
-            ("actions", _) => {
+            ("actions" | "context_actions", _) => {
                 let elements: Vec<_> =
-                    at_most(block, "elements", ELEMENTS_MAX)?.iter().filter_map(read_elements::action).collect();
+                    at_most(block, "elements", ELEMENTS_MAX)?.iter().filter_map(|it| self.action(it)).collect();
                 (!elements.is_empty()).then_some(Block::Actions(Actions { id, elements }))
             }
-            ("input", _) if self.is_form => Some(Block::Input(input(id, block)?)),
+            ("input", _) if self.is_form => Some(Block::Input(input(id, block, self.names)?)),
             (_, Some(picture)) => Some(Block::Picture(PictureBlock { id, picture, title: plain(&block["title"]) })),
             _ => unless_empty(Section { id, text: self.markdown(&json!({ "blocks": [block] })), ..Section::default() }),
         })
+    }
+
+    fn action(&self, element: &Value) -> Option<Element> {
+        read_elements::action(element).or_else(|| read_pickers::action(element, self.names))
     }
 
     fn section(&self, id: String, block: &Value) -> Result<Section, Invalid> {
@@ -103,7 +107,7 @@ impl<'a> Reader<'a> {
             id,
             text: self.text(&block["text"]),
             fields: texts.map(|text| Field { title: None, text, wide: false }).collect(),
-            accessory: read_elements::action(&block["accessory"]),
+            accessory: self.action(&block["accessory"]),
             picture: image(&block["accessory"]),
         })
     }
@@ -119,8 +123,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn input(id: String, block: &Value) -> Result<Input, Invalid> {
-    let element: Option<Element> = read_elements::input(&block["element"]);
+fn input(id: String, block: &Value, names: &dyn Names) -> Result<Input, Invalid> {
+    let element = read_elements::input(&block["element"]).or_else(|| read_pickers::input(&block["element"], names));
     Ok(Input {
         id,
         label: plain(&block["label"]).unwrap_or_else(|| "-".to_owned()),

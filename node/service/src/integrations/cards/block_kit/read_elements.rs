@@ -16,11 +16,11 @@ pub(super) fn url_of(url: &Value) -> Option<String> {
     is_link(&url).then_some(url)
 }
 
-fn count(value: &Value) -> Option<u32> {
+pub(super) fn count(value: &Value) -> Option<u32> {
     value.as_u64().and_then(|count| count.try_into().ok())
 }
 
-fn id_of(element: &Value) -> String {
+pub(super) fn id_of(element: &Value) -> String {
     string(&element["action_id"]).to_owned()
 }
 
@@ -78,7 +78,7 @@ pub(super) fn input(element: &Value) -> Option<Element> {
     }))
 }
 
-fn confirm(confirm: &Value) -> Option<Confirm> {
+pub(super) fn confirm(confirm: &Value) -> Option<Confirm> {
     Some(Confirm {
         title: plain(&confirm["title"]),
         text: plain(&confirm["text"]).or_else(|| plain(&confirm["title"]))?,
@@ -116,7 +116,7 @@ fn menu(element: &Value) -> Option<Menu> {
     (!menu.options.is_empty()).then_some(menu)
 }
 
-fn option(option: &Value, has_links: bool) -> Option<MenuOption> {
+pub(super) fn option(option: &Value, has_links: bool) -> Option<MenuOption> {
     let label = plain(&option["text"])?;
     Some(MenuOption {
         value: scalar(&option["value"]).unwrap_or_else(|| label.clone()),

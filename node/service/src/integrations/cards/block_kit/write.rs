@@ -1,12 +1,12 @@
 //! Cards, forms and submitted values as Slack's objects.
 //!
 //! Owns: their JSON.
-//! Must not know: the syntax of Slack's text, which the caller supplies.
+//! Must not know: the syntax of Slack's text, which the caller supplies, or Slack's ids; the caller translates those of pickers.
 //! Invariants: an absent member is omitted, except in the state of an element, where Slack uses null.
 
 use messenger_base::api::card::{
-    Block, Button, ButtonStyle, Card, Confirm, ContextItem, Element, Field, Form, Menu, MenuOption, MenuStyle, Picture,
-    Section, TextFormat,
+    Block, Button, ButtonStyle, Card, Confirm, ContextItem, Element, Field, Form, Menu, MenuOption, MenuStyle, Picker,
+    PickerSource, Picture, Section, TextFormat,
 };
 use serde_json::{Value, json};
 
@@ -57,12 +57,39 @@ pub fn element_state(element: &Element, values: &[String]) -> Value {
         Element::Button(it) => pruned(json!({
             "type": kind, "text": label(&it.label), "value": it.value, "style": it.style.map(style), "url": it.url,
         })),
+        Element::Menu(menu) if menu.style == Some(MenuStyle::Feedback) => {
+            let button = chosen(menu, values).pop().unwrap_or_default();
+            json!({ "type": kind, "text": button["text"], "value": value })
+        }
+        Element::Picker(picker) => {
+            let (name, ids) = picked(picker, "selected", values);
+            json!({ "type": kind, name: ids })
+        }
+        Element::DateTime(_) => json!({ "type": kind, "selected_date_time": value.and_then(|text| seconds(text)) }),
         Element::Menu(menu) if menu.multiple => json!({ "type": kind, "selected_options": chosen(menu, values) }),
         Element::Menu(menu) => json!({ "type": kind, "selected_option": chosen(menu, values).first() }),
         Element::Date(_) => json!({ "type": kind, "selected_date": value }),
         Element::Text(it) if it.format == Some(TextFormat::Time) => json!({ "type": kind, "selected_time": value }),
         Element::Text(_) | Element::Number(_) => json!({ "type": kind, "value": value }),
     }
+}
+
+/// The name and the value of the member that has a picker's ids, such as `selected_users`.
+fn picked(picker: &Picker, prefix: &str, ids: &[String]) -> (String, Value) {
+    let noun = match picker.source {
+        PickerSource::Users => "user",
+        PickerSource::Channels => "channel",
+        PickerSource::Conversations => "conversation",
+    };
+    if picker.multiple {
+        (format!("{prefix}_{noun}s"), json!(ids))
+    } else {
+        (format!("{prefix}_{noun}"), json!(ids.first()))
+    }
+}
+
+fn seconds(instant: &str) -> Option<i64> {
+    instant.parse().ok().map(jiff::Timestamp::as_second)
 }
 
 /// Removes the members of an object that are null or an empty array.
@@ -113,7 +140,8 @@ fn block(block: &Block, mrkdwn: Mrkdwn<'_>) -> Option<Value> {
         Block::Divider(_) => json!({ "type": "divider" }),
         Block::Actions(actions) => {
             let elements: Vec<Value> = actions.elements.iter().map(element).collect();
-            json!({ "type": "actions", "elements": elements })
+            let has_feedback = elements.iter().any(|element| element["type"] == "feedback_buttons");
+            json!({ "type": if has_feedback { "context_actions" } else { "actions" }, "elements": elements })
         }
         Block::Input(input) => json!({
             "type": "input", "label": label(&input.label), "hint": input.hint.as_deref().map(label),
@@ -145,6 +173,7 @@ fn type_of(element: &Element) -> &'static str {
             Some(MenuStyle::Overflow) => "overflow",
             Some(MenuStyle::Checkboxes) => "checkboxes",
             Some(MenuStyle::Radio) => "radio_buttons",
+            Some(MenuStyle::Feedback) => "feedback_buttons",
         },
         Element::Text(input) => match input.format {
             None => "plain_text_input",
@@ -154,6 +183,15 @@ fn type_of(element: &Element) -> &'static str {
         },
         Element::Number(_) => "number_input",
         Element::Date(_) => "datepicker",
+        Element::DateTime(_) => "datetimepicker",
+        Element::Picker(picker) => match (picker.source, picker.multiple) {
+            (PickerSource::Users, false) => "users_select",
+            (PickerSource::Users, true) => "multi_users_select",
+            (PickerSource::Channels, false) => "channels_select",
+            (PickerSource::Channels, true) => "multi_channels_select",
+            (PickerSource::Conversations, false) => "conversations_select",
+            (PickerSource::Conversations, true) => "multi_conversations_select",
+        },
     }
 }
 
@@ -178,6 +216,15 @@ fn element(element: &Element) -> Value {
             (object, it.placeholder.as_deref())
         }
         Element::Date(it) => (json!({ "initial_date": it.initial }), it.placeholder.as_deref()),
+        Element::DateTime(it) => (json!({ "initial_date_time": it.initial.as_deref().and_then(seconds) }), None),
+        Element::Picker(it) => {
+            let (name, ids) = picked(it, "initial", &it.initial);
+            let object = json!({
+                name: ids, "max_selected_items": it.max_selected, "confirm": it.confirm.as_ref().map(confirm),
+                "default_to_current_conversation": it.default_to_current.then_some(true),
+            });
+            (object, it.placeholder.as_deref())
+        }
     };
     object["type"] = json!(type_of(element));
     object["action_id"] = json!(element.id());
@@ -211,6 +258,9 @@ fn confirm(confirm: &Confirm) -> Value {
 
 fn menu(menu: &Menu) -> Value {
     let (options, initial): (Vec<Value>, _) = (menu.options.iter().map(option).collect(), chosen(menu, &menu.initial));
+    if menu.style == Some(MenuStyle::Feedback) {
+        return json!({ "positive_button": options.first(), "negative_button": options.last() });
+    }
     let (one, several) = if menu.multiple { (None, Some(&initial)) } else { (initial.first(), None) };
     json!({
         "options": options, "initial_option": one, "initial_options": several, "max_selected_items": menu.max_selected,
