@@ -149,6 +149,7 @@ features! {
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
         AppSurfaces: "Slack apps have a Home tab, shortcuts and assistant threads, and cards have pickers and feedback buttons.",
         SafeGrowth: "In a cluster of two nodes, all shards move to the first node, and the second keeps a copy of each.",
+        LargeClusters: "With more than eight nodes, nodes relay the cluster metadata, and deletions notify only the nodes that need them.",
         ReplicaCount: "Operators can change the number of replicas with `messenger cluster replicas`.",
         BundledCommands: "Nodes forward the commands that wait for one shard in a single call.",
         ZoneLocalStreams: "In a cluster of more than six nodes, a node receives events from a replica in its own zone.",

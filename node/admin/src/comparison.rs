@@ -16,7 +16,7 @@ use messenger_proto::ids::{LogIndex, NodeId, ShardId};
 use messenger_proto::rpc::{NodeCall, NodeStatus, ReplicaRole, RowsAnswer, RowsQuery, StatusQuery};
 use messenger_raft::blocking;
 use messenger_raft::types::META_GROUP;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
@@ -80,7 +80,8 @@ impl Verdict {
     }
 }
 
-/// This node's part in comparing replicas: it hashes its own when asked, and has them compared while it leads the meta group.
+/// This node's part in comparing replicas: it hashes its own on request. The meta group's leader compares all shards, except in a
+/// large cluster, where each shard's leader compares its own.
 pub struct Comparison {
     context: Opaque<AdminContext>,
     /// By shard, the rows that were hashed last, or are being hashed.
@@ -137,17 +138,35 @@ impl Comparison {
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tick.tick().await;
-            if self.context.host.group(META_GROUP).is_some_and(|meta| meta.leads()) {
-                self.compare().await;
-            } else {
-                lock(&self.verdicts).clear();
-            }
+            let (shards, nodes) = self.scope();
+            lock(&self.verdicts).retain(|shard, _| shards.contains(shard));
+            self.compare(&shards, &nodes).await;
         }
     }
 
-    async fn compare(&self) {
-        let (answers, _) = self.context.ask_all::<NodeStatus>(|_| NodeCall::Status(StatusQuery {})).await;
-        for (shard, look) in look(&answers) {
+    /// The shards that this node compares, and the nodes to query for them.
+    fn scope(&self) -> (BTreeSet<ShardId>, Vec<NodeId>) {
+        let (host, record) = (&self.context.host, self.context.record.borrow().clone());
+        let (mut shards, mut nodes) = (BTreeSet::new(), BTreeSet::new());
+        if record.is_large() {
+            for replica in host.replicas() {
+                if let Some(shard) = replica.group().shard().filter(|_| replica.leads()) {
+                    shards.insert(shard);
+                    nodes.extend(replica.members().0.voters);
+                }
+            }
+        } else if host.group(META_GROUP).is_some_and(|meta| meta.leads()) {
+            shards.extend(record.shards.iter().map(|placed| placed.shard));
+            nodes.extend(record.present().map(|node| node.id));
+        }
+        (shards, nodes.into_iter().collect())
+    }
+
+    async fn compare(&self, shards: &BTreeSet<ShardId>, nodes: &[NodeId]) {
+        let (answers, _) = self.context.ask::<NodeStatus>(nodes, |_| NodeCall::Status(StatusQuery {})).await;
+        let mut looks = look(&answers);
+        looks.retain(|shard, _| shards.contains(shard));
+        for (shard, look) in looks {
             let (at, nodes) = match look {
                 Look::Unknown => continue,
                 Look::Same => {

@@ -119,6 +119,7 @@ pub fn start(
     let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
     spawn(stop.clone().run_until_cancelled_owned(digests));
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
+    spawn(stop.clone().run_until_cancelled_owned(realtime.clone().renew_attached()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
     let folded = metrics.clone();
     spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
@@ -143,7 +144,6 @@ pub fn start(
     ];
     let Shared { audit, rates, authenticator, origins, accounts, .. } = shared;
     let (limits, mailer, pusher) = (node.limits.clone(), node.mailer.clone(), node.pusher.clone());
-    let believed = realtime.clone();
     let media = node.media.clone();
     let in_force = InForce {
         limits,
@@ -158,7 +158,7 @@ pub fn start(
         pusher,
         media,
         gateway,
-        realtime: believed,
+        realtime: realtime.clone(),
         settings: Arc::clone(&node.settings),
     };
     Ok(Serving { realtime, audit, in_force, traces, stop, tasks })
@@ -221,7 +221,7 @@ impl Shared {
         let clock = node.clock.clone();
         // Nobody's token has run out because this node's clock is wrong.
         let clock: auth::Clock = Arc::new(move || clock.agreed());
-        let others = Others { transport: node.transport.clone(), record: node.host.record(), this: node.host.node() };
+        let others = Others { transport: node.transport.clone(), router: node.router.clone() };
         let authenticator = Arc::new(Authenticator::new(keys, Arc::clone(&clock)));
         let rates = Rates::new(&config.rate_limits, &config.proxies, Arc::clone(&clock));
         let (believed, router) = (Arc::clone(&authenticator), node.router.clone());

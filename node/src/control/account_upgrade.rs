@@ -77,7 +77,11 @@ impl AccountUpgrade {
         let key_ids = self.accounts.totp_keys().ids();
         last.take_if(|last| last.key_ids != key_ids || last.at.elapsed() >= REPEAT_EVERY);
         let Some(key_id) = key_ids.first().copied().filter(|_| last.is_none()) else { return Ok(()) };
-        let reports = collect(&self.transport, state).await;
+        let reports = if state.is_large() {
+            self.transport.handler().gossip().settings()
+        } else {
+            collect(&self.transport, state).await
+        };
         let is_majority = 2 * reports.len() > state.present().count();
         // The comparison of settings logs a difference.
         if !is_majority || differences(&reports, state).iter().any(|found| found.setting == ENCRYPTION_KEYS) {

@@ -1,14 +1,17 @@
 //! Connects gossip to this node's replicas and links.
 //!
-//! Owns: when gossip starts, and how its calls are sent.
+//! Owns: when gossip starts, what this node publishes, and how its calls are sent.
 //! Must not know: which nodes are called, or how reports are merged.
 //! Invariants: no call is made before version 9 is active, because an earlier release would reject it as malformed.
 
+use super::statuses::summary;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::feature::Feature;
 use messenger_proto::rpc::{GossipExchange, LedShard, NodeCall};
 use messenger_proto::wire::Wire;
 use messenger_raft::group::replica::Replica;
+use messenger_raft::types::META_GROUP;
+use tokio::time::Instant;
 
 /// Runs gossip from the activation of version 9 until the node stops.
 pub async fn follow(transport: NodeTransport) {
@@ -21,7 +24,16 @@ pub async fn follow(transport: NodeTransport) {
         transport.check_suspected_nodes();
         let members = record.borrow().present().map(|node| node.id).collect();
         let led = |replica: &Replica| Some(LedShard { shard: replica.group().shard()?, term: replica.leading_term()? });
-        (members, handler.host().replicas().iter().filter_map(led).collect())
+        let leads: Vec<LedShard> = handler.host().replicas().iter().filter_map(led).collect();
+        if record.borrow().is_large() {
+            let has_relay = handler.host().group(META_GROUP).is_some_and(|meta| meta.has_relay());
+            handler.gossip().publish_status(Some(summary(handler.status())), has_relay);
+            handler.holders().track(&leads, Instant::now());
+        } else {
+            handler.gossip().publish_status(None, false);
+            handler.holders().track(&[], Instant::now());
+        }
+        (members, leads)
     };
     let call = |node, request| async move {
         GossipExchange::decode_from(transport.tell(node, NodeCall::Gossip(request)).await.ok()?).ok()

@@ -8,13 +8,14 @@
 //! more, and it was stopped before they were asked.
 
 use super::failure_detector::FailureDetector;
+use super::{move_plan, statuses};
 use futures_util::future::join_all;
 use messenger_base::rpc::meta::MetaClient;
 use messenger_base::rpc::observed::observed;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{ClusterState, MetaCommand, NodeState, ShardPlacement};
-use messenger_proto::rpc::{GroupMembers, MembersQuery, NodeCall, NodeStatus, StatusQuery};
+use messenger_proto::rpc::{GroupMembers, MembersQuery, NodeCall};
 use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::group::balance::Voter;
@@ -23,8 +24,8 @@ use messenger_raft::group::host::HostError;
 use messenger_raft::group::replica::Replica;
 use messenger_raft::setting::Setting;
 use messenger_raft::types::META_GROUP;
-use messenger_router::placement::plan::{self, Caps, Observed, Silent};
-use std::collections::{BTreeMap, BTreeSet};
+use messenger_router::placement::plan::{self, Caps, Silent};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
@@ -62,7 +63,7 @@ impl Moves {
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tick.tick().await;
-            self.host.steer_meta().await;
+            self.host.steer_meta(|| self.transport.handler().gossip().relay_reports()).await;
             if self.host.must_steer()
                 && let Some(record) = self.record().await
             {
@@ -155,7 +156,7 @@ impl Moves {
         }
     }
 
-    /// Who answers this node as the meta group's leader, itself among them; `None` if it is not.
+    /// The nodes that follow the meta log, directly or through a relay, including this one. `None` unless this node is the leader.
     fn heard(&self) -> Option<BTreeSet<NodeId>> {
         // One that is cut off takes itself for the leader still, and all others for silent.
         let leads = |meta: &Replica| meta.leads() && meta.status().leader == Some(self.host.node());
@@ -163,7 +164,8 @@ impl Moves {
         let answered = |node: &Voter| node.silence_ms.is_some_and(|silence| silence <= SILENCE_MAX_MS);
         let (_, known) = meta.members();
         let others = known.iter().filter(|node| answered(node)).map(|node| node.node);
-        Some(others.chain([self.host.node()]).collect())
+        let relayed = self.transport.handler().gossip().relay_reports().relayed;
+        Some(others.chain(relayed).chain([self.host.node()]).collect())
     }
 
     async fn decide(&self, command: MetaCommand) {
@@ -184,23 +186,27 @@ impl Moves {
                 return true;
             }
         };
-        let observed = self.observe(record).await;
+        let query = |nodes: BTreeSet<NodeId>| statuses::query(&self.transport, nodes);
+        let reported = if record.is_large() {
+            self.transport.handler().gossip().statuses()
+        } else {
+            let all = record.present().map(|node| node.id).collect();
+            query(all).await
+        };
+        let observed = observed(reported.values().cloned());
         let moves = |placed: &ShardPlacement| plan::in_flight(record, placed, observed.get(&placed.shard));
         // Also the last ones are watched until they have arrived.
         if plan::is_reached(record, &target) && !record.shards.iter().any(moves) {
             return true;
         }
-        let Some(plan) = plan::next(record, &target, &observed, silent, self.caps.get()) else { return false };
+        let plan = if record.is_large() {
+            move_plan::verified(record, &target, &reported, silent.clone(), self.caps.get(), query).await
+        } else {
+            plan::next(record, &target, &observed, silent, self.caps.get())
+        };
+        let Some(plan) = plan else { return false };
         self.decide(record.placement_change(plan.shards, plan.replication)).await;
         false
-    }
-
-    /// What the leaders say of their groups.
-    async fn observe(&self, record: &ClusterState) -> BTreeMap<ShardId, Observed> {
-        let present = record.nodes.iter().filter(|node| node.state != NodeState::Removed);
-        let ask = |node: NodeId| async move { self.ask(node, NodeCall::Status(StatusQuery {})).await };
-        let answers: Vec<Option<NodeStatus>> = join_all(present.map(|node| ask(node.id))).await;
-        observed(answers.into_iter().flatten())
     }
 }
 

@@ -13,20 +13,25 @@ use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
 use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
-use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, NodeCall, NoticeCall, PushFrame, RateBalances, RateUsage, RegisterConnection, RowsAnswer,
-    RowsQuery, SessionCall, SessionOutcome,
+    ForgetDevice, ForgetUser, Holders, HoldersQuery, NodeCall, NoticeCall, PushFrame, RateBalances, RateUsage,
+    RegisterConnection, RowsAnswer, RowsQuery, SessionCall, SessionOutcome,
 };
+use messenger_proto::slot::Slot;
+use messenger_proto::wire::Wire;
 use messenger_realtime::{NodeCaller, Realtime};
+use messenger_router::Router;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Peers;
 use std::pin::Pin;
 use std::sync::Arc;
-use tokio::sync::watch;
+use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
+
+/// How long a shard's leader may take to list a user's holders, in addition to two round trips.
+const HOLDERS_WITHIN: Duration = Duration::from_millis(300);
 
 /// What other nodes can ask of this one.
 #[derive(Default)]
@@ -173,37 +178,46 @@ impl Sessions for NodeSessions {
     }
 }
 
-/// Tells the other nodes of the cluster.
+/// Notifies other nodes of deletions and suspensions.
 pub struct Others {
-    /// The way to them.
+    /// Sends the calls.
     pub transport: NodeTransport,
-    /// Who they are.
-    pub record: watch::Receiver<Arc<ClusterState>>,
-    /// This node.
-    pub this: NodeId,
+    /// Provides the cluster record and the shards' leaders.
+    pub router: Router,
 }
 
 impl Others {
-    fn tell_all(&self, call: NodeCall) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
-        let nodes: Vec<NodeId> = {
-            let record = self.record.borrow();
-            let others = record.nodes.iter().filter(|node| node.id != self.this && node.state != NodeState::Removed);
-            others.map(|node| node.id).collect()
-        };
-        Box::pin(async move {
-            let tell = |node| self.transport.tell(node, call.clone());
-            join_all(nodes.into_iter().map(tell)).await.iter().all(Result::is_ok)
-        })
+    /// Sends a call to every node that may rely on the user's status, and returns whether all of them confirmed it.
+    async fn notify(&self, user: UserId, call: NodeCall) -> bool {
+        let record = self.router.watch_record().borrow().clone();
+        let holders = if record.is_large() { self.holders(user).await } else { None };
+        let mut nodes = holders.unwrap_or_else(|| record.present().map(|node| node.id).collect());
+        nodes.retain(|node| *node != self.transport.this() && !record.was_removed(*node));
+        let tell = |node| self.transport.tell(node, call.clone());
+        join_all(nodes.into_iter().map(tell)).await.iter().all(Result::is_ok)
+    }
+
+    /// The nodes that cache the user's status or have the user's connections. `None` if the shard's leader cannot list them all.
+    async fn holders(&self, user: UserId) -> Option<Vec<NodeId>> {
+        let shard = self.router.shard_of(Slot::of_user(&user));
+        let deadline = Instant::now() + HOLDERS_WITHIN + 2 * self.router.round_trip();
+        let call = self.transport.tell(self.router.leader_of(shard)?, NodeCall::Holders(HoldersQuery { shard, user }));
+        let holders = Holders::decode_from(timeout_at(deadline, call).await.ok()?.ok()?).ok()?;
+        holders.is_complete.then_some(holders.nodes)
     }
 }
 
 impl Peers for Others {
+    fn local(&self) -> NodeId {
+        self.transport.this()
+    }
+
     fn forget_device(&self, device: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
-        self.tell_all(NodeCall::ForgetDevice(device))
+        Box::pin(self.notify(device.user.clone(), NodeCall::ForgetDevice(device)))
     }
 
     fn forget_user(&self, user: ForgetUser) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
-        self.tell_all(NodeCall::ForgetUser(user))
+        Box::pin(self.notify(user.user.clone(), NodeCall::ForgetUser(user)))
     }
 }
 

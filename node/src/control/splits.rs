@@ -6,6 +6,7 @@
 //! stopped, and two drivers at once are harmless; the record changes only after the parent's log has decided.
 
 use super::moves::Moves;
+use super::statuses::{self, Statuses, hosts_of};
 use futures_util::future::join_all;
 use messenger_base::metric_names::SPLITS;
 use messenger_base::rpc::meta::MetaClient;
@@ -13,9 +14,7 @@ use messenger_base::rpc::transport::NodeTransport;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{BeginSplit, ClusterState, EndSplit, MetaCommand};
-use messenger_proto::rpc::{NodeCall, NodeStatus, StatusQuery};
-use messenger_proto::split::{SPLITS_MAX, Split};
-use messenger_proto::wire::Wire;
+use messenger_proto::split::Split;
 use messenger_raft::group::host::Host;
 use messenger_raft::setting::Setting;
 use messenger_raft::types::META_GROUP;
@@ -24,11 +23,11 @@ use messenger_router::placement::auto_split::{self, AutoSplit, Choice, Threshold
 use messenger_router::placement::splits::{Step, next_step, preparation};
 use messenger_service::cluster::splits::Parent;
 use metrics::counter;
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 /// The time between two checks of a split in progress. It also bounds how late a new meta leader finishes a committed split.
 const STEP_EVERY: Duration = Duration::from_millis(50);
@@ -38,8 +37,8 @@ const PROGRESS_EVERY: Duration = Duration::from_millis(200);
 const GROW_EVERY: Duration = Duration::from_secs(1);
 /// The time between two checks of the shards' sizes and loads.
 const SAMPLE_EVERY: Duration = Duration::from_secs(5);
-/// How long a node may take to report its status.
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// The most candidates for a split whose nodes are queried in one check of a large cluster.
+const CANDIDATES_MAX: usize = 4;
 /// How long a shard or the meta group may take for one step.
 const STEP_WITHIN: Duration = Duration::from_secs(5);
 /// No automatic split begins for this long after a cancellation, or the cancelled split would restart at once.
@@ -68,12 +67,19 @@ async fn change_or_pause(records: &mut watch::Receiver<Arc<ClusterState>>, pause
     }
 }
 
+fn warn_rarely(warned: &mut Instant, split: Split, refusal: &Refusal) {
+    if warned.elapsed() >= WARN_EVERY {
+        tracing::warn!(shard = %split.parent, %refusal, "a step of a split failed; retrying");
+        *warned = Instant::now();
+    }
+}
+
 fn present_except(record: &ClusterState, except: &[NodeId]) -> Vec<NodeId> {
     record.present().map(|node| node.id).filter(|node| !except.contains(node)).collect()
 }
 
 /// Whether a shard's leader is among the nodes that reported, and all of its voters are on `placed`.
-fn is_in_place(shard: ShardId, placed: &[NodeId], statuses: &BTreeMap<NodeId, NodeStatus>) -> bool {
+fn is_in_place(shard: ShardId, placed: &[NodeId], statuses: &Statuses) -> bool {
     let replicas = statuses.values().flat_map(|status| &status.replicas).filter(|it| it.shard == Some(shard));
     let mut groups = replicas.filter_map(|replica| replica.members.as_ref()).peekable();
     groups.peek().is_some() && groups.flat_map(|it| &it.voters).all(|node| placed.contains(node))
@@ -86,10 +92,9 @@ impl Splits {
         Self { host, transport, meta, router, thresholds }
     }
 
-    /// Runs for as long as the node does. Each position among the splits has a separate loop, so a shard that does not respond
-    /// delays no earlier split.
+    /// Runs for as long as the node does. The oldest split has a separate loop, so the shard of a later one cannot delay it.
     pub(crate) async fn drive(&self) {
-        tokio::join!(self.choose(), join_all((0..SPLITS_MAX).map(|position| self.advance(position))));
+        tokio::join!(self.choose(), self.measure(), self.advance_oldest(), self.prepare_later());
     }
 
     fn leads(&self) -> bool {
@@ -111,8 +116,13 @@ impl Splits {
             }
             let mut pause = SAMPLE_EVERY;
             if self.leads() && auto_split::is_enabled(&record) && Instant::now() >= rests_until {
-                let statuses = self.statuses(&present_except(&record, &[])).await;
-                if let Some(choice) = policy.choose(&record, &statuses, self.thresholds.get(), started.elapsed())
+                let choice = if record.is_large() {
+                    self.choose_from_gossip(&record).await
+                } else {
+                    let statuses = self.statuses(&present_except(&record, &[])).await;
+                    policy.choose(&record, &statuses, self.thresholds.get(), started.elapsed())
+                };
+                if let Some(choice) = choice
                     // A split may have been cancelled meanwhile.
                     && !records.has_changed().unwrap_or(true)
                 {
@@ -128,25 +138,75 @@ impl Splits {
         }
     }
 
-    /// Executes the steps of whichever split is at this position among those in progress.
-    async fn advance(&self, position: usize) {
+    /// The best split that gossip suggests and that the shard's nodes confirm.
+    async fn choose_from_gossip(&self, record: &ClusterState) -> Option<Choice> {
+        let gossip = self.transport.handler().gossip();
+        let candidates = auto_split::candidates(record, &gossip.statuses(), &gossip.overloads());
+        for choice in candidates.into_iter().take(CANDIDATES_MAX) {
+            let placed = record.shards.get(choice.parent.0 as usize)?;
+            if auto_split::is_settled(record, placed, &self.statuses(&placed.replicas).await) {
+                return Some(choice);
+            }
+        }
+        None
+    }
+
+    /// In a large cluster, publishes which of the shards that this node leads are too large or too busy.
+    async fn measure(&self) {
+        let (mut records, handler, started) = (self.host.record(), self.transport.handler(), Instant::now());
+        let is_needed = |record: &Arc<ClusterState>| record.auto_split && record.is_large();
+        let mut policy = AutoSplit::default();
+        while let Ok(record) = records.wait_for(is_needed).await.map(|record| Arc::clone(&record)) {
+            let own = Statuses::from([(self.host.node(), handler.status())]);
+            let overloads = policy.overloads(&record, &own, self.thresholds.get(), started.elapsed());
+            handler.gossip().publish_overloads(overloads);
+            sleep(SAMPLE_EVERY).await;
+            if !is_needed(&records.borrow()) {
+                policy = AutoSplit::default();
+                handler.gossip().publish_overloads(Vec::new());
+            }
+        }
+    }
+
+    /// Executes the steps of the oldest split in progress.
+    async fn advance_oldest(&self) {
         let (mut records, mut warned) = (self.host.record(), Instant::now());
-        let has_split = |record: &Arc<ClusterState>| record.splits_in_progress().count() > position;
+        let has_split = |record: &Arc<ClusterState>| record.splitting.is_some();
         while let Ok(record) = records.wait_for(has_split).await.map(|record| Arc::clone(&record)) {
             let mut pause = STEP_EVERY;
             if self.leads()
-                && let Some(parent) = Parent::all(&self.router, &record).get(position)
+                && let Some(parent) = Parent::all(&self.router, &record).first()
             {
                 match self.step(&record, parent).await {
                     Ok(next) => pause = next,
-                    Err(refusal) if warned.elapsed() >= WARN_EVERY => {
-                        tracing::warn!(shard = %parent.split.parent, %refusal, "a step of a split failed; retrying");
-                        warned = Instant::now();
-                    }
-                    Err(_) => {}
+                    Err(refusal) => warn_rarely(&mut warned, parent.split, &refusal),
                 }
             }
             change_or_pause(&mut records, pause).await;
+        }
+    }
+
+    /// Starts the copies of the later splits. A started one can only be aborted until it is the oldest, so each round checks just
+    /// one of those, however many there are.
+    async fn prepare_later(&self) {
+        let (mut records, mut warned, mut started) = (self.host.record(), Instant::now(), VecDeque::<Split>::new());
+        let has_splits = |record: &Arc<ClusterState>| !record.concurrent_splits.is_empty();
+        while let Ok(record) = records.wait_for(has_splits).await.map(|record| Arc::clone(&record)) {
+            if self.leads() {
+                started.retain(|split| record.concurrent_splits.contains(split));
+                started.pop_front();
+                let mut parents = Parent::all(&self.router, &record);
+                parents.retain(|parent| record.splitting != Some(parent.split) && !started.contains(&parent.split));
+                let steps: Vec<_> = parents.iter().map(|parent| self.step(&record, parent)).collect();
+                let results = join_all(steps).await;
+                for (parent, result) in parents.iter().zip(results) {
+                    match result {
+                        Ok(_) => started.push_back(parent.split),
+                        Err(refusal) => warn_rarely(&mut warned, parent.split, &refusal),
+                    }
+                }
+            }
+            change_or_pause(&mut records, PROGRESS_EVERY).await;
         }
     }
 
@@ -191,17 +251,18 @@ impl Splits {
         let mut statuses = self.statuses(placed).await;
         if !is_in_place(split.parent, placed, &statuses) {
             // During a move, the leader and other voters can be on any node.
-            statuses.extend(self.statuses(&present_except(record, placed)).await);
+            let mut others = present_except(record, placed);
+            if record.is_large() {
+                let hosts = hosts_of(&self.transport.handler().gossip().statuses(), split.parent);
+                others.retain(|node| hosts.contains(node));
+            }
+            statuses.extend(self.statuses(&others).await);
         }
         preparation(split, &statuses).is_complete
     }
 
     /// The reports of the nodes that respond in time.
-    async fn statuses(&self, nodes: &[NodeId]) -> BTreeMap<NodeId, NodeStatus> {
-        let ask = |node: NodeId| async move {
-            let answer = timeout(ANSWER_WITHIN, self.transport.tell(node, NodeCall::Status(StatusQuery {}))).await;
-            Some((node, NodeStatus::decode_from(answer.ok()?.ok()?).ok()?))
-        };
-        join_all(nodes.iter().copied().map(ask)).await.into_iter().flatten().collect()
+    async fn statuses(&self, nodes: &[NodeId]) -> Statuses {
+        statuses::query(&self.transport, nodes.iter().copied().collect()).await
     }
 }

@@ -10,5 +10,6 @@ pub mod redundancy;
 pub mod restore;
 #[cfg(feature = "rpc")]
 pub mod rpc;
+mod size;
 pub mod slot;
 pub mod split;

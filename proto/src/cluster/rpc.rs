@@ -8,11 +8,13 @@ mod connections;
 mod gossip;
 mod leases;
 mod notices;
+mod revocations;
 
 pub use self::connections::{CallEndpoint, Handover, LocateUser, PushFrame};
-pub use self::gossip::{GossipExchange, LedShard, NodeReport, ReportVersion};
+pub use self::gossip::{GossipExchange, LedShard, NodeReport, Overload, ReportVersion};
 pub use self::leases::{LeaseOutcome, LeaseUpdate};
 pub use self::notices::{KnownPresence, NoticeCall, Notices, NumberedNotice, ReplayNotices};
+pub use self::revocations::{ForgetDevice, ForgetUser, Holders, HoldersQuery};
 
 use crate::audit::{AuditQuery, SendersQuery};
 use crate::command::{Command, CommandResult, Reply};
@@ -169,6 +171,8 @@ crate::wire_enum! {
         21 => ForgetDevice(ForgetDevice),
         /// A user or one of its devices was suspended, or is not any more: what this node knows of them is out of date.
         70 => ForgetUser(ForgetUser),
+        /// Requests the nodes to notify of a deletion or suspension. The response is [`Holders`].
+        930 [LargeClusters] => Holders(HoldersQuery),
         /// Which writes did this node take? Answer: [`crate::audit::AuditPage`].
         71 => Audit(AuditQuery),
         /// Who sends the most through this node? Answer: [`crate::audit::SendersAnswer`].
@@ -274,16 +278,6 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// See [`NodeCall::Relay`].
     pub struct Relay { 1 => to: NodeId, 2 => request: ShardRequest }
-}
-
-crate::wire_struct! {
-    /// See [`NodeCall::ForgetDevice`].
-    pub struct ForgetDevice { 1 => user: UserId, 2 => device: DeviceId }
-}
-
-crate::wire_struct! {
-    /// See [`NodeCall::ForgetUser`].
-    pub struct ForgetUser { 1 => user: UserId }
 }
 
 crate::wire_struct! {
@@ -409,7 +403,7 @@ crate::wire_struct! {
         7 => clock_off: bool,
         /// What it sends to a replica that lacks more than the log has.
         90 => sending: Option<SendingSnapshot>,
-        /// Shards whose replicas hold different rows, as it has found while it leads the meta group.
+        /// Shards whose replicas hold different rows, among those that this node compares.
         91 => differing: Vec<ShardId>,
     }
 }

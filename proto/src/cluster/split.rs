@@ -5,15 +5,13 @@
 //! Invariants: every slot belongs to exactly one shard; a split gives the upper part of its parent's slots to a new shard, whose
 //! id is the number of shards before it; a shard's first slot never changes.
 
+use super::size::CONCURRENCY_MIN;
 use crate::error::{ErrorCode, Refusal};
 use crate::feature::Feature;
 use crate::ids::ShardId;
 use crate::meta::ClusterState;
 use crate::slot::{SLOT_COUNT, Slot, SlotMap};
 use std::ops::Range;
-
-/// The most splits in progress at once.
-pub const SPLITS_MAX: usize = 8;
 
 crate::wire_struct! {
     /// The division of one shard into two. Since version 8.
@@ -170,7 +168,10 @@ impl ClusterState {
     /// A split that must end before `shard` can split. From version 9, shards that have no node in common split concurrently.
     #[must_use]
     pub fn split_blocking(&self, shard: ShardId) -> Option<Split> {
-        if !self.version.has(Feature::ConcurrentSplits) || self.splits_in_progress().count() >= SPLITS_MAX {
+        let running = self.splits_in_progress().count();
+        // The first comparison usually saves counting the nodes.
+        let is_full = running >= CONCURRENCY_MIN && running >= self.concurrency_limit();
+        if !self.version.has(Feature::ConcurrentSplits) || is_full {
             return self.splitting;
         }
         let nodes = |shard: ShardId| self.shards.get(shard.0 as usize).map_or(&[][..], |placed| &placed.replicas);

@@ -4,7 +4,7 @@
 //! Must not know: what a key means; its bytes are opaque here.
 //! Invariants: a one-time key is known by its device, the device's registration, its kind and its `key_id`.
 
-use crate::ids::{DeviceId, KeyId, Millis, RegistrationId, ThreadId, UserId};
+use crate::ids::{DeviceId, KeyId, Millis, NodeId, RegistrationId, ThreadId, UserId};
 use bytes::Bytes;
 
 crate::wire_code! {
@@ -145,7 +145,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Whether a device may speak, and whether it runs out of keys. Answer: [`DeviceStatus`].
-    pub struct DeviceStatusQuery { 1 => user: UserId, 2 => device: DeviceId }
+    pub struct DeviceStatusQuery {
+        1 => user: UserId,
+        2 => device: DeviceId,
+        /// The node that caches the response, and must be notified when the status changes.
+        930 [Compatible] => holder: Option<NodeId>,
+    }
 }
 
 crate::wire_struct! {

@@ -7,6 +7,7 @@ pub mod host;
 pub mod jobs;
 pub(crate) mod leadership;
 pub mod members;
+pub mod meta_relays;
 pub mod meta_voters;
 pub mod outbox;
 pub mod outcome;

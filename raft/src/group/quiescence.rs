@@ -50,6 +50,8 @@ enum State {
     Leads(Leading),
     /// The timers are stopped.
     Follows(Following),
+    /// The timers are stopped, because the replica is not a member of its group.
+    Detached,
 }
 
 impl State {
@@ -172,6 +174,17 @@ impl Quiescence {
         }
     }
 
+    /// Stops the timers of a replica that is not a member of its group, or restarts them. Any Raft message also restarts them.
+    pub(super) fn set_detached(&self, is_detached: bool) {
+        let mut state = self.state();
+        if is_detached && matches!(*state, State::Active(_)) {
+            self.set(&mut state, State::Detached);
+            (self.0.timers)(false);
+        } else if !is_detached && matches!(*state, State::Detached) {
+            self.activate(&mut state);
+        }
+    }
+
     fn activate(&self, state: &mut State) {
         self.set(state, State::Active(None));
         (self.0.timers)(true);
@@ -183,7 +196,7 @@ impl Quiescence {
         match &*self.state() {
             State::Active(_) => false,
             State::Leads(leading) => leading.timers_stopped,
-            State::Follows(_) => true,
+            State::Follows(_) | State::Detached => true,
         }
     }
 
@@ -204,7 +217,7 @@ impl Quiescence {
                 _ => *since = Some((in_sync, now)),
             },
             (State::Leads(leading), Some(in_sync)) if leading.in_sync == in_sync => {}
-            (State::Follows(_), None) if metrics.state != ServerState::Leader => {}
+            (State::Follows(_) | State::Detached, None) if metrics.state != ServerState::Leader => {}
             _ => self.activate(&mut state),
         }
         let State::Leads(leading) = &mut *state else { return None };
@@ -227,7 +240,7 @@ impl Quiescence {
             State::Leads(leading) if !agrees => drop(leading.agreed.remove(&node)),
             State::Leads(leading) if leading.timers_stopped => self.0.agreements.note(node, asked),
             State::Leads(leading) => drop(leading.agreed.insert(node, asked)),
-            State::Active(_) | State::Follows(_) => {}
+            State::Active(_) | State::Follows(_) | State::Detached => {}
         }
     }
 

@@ -10,6 +10,7 @@ mod candidate;
 mod commands;
 mod level;
 mod queries;
+mod relay;
 mod shipping;
 mod whole;
 

@@ -243,7 +243,7 @@ impl<G: Groups, H: LinkHandler> Inbound<G, H> {
                     }
                 }));
             }
-            Method::Shard | Method::Node | Method::Admin => {
+            Method::Shard | Method::Node | Method::Admin | Method::MetaLog => {
                 let context = trace::context_of(&frame);
                 let answer = Box::pin(async move { handler.handle(from, method, group, frame.body).await });
                 let answer = answer.with_context(context);

@@ -126,7 +126,10 @@ impl Links {
         if matches!(method, Method::Shard | Method::Heartbeat | Method::Quiesce) {
             expect_responsive(node, &connection, deadline).await?;
         }
-        connection.silence.note_call();
+        // A relay delays its response, which must not count as silence.
+        if method != Method::MetaLog {
+            connection.silence.note_call();
+        }
         let call = Call { method, group, body, deadline };
         let answer = connection.lane(lane).try_submit(call).map_err(|error| match error {
             NotQueued::Full => lane::full(),

@@ -24,6 +24,8 @@ pub enum Method {
     Node = 8,
     /// An operator's or a joining node's request to the meta group's leader.
     Admin = 9,
+    /// Requests new entries of the meta log from a relay, which waits for some. Since version 10.
+    MetaLog = 20,
     /// A node vouches for the quiescent groups that it leads.
     Quiesce = 10,
     /// Has no effect; the caller measures the round trip.
@@ -51,6 +53,7 @@ impl Method {
             7 => Self::Shard,
             8 => Self::Node,
             9 => Self::Admin,
+            20 => Self::MetaLog,
             10 => Self::Quiesce,
             11 => Self::Ping,
             12 => Self::Commands,
@@ -86,7 +89,7 @@ mod tests {
     #[test]
     fn codes_and_methods_answer_to_each_other() {
         let known: Vec<u32> = (0..100).filter(|code| Method::of(*code).is_some()).collect();
-        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12], "6 had a meaning once");
+        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 20], "6 had a meaning once");
         assert!(known.iter().all(|code| Method::of(*code).map(Method::code) == Some(*code)));
         assert!(Lane::ALL.iter().enumerate().all(|(index, lane)| lane.index() == index));
     }

@@ -46,6 +46,7 @@ mod tests;
 
 pub use agreements::Agreements;
 pub use codec::{Append, AppendResult};
+pub(crate) use codec::{decode_append, encode_append};
 pub use config::TransportConfig;
 pub use confirm::still_leads;
 pub use discovery::DiscoveryConfig;

@@ -43,6 +43,7 @@ const LABELS: &[(Kind, &str)] = &[
     (Kind::Node(22), "node_notices"),
     (Kind::Node(23), "node_gossip"),
     (Kind::Node(70), "node_forget_user"),
+    (Kind::Node(930), "node_holders"),
     (Kind::Node(71), "node_audit"),
     (Kind::Node(72), "node_senders"),
     (Kind::Node(90), "node_members"),
@@ -57,6 +58,7 @@ const LABELS: &[(Kind, &str)] = &[
     (Kind::MetaAppend, "meta_append"),
     (Kind::MetaHeartbeat, "meta_heartbeat"),
     (Kind::MetaConfirmation, "meta_read_confirmation"),
+    (Kind::MetaLog, "meta_log"),
     (Kind::MetaRequest, "meta_request"),
     (Kind::Ping, "ping"),
 ];
@@ -91,6 +93,7 @@ pub(super) enum Kind {
     MetaAppend,
     MetaHeartbeat,
     MetaConfirmation,
+    MetaLog,
     MetaRequest,
     Ping,
 }
@@ -109,6 +112,7 @@ impl Kind {
             Method::TransferLeader => Self::Transfer,
             Method::Shard => shard_call_tag(body).map_or(Self::Other, Self::Shard),
             Method::Node => first_tag(body).map_or(Self::Other, Self::Node),
+            Method::MetaLog => Self::MetaLog,
             Method::Admin => Self::MetaRequest,
             Method::Quiesce => Self::Quiesce,
             Method::Ping => Self::Ping,

@@ -8,7 +8,7 @@
 use super::splits::{leader_of, middle, replica_on};
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{ClusterState, NodeState, SHARDS_MAX, ShardPlacement};
-use messenger_proto::rpc::{NodeStatus, ReplicaLoad, ReplicaRole};
+use messenger_proto::rpc::{NodeStatus, Overload, ReplicaRole};
 use messenger_proto::slot::SLOT_COUNT;
 use messenger_proto::split::SlotTable;
 use std::cmp::Reverse;
@@ -108,14 +108,11 @@ pub fn has_too_few_shards(record: &ClusterState) -> bool {
     record.slot_table().is_some_and(|table| table.shards().any(|id| is_too_wide(table.slots_of(id).len(), nodes)))
 }
 
-/// The load that a shard's leader reports, if the shard is on its intended nodes and all of them can copy it.
-fn load_if_settled(
-    record: &ClusterState,
-    placed: &ShardPlacement,
-    statuses: &BTreeMap<NodeId, NodeStatus>,
-) -> Option<ReplicaLoad> {
-    let (_, leader) = leader_of(statuses, placed.shard, &placed.replicas)?;
-    let members = leader.members.as_ref()?;
+/// Whether a shard is on its intended nodes, and all of them can copy it.
+#[must_use]
+pub fn is_settled(record: &ClusterState, placed: &ShardPlacement, statuses: &BTreeMap<NodeId, NodeStatus>) -> bool {
+    let leader = leader_of(statuses, placed.shard, &placed.replicas);
+    let Some(members) = leader.and_then(|(_, leader)| leader.members.as_ref()) else { return false };
     let is_healthy = |node: &NodeId| {
         let has_disk = statuses.get(node).is_some_and(|it| !(it.short_of_disk || it.disk_stalled || it.draining));
         let runs = replica_on(statuses, *node, placed.shard).is_some_and(|it| it.role != ReplicaRole::Stopped);
@@ -123,7 +120,36 @@ fn load_if_settled(
     };
     let has_new_member = members.learners.iter().any(|node| !record.learners_of(placed).contains(node));
     let is_moving = members.joint || has_new_member || members.voters.len() != placed.replicas.len();
-    (!is_moving && placed.replicas.iter().all(is_healthy)).then(|| leader.load.unwrap_or_default())
+    !is_moving && placed.replicas.iter().all(is_healthy)
+}
+
+/// The splits that could begin next, widest shard first. The statuses need not include the replicas' loads.
+#[must_use]
+pub fn candidates(
+    record: &ClusterState,
+    statuses: &BTreeMap<NodeId, NodeStatus>,
+    overloads: &[Overload],
+) -> Vec<Choice> {
+    let Some(table) = record.slot_table().filter(|_| is_enabled(record)) else { return Vec::new() };
+    // Splits cannot be undone, so a node counts only once it has started.
+    let nodes = active(record).filter(|node| statuses.get(node).is_some_and(|status| status.ready)).count();
+    let widest = table.shards().map(|shard| table.slots_of(shard).len()).max().unwrap_or(0);
+    let overloads: BTreeMap<_, _> = overloads.iter().map(|it| ((it.shard, it.width as usize), it)).collect();
+    let candidate = |placed: &ShardPlacement| {
+        let slots = table.slots_of(placed.shard);
+        let reason = if is_too_wide(slots.len(), nodes) {
+            Reason::Nodes
+        } else {
+            let overload = overloads.get(&(placed.shard, slots.len())).filter(|_| slots.len() * SKEW_MAX > widest)?;
+            if overload.is_too_large { Reason::Size } else { Reason::Load }
+        };
+        let is_allowed = reason != Reason::Load || record.shards_after_splits() < nodes * BUSY_SHARDS_PER_NODE;
+        let can_begin = is_settled(record, placed, statuses) && record.split_blocking(placed.shard).is_none();
+        (is_allowed && can_begin).then_some(Choice { parent: placed.shard, at: middle(&slots)?, reason })
+    };
+    let mut choices: Vec<Choice> = record.shards.iter().filter_map(candidate).collect();
+    choices.sort_by_key(|choice| Reverse(table.slots_of(choice.parent).len()));
+    choices
 }
 
 impl AutoSplit {
@@ -135,32 +161,27 @@ impl AutoSplit {
         thresholds: Thresholds,
         now: Duration,
     ) -> Option<Choice> {
-        let table = record.slot_table().filter(|_| is_enabled(record))?;
+        candidates(record, statuses, &self.overloads(record, statuses, thresholds, now)).first().copied()
+    }
+
+    /// Records what some nodes report at `now`, and returns the shards that they lead and that exceed a threshold.
+    pub fn overloads(
+        &mut self,
+        record: &ClusterState,
+        statuses: &BTreeMap<NodeId, NodeStatus>,
+        thresholds: Thresholds,
+        now: Duration,
+    ) -> Vec<Overload> {
+        let Some(table) = record.slot_table() else { return Vec::new() };
         self.sample(record, &table, statuses, thresholds.commands_per_second, now);
-        // Splits cannot be undone, so a node counts only once it has started.
-        let nodes = active(record).filter(|node| statuses.get(node).is_some_and(|status| status.ready)).count();
-        let widest = table.shards().map(|shard| table.slots_of(shard).len()).max()?;
-        let candidate = |placed: &ShardPlacement| {
-            let slots = table.slots_of(placed.shard);
-            let (at, load) = (middle(&slots)?, load_if_settled(record, placed, statuses)?);
-            let sample = self.samples.get(&placed.shard);
-            let is_busy = sample.and_then(|it| it.busy_for).is_some_and(|time| time >= thresholds.busy_for);
-            let is_size_current = sample.is_some_and(|it| now >= it.since + SIZE_CURRENT_AFTER);
-            let reason = if is_too_wide(slots.len(), nodes) {
-                Reason::Nodes
-            } else if slots.len() * SKEW_MAX <= widest {
-                return None;
-            } else if is_size_current && thresholds.bytes > 0 && load.bytes > thresholds.bytes {
-                Reason::Size
-            } else if is_busy && record.shards_after_splits() < nodes * BUSY_SHARDS_PER_NODE {
-                Reason::Load
-            } else {
-                return None;
-            };
-            Some((slots.len(), Choice { parent: placed.shard, at, reason }))
+        let overload = |(shard, sample): (&ShardId, &Sample)| {
+            let bytes = replica_on(statuses, sample.leader, *shard)?.load?.bytes;
+            let is_size_current = now >= sample.since + SIZE_CURRENT_AFTER;
+            let is_too_large = is_size_current && thresholds.bytes > 0 && bytes > thresholds.bytes;
+            let is_busy = sample.busy_for.is_some_and(|time| time >= thresholds.busy_for);
+            (is_too_large || is_busy).then_some(Overload { shard: *shard, width: sample.width as u32, is_too_large })
         };
-        let unblocked = record.shards.iter().filter(|placed| record.split_blocking(placed.shard).is_none());
-        unblocked.filter_map(candidate).min_by_key(|(width, _)| Reverse(*width)).map(|(_, choice)| choice)
+        self.samples.iter().filter_map(overload).collect()
     }
 
     fn sample(

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How many shards may be on the move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caps {
-    /// Of all.
+    /// In the whole cluster; 0 means [`ClusterState::concurrency_limit`].
     pub total: usize,
     /// Of those that come to a node or leave it.
     pub per_node: usize,
@@ -95,6 +95,7 @@ pub fn next(
     if record.moves_paused {
         return None;
     }
+    let caps = if caps.total == 0 { Caps { total: record.concurrency_limit(), ..caps } } else { caps };
     let mut busy = Busy::of(record, observed, silent);
     let Silent { now: silent, long: lost } = silent;
     let mut shards = record.shards.clone();

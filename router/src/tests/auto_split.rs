@@ -1,7 +1,7 @@
 //! Tests of the split policy and the steps of a split.
 
 use super::support::state;
-use crate::placement::auto_split::{AutoSplit, Choice, Reason, Thresholds, has_too_few_shards};
+use crate::placement::auto_split::{AutoSplit, Choice, Reason, Thresholds, candidates, has_too_few_shards};
 use crate::placement::plan::{self, Caps, Observed, Silent};
 use crate::placement::splits::{Preparation, Step, next_step, preparation};
 use messenger_proto::ids::{LogIndex, NodeId, ShardId, Term};
@@ -246,4 +246,17 @@ fn from_version_9_a_shard_on_other_nodes_is_chosen_during_a_split() {
     assert_eq!(choose(Version::EIGHT), None);
     let chosen = &record.shards[choose(Version::NINE).unwrap().parent.0 as usize];
     assert!(chosen.replicas.iter().all(|node| !record.shards[0].replicas.contains(node)), "{chosen:?}");
+}
+
+#[test]
+fn a_leader_s_own_measurement_causes_one_split() {
+    let (mut record, mut policy) = (cluster(12), AutoSplit::default());
+    let mut own = statuses(&record, |shard| ReplicaLoad { bytes: if shard.0 == 5 { 1_001 } else { 0 }, ..idle(shard) });
+    own.retain(|node, _| *node == record.shards[5].replicas[0]);
+    assert!(policy.overloads(&record, &own, LIMITS, Duration::ZERO).is_empty());
+    let overloads = policy.overloads(&record, &own, LIMITS, Duration::from_secs(20));
+    let choices = candidates(&record, &statuses(&record, idle), &overloads);
+    assert!(matches!(choices[..], [Choice { parent: ShardId(5), reason: Reason::Size, .. }]), "{choices:?}");
+    complete(&mut record, choices[0]);
+    assert!(candidates(&record, &statuses(&record, idle), &overloads).is_empty(), "the report predates the split");
 }

@@ -90,7 +90,7 @@ fn every_problem_of_a_configuration_has_a_line() {
     };
     let (status, said) = check(&[("MESSENGER_HOST", "m-0.m"), ("MESSENGER_KEYS", "keys.json")]);
     assert_eq!(status, Some(0), "{said}");
-    fs::write(&path, good.replace("id = \"0001", "id = \"1") + "[limits]\nrequests = 0\nmoves = 0\n")
+    fs::write(&path, good.replace("id = \"0001", "id = \"1") + "[limits]\nrequests = 0\nmoves = 1001\n")
         .expect("it is writable");
     let (status, said) = check(&[("MESSENGER_HOST", "m-0.m"), ("MESSENGER_KEYS", "nowhere.json")]);
     assert_eq!(status, Some(3), "{said}");

@@ -212,7 +212,7 @@ impl Config {
             ("limits.requests", limits.requests.into(), 1..=1_000_000),
             ("limits.connections", limits.connections.into(), 1..=10_000_000),
             ("limits.tail_bytes", limits.tail_bytes.into(), 64 * 1024..=1 << 30),
-            ("limits.moves", limits.moves.into(), 1..=1_000),
+            ("limits.moves", limits.moves.into(), 0..=1_000),
             ("limits.moves_per_node", limits.moves_per_node.into(), 1..=1_000),
             ("limits.move_bytes_per_second", limits.move_bytes_per_second, 64 << 10..=16 << 30),
             ("limits.shard_bytes", limits.shard_bytes, if limits.shard_bytes == 0 { 0..=0 } else { MIB..=1 << 50 }),
@@ -347,7 +347,7 @@ keys = "keys.json"
     #[test]
     fn all_mistakes_are_named_at_once() {
         let bad = GOOD.replace("replication = 1", "replication = 4\nshards = 0").replace("0e0f", "0e");
-        let bad = bad.replace("[auth]", "[limits]\nrequests = 0\nmoves = 0\n[audit]\nkeep_days = 0\n[auth]")
+        let bad = bad.replace("[auth]", "[limits]\nrequests = 0\nmoves = 1001\n[audit]\nkeep_days = 0\n[auth]")
             + "[rate_limits.key_fetches]\nwindow_s = 0\nper_user = 1\nper_device = 1\nper_address = 1\nper_target = 1\n";
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(bad.as_bytes()).unwrap();
@@ -394,7 +394,7 @@ keys = "keys.json"
             ("[auth]", "[search]\nmemory_bytes = 1024\n[auth]", "search.memory_bytes"),
             ("[auth]", "[link_previews]\nallowed_hosts = ['a/b']\n[auth]", "link_previews.allowed_hosts"),
             ("replication = 1", "replication = 11", "cluster.replication"),
-            ("[auth]", "[limits]\nmoves = 0\n[auth]", "limits.moves"),
+            ("[auth]", "[limits]\nmoves = 1001\n[auth]", "limits.moves"),
             ("[auth]", "[limits]\nmove_bytes_per_second = 1\n[auth]", "limits.move_bytes_per_second"),
             ("replication = 1", "replication = 1\nreplace_after_seconds = 9999999", "cluster.replace_after_seconds"),
             ("0e0f", "0e", "cluster.id"),

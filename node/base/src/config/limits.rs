@@ -48,8 +48,8 @@ pub struct LimitsConfig {
     /// The percentage of the node's cores that background work gets while sends are delayed: 1 to 100.
     #[serde(skip_serializing_if = "is_default_background")]
     pub background_percent: u32,
-    /// Shards on the move at once, when this node leads the meta group: 1 to 1,000.
-    #[serde(skip_serializing_if = "is_default_moves")]
+    /// Concurrent shard moves, when this node leads the meta group: up to 1,000. 0 derives the value from the number of nodes.
+    #[serde(skip_serializing_if = "is_automatic")]
     pub moves: u32,
     /// The same of those that come to a node or leave it: 1 to 1,000.
     #[serde(skip_serializing_if = "is_default_moves_per_node")]
@@ -77,11 +77,6 @@ fn is_automatic<T: Default + PartialEq>(value: &T) -> bool {
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
 fn is_default_move_bytes(bytes: &u64) -> bool {
     *bytes == LimitsConfig::default().move_bytes_per_second
-}
-
-#[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
-fn is_default_moves(moves: &u32) -> bool {
-    *moves == LimitsConfig::default().moves
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref)] // as serde calls it
@@ -137,7 +132,7 @@ impl Default for LimitsConfig {
             disk_reserve_bytes: 512 << 20,
             erase_every_seconds: 600,
             background_percent: 10,
-            moves: 8,
+            moves: 0,
             moves_per_node: 1,
             move_bytes_per_second: 32 << 20,
             shard_bytes: 8 << 30,

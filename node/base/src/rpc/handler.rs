@@ -7,6 +7,7 @@
 
 use super::endpoints::Endpoints;
 use super::gossip::Gossip;
+use super::holders::HolderIndex;
 use super::streams::StreamBuffers;
 use super::subscribers::Subscribers;
 use super::transport::over_link;
@@ -17,12 +18,14 @@ use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery}
 use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId, Term};
+use messenger_proto::limits::CONNECTED_DEVICES_MAX;
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
+use messenger_proto::query::Query;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, Handover, InterestChange, NodeCall, NodeStatus, NoticeCall, PushFrame, RateBalances,
-    RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer, RowsQuery, SessionCall, SessionOutcome, ShardCall,
-    ShardOutcome, ShardRequest, StreamItem,
+    ForgetDevice, ForgetUser, Handover, Holders, HoldersQuery, InterestChange, LedShard, LocateUser, NodeCall,
+    NodeStatus, NoticeCall, PushFrame, RateBalances, RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer,
+    RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
 };
 use messenger_proto::secret_rotation::KnownSigningSecret;
 use messenger_proto::slot::Slot;
@@ -93,6 +96,7 @@ pub struct NodeHandler {
     queries: Handle,
     gossip: Gossip,
     subscribers: Subscribers,
+    holders: HolderIndex,
     endpoints: Endpoints,
     streams: StreamBuffers,
 }
@@ -111,6 +115,7 @@ impl NodeHandler {
             queries,
             gossip,
             subscribers,
+            holders: HolderIndex::default(),
             endpoints: Endpoints::default(),
             streams: StreamBuffers::default(),
         }
@@ -128,6 +133,12 @@ impl NodeHandler {
         &self.subscribers
     }
 
+    /// The nodes that cache the status of users in the shards that this node leads.
+    #[must_use]
+    pub fn holders(&self) -> &HolderIndex {
+        &self.holders
+    }
+
     /// The node's endpoints.
     #[must_use]
     pub fn endpoints(&self) -> &Endpoints {
@@ -143,6 +154,11 @@ impl NodeHandler {
     /// Carries out a call to a shard.
     pub async fn shard_call(&self, request: &ShardRequest) -> ShardOutcome {
         let shard = request.shard;
+        if let ShardCall::Query(Query::DeviceStatus(query)) = &request.call
+            && let Some(holder) = query.holder
+        {
+            self.holders.record(&query.user, holder);
+        }
         if let ShardCall::Stream(call) = &request.call {
             let (outcome, chunk) = Box::pin(self.streams.call(&self.host, request, call)).await;
             if let Some(chunk) = chunk {
@@ -225,6 +241,7 @@ impl NodeHandler {
                 self.sessions.forget_user(user);
                 Bytes::new()
             }
+            NodeCall::Holders(query) => self.list_holders(query).await,
             NodeCall::Audit(query) => {
                 let sessions = Arc::clone(&self.sessions);
                 let page = self.queries.spawn_blocking(move || sessions.audit(&query)).await.ok().flatten();
@@ -264,7 +281,28 @@ impl NodeHandler {
         }
     }
 
-    fn status(&self) -> NodeStatus {
+    /// The encoded response to a [`HoldersQuery`].
+    async fn list_holders(&self, HoldersQuery { shard, user }: HoldersQuery) -> Bytes {
+        let complete = async {
+            let replica = self.host.shard(shard)?;
+            // A deposed leader, or the parent of a split, has not seen the latest queries.
+            if !replica.is_current().await || replica.extent().is_some_and(|it| !it.contains(Slot::of_user(&user))) {
+                return None;
+            }
+            let term = replica.leading_term()?;
+            let mut nodes = self.holders.of(LedShard { shard, term }, &user, Instant::now())?;
+            let located = self.sessions.session(shard, term, SessionCall::Locate(LocateUser { user })).connections;
+            nodes.extend(located.iter().map(|connection| connection.node));
+            // A full list may have been truncated.
+            (located.len() < CONNECTED_DEVICES_MAX).then_some(nodes)
+        };
+        let nodes = complete.await;
+        Holders { is_complete: nodes.is_some(), nodes: nodes.into_iter().flatten().collect() }.to_wire().into()
+    }
+
+    /// The status of this node and its replicas.
+    #[must_use]
+    pub fn status(&self) -> NodeStatus {
         let replicas = self.host.replicas().iter().map(Replica::status).collect();
         let Troubles { short_of_disk, disk_stalled, clock_off } = self.host.troubles();
         NodeStatus {
@@ -319,6 +357,10 @@ impl LinkHandler for NodeHandler {
             Method::Admin => {
                 let request = ShardRequest::decode_from(body).map_err(unreadable)?;
                 Ok(self.group_call(META_GROUP, &request).await.to_wire().into())
+            }
+            Method::MetaLog => {
+                let meta = self.host.group(META_GROUP).ok_or("the meta group is not running")?;
+                Box::pin(meta.relay_log(from, body)).await
             }
             Method::Node => {
                 let call = NodeCall::decode_from(body).map_err(unreadable)?;

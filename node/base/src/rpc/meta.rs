@@ -108,6 +108,18 @@ impl MetaClient {
         timeout_at(deadline, asking).await.unwrap_or_else(|_| Err(silent(ErrorCode::Unavailable)))
     }
 
+    /// Keeps this node's record current through relays, whenever the cluster is large. Runs for as long as the host exists.
+    pub async fn follow_relays(&self) {
+        let mut record = self.host.record();
+        while record.wait_for(|state| state.is_large()).await.is_ok() {
+            match self.host.group(META_GROUP) {
+                Some(meta) => Box::pin(meta.follow_relays(&self.links)).await,
+                // The stored record is published before the replica has started.
+                None => sleep(PAUSE).await,
+            }
+        }
+    }
+
     /// Resolves, with the reason, once this node has been removed. The meta group may stop replicating to a removed node before it
     /// has received that change, so a node queries the record while its own replica is not current.
     pub async fn disowned(&self) -> String {

@@ -8,6 +8,7 @@ pub mod cross;
 pub mod endpoints;
 pub mod gossip;
 pub mod handler;
+pub mod holders;
 pub mod meta;
 pub mod observed;
 pub mod settings;

@@ -100,6 +100,11 @@ impl Registrations {
         self.shared.attached().insert(connection, Arc::downgrade(mailbox));
     }
 
+    /// The mailboxes of the attached connections.
+    pub(super) fn attached(&self) -> Vec<Arc<Mailbox>> {
+        self.shared.attached().values().filter_map(Weak::upgrade).collect()
+    }
+
     /// Removes an attached connection.
     pub fn detach(&self, connection: ConnectionId) {
         self.shared.attached().remove(&connection);
@@ -115,7 +120,7 @@ impl Registrations {
     #[must_use]
     pub fn mailboxes(&self) -> Vec<Arc<Mailbox>> {
         let mut all = self.shared.lock().mailboxes();
-        all.extend(self.shared.attached().values().filter_map(Weak::upgrade));
+        all.extend(self.attached());
         all
     }
 

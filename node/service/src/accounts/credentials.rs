@@ -34,7 +34,7 @@ impl CreatingSession {
         let identity = actor.identity;
         let Some(account) = account.filter(|_| identity.holder == Holder::Device) else { return Ok(Self::default()) };
         // The device may have been signed out since the request was authenticated, and the cache of revocations may not show it.
-        let query = DeviceStatusQuery { user: identity.user.clone(), device: identity.device.clone() };
+        let query = DeviceStatusQuery { user: identity.user.clone(), device: identity.device.clone(), holder: None };
         let status = actor.ask(query).await?;
         if status.revoked_at.is_some_and(|at| identity.issued_at <= at) {
             return Err(Refusal::new(ErrorCode::DeviceRevoked, "The device was signed out. Sign in again."));

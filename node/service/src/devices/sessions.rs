@@ -40,7 +40,7 @@ pub async fn device_status(
     device: DeviceId,
     deadline: Instant,
 ) -> Result<<DeviceStatusQuery as ShardQuery>::Answer, Refusal> {
-    router.ask(DeviceStatusQuery { user, device }, deadline).await
+    router.ask(DeviceStatusQuery { user, device, holder: None }, deadline).await
 }
 
 /// Adds the bearer's device to the user's device list.

@@ -3,6 +3,7 @@
 //! Owns: the wire form of a node's report, and of an exchange of reports.
 //! Must not know: which nodes exchange reports, or when a node is suspected.
 
+use super::NodeStatus;
 use crate::ids::{NodeId, ShardId, Term};
 use crate::node_settings::NodeSettings;
 
@@ -41,6 +42,24 @@ crate::wire_struct! {
         2 => leads: Vec<LedShard>,
         /// `None` while the node is starting.
         3 => settings: Option<NodeSettings>,
+        /// In a large cluster, the node's status without the values that change with every write.
+        930 [LargeClusters] => status: Option<NodeStatus>,
+        /// The node receives the meta log from a relay, so the meta group's leader need not send it.
+        931 [LargeClusters] => has_relay: bool,
+        /// In a large cluster, the shards in `leads` that exceed a threshold for splitting.
+        932 [LargeClusters] => overloads: Vec<Overload>,
+    }
+}
+
+crate::wire_struct! {
+    /// A shard that is too large or too busy.
+    #[derive(Copy)]
+    pub struct Overload {
+        1 => shard: ShardId,
+        /// Its number of slots when it was measured. After a split, the measurement no longer applies.
+        2 => width: u32,
+        /// If false, the shard is only too busy.
+        3 => is_too_large: bool,
     }
 }
 

@@ -6,6 +6,7 @@
 //! already made succeeds, so that a retry whose first answer was lost is no error.
 
 mod acme;
+pub(super) mod layout;
 mod nodes;
 mod replicas;
 mod restore;
@@ -13,9 +14,7 @@ mod signing;
 mod splits;
 mod version;
 
-use super::rows::cluster::ClusterKey;
 use crate::engine::apply::Applied;
-use crate::engine::rows;
 use crate::engine::step::{Step, Stop, refuse, run_one};
 use crate::engine::tables::{Overlay, TableError, Tables};
 use messenger_proto::asset::FILES_MARK;
@@ -73,7 +72,7 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
 /// [`TableError`] when storage fails or the record is corrupt.
 pub fn answer(tables: &dyn Tables, query: &Query) -> Result<QueryResult, TableError> {
     Ok(match query {
-        Query::ClusterState(query) => match rows::get(tables, &ClusterKey)? {
+        Query::ClusterState(query) => match layout::load(tables)? {
             Some(state) if query.known_digest != 0 && query.known_digest == state.digest() => {
                 Ok(Answer::ClusterState(ClusterState {
                     nodes: Vec::new(),
@@ -99,7 +98,7 @@ fn in_order(shards: &[ShardPlacement]) -> bool {
 }
 
 fn bootstrap(step: &mut Step<'_>, state: &ClusterState) -> Result<Reply, Stop> {
-    match step.get(&ClusterKey)? {
+    match layout::load(&step.rows)? {
         Some(known) if known.cluster == state.cluster => return Ok(Reply { replayed: true, ..done() }),
         Some(_) => return refuse(ErrorCode::Conflict, "the cluster already exists"),
         None => {}
@@ -111,13 +110,13 @@ fn bootstrap(step: &mut Step<'_>, state: &ClusterState) -> Result<Reply, Stop> {
             "a cluster requires a 32-byte secret, at least one node and an ordered shard list",
         );
     }
-    step.put(&ClusterKey, &ClusterState { epoch: 1, ..state.clone() });
+    layout::store(step, ClusterState { epoch: 1, ..state.clone() })?;
     Ok(done())
 }
 
 /// The record, to be changed.
 fn record(step: &Step<'_>) -> Result<ClusterState, Stop> {
-    match step.get(&ClusterKey)? {
+    match layout::load(&step.rows)? {
         Some(state) => Ok(state),
         None => refuse(ErrorCode::NotFound, "the cluster has not been created yet"),
     }
@@ -126,7 +125,7 @@ fn record(step: &Step<'_>) -> Result<ClusterState, Stop> {
 fn save(step: &mut Step<'_>, mut state: ClusterState) -> Result<Reply, Stop> {
     let epoch = state.epoch.checked_add(1);
     state.epoch = epoch.ok_or_else(|| TableError("corrupt epoch".into()))?;
-    step.put(&ClusterKey, &state);
+    layout::store(step, state)?;
     Ok(done())
 }
 

@@ -5,7 +5,6 @@
 //! Invariants: the result equals the rows of a replica that applied the same entries. Memory holds only the changed rows.
 
 use super::meta;
-use super::rows::cluster::ClusterKey;
 use super::split::{self, Half};
 use crate::engine::apply::{Outputs, apply_for};
 use crate::engine::rows::shard::{ShardKey, ShardRow};
@@ -102,7 +101,7 @@ impl Replay {
     /// # Errors
     /// [`TableError`] when it cannot be read.
     pub fn record(&self) -> Result<Option<ClusterState>, TableError> {
-        rows::get(self, &ClusterKey)
+        meta::layout::load(self)
     }
 
     /// The time of the last change, or 0 if there was none.

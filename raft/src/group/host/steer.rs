@@ -1,15 +1,16 @@
 //! Membership changes, carried out by each group's leader.
 //!
 //! Owns: carrying out the next step of each group that this node leads.
-//! Must not know: which step that is (see [`crate::group::members`] and [`crate::group::meta_voters`]), or how a placement is
+//! Must not know: which step that is (see [`crate::group::members`] and [`crate::group::meta_relays`]), or how a placement is
 //! computed.
 //! Invariants: nothing is remembered between two looks: the record says what should be, the group what is, and so any
 //! leader goes on where another one was stopped; a step that takes too long is waited for no longer, not undone.
 
 use super::Host;
 use crate::group::members::{self, Step};
+use crate::group::meta_relays::{RelayReports, intended_members};
+use crate::group::proposer;
 use crate::group::replica::Replica;
-use crate::group::{meta_voters, proposer};
 use crate::store::StateMachine;
 use crate::types::META_GROUP;
 use futures_util::future::join_all;
@@ -32,47 +33,43 @@ impl Host {
         shards.into_iter().any(|replica| next(self.node(), &record, &replica).is_some())
     }
 
-    /// Takes the next step of the meta group, if it is led here.
-    pub async fn steer_meta(&self) {
-        let record = self.record().borrow().clone();
-        self.steer(&record, self.group(META_GROUP)).await;
+    /// Takes the next step of the meta group, if it is led here. `reports` is called only in a large cluster.
+    pub async fn steer_meta(&self, reports: impl FnOnce() -> RelayReports) {
+        let (this, record) = (self.node(), self.record().borrow().clone());
+        let Some(replica) = self.group(META_GROUP).filter(|meta| record.epoch > 0 && meta.leads()) else { return };
+        let reports = if record.is_large() { reports() } else { RelayReports::default() };
+        let (now, known) = replica.members();
+        let level = known.iter().filter(|it| members::level(this, it)).map(|it| it.node).collect();
+        let (voters, learners) = intended_members(&record, &now, &level, &reports);
+        if let Some(step) = members::next(this, &voters, &learners, &now, &known) {
+            take(&record, replica, step).await;
+        }
     }
 
     /// Takes the next step of every shard that is led here, as far as there is one; `record` is the one in force, as a
     /// look at an older one could take back what was done since.
     pub async fn steer_shards(&self, record: &ClusterState) {
-        self.steer(record, self.replicas().into_iter().filter(|replica| replica.group() != META_GROUP)).await;
-    }
-
-    async fn steer(&self, record: &ClusterState, replicas: impl IntoIterator<Item = Replica>) {
-        if record.epoch == 0 {
-            return;
-        }
-        let led = replicas.into_iter().filter(Replica::leads);
+        let led = self.replicas().into_iter().filter(Replica::leads);
         let steps = led.filter_map(|replica| Some((next(self.node(), record, &replica)?, replica)));
         join_all(steps.map(|(step, replica)| take(record, replica, step))).await;
     }
 }
 
+/// The next step of a shard's group.
 fn next(this: NodeId, record: &ClusterState, replica: &Replica) -> Option<Step> {
-    if let Some(shard) = replica.group().shard() {
-        let placed = record.shards.get(shard.0 as usize)?;
-        let mut learners = record.learners_of(placed);
-        // Nearly always the group is where it should be, and this tells so without a copy.
-        if learners.is_empty() && replica.consists_of(&placed.replicas) {
-            return None;
-        }
-        let (now, known) = replica.members();
-        if record.moves_paused {
-            // Adding a learner copies the shard, as a move does.
-            learners.retain(|node| now.learners.contains(node) || now.voters.contains(node));
-        }
-        return members::next(this, &placed.replicas.iter().copied().collect(), &learners, &now, &known);
+    let shard = replica.group().shard()?;
+    let placed = record.shards.get(shard.0 as usize)?;
+    let mut learners = record.learners_of(placed);
+    // Nearly always the group is where it should be, and this tells so without a copy.
+    if learners.is_empty() && replica.consists_of(&placed.replicas) {
+        return None;
     }
     let (now, known) = replica.members();
-    let level = known.iter().filter(|follower| members::level(this, follower)).map(|follower| follower.node);
-    let (voters, followers) = meta_voters::choose(record, &now.voters, &level.collect());
-    members::next(this, &voters, &followers, &now, &known)
+    if record.moves_paused {
+        // Adding a learner copies the shard, as a move does.
+        learners.retain(|node| now.learners.contains(node) || now.voters.contains(node));
+    }
+    members::next(this, &placed.replicas.iter().copied().collect(), &learners, &now, &known)
 }
 
 async fn take(record: &ClusterState, replica: Replica, step: Step) {

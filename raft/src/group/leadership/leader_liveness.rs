@@ -17,6 +17,8 @@ use tokio::time::Instant;
 
 /// How long nothing may be heard of a leader: some heartbeats, and an election or two.
 const SILENCE: Duration = Duration::from_secs(3);
+/// How long a relay's response counts. It covers an election, or trying every other relay.
+const RELAY_SILENCE: Duration = Duration::from_secs(5);
 
 /// When a replica last heard from its leader; cheap to clone.
 #[derive(Debug, Clone)]
@@ -24,6 +26,8 @@ pub struct LeaderLiveness {
     begun: Instant,
     /// Milliseconds after that.
     last_ms: Arc<AtomicU64>,
+    /// Like `last_ms`, for the last response of a relay that has a path to the leader; 0 if there was none.
+    relayed_ms: Arc<AtomicU64>,
     /// The part of a silence that the distance between nodes explains.
     allowance: Duration,
 }
@@ -32,7 +36,7 @@ impl LeaderLiveness {
     /// Of a replica that begins, and has yet to hear anything.
     #[must_use]
     pub fn begin() -> Self {
-        Self { begun: Instant::now(), last_ms: Arc::default(), allowance: Duration::ZERO }
+        Self { begun: Instant::now(), last_ms: Arc::default(), relayed_ms: Arc::default(), allowance: Duration::ZERO }
     }
 
     /// Allows for the longer elections of this timing.
@@ -44,6 +48,31 @@ impl LeaderLiveness {
     /// Something was taken from the leader.
     pub(crate) fn note(&self) {
         self.last_ms.store(self.now_ms(), Ordering::Relaxed);
+    }
+
+    /// Records that a relay has a path to the leader.
+    pub(crate) fn note_relay(&self) {
+        self.relayed_ms.store(self.now_ms().max(1), Ordering::Relaxed);
+    }
+
+    /// Whether the leader itself has sent a message within `time`.
+    pub(crate) fn is_direct_within(&self, time: Duration) -> bool {
+        self.is_within(&self.last_ms, time)
+    }
+
+    /// Whether [`Self::note_relay`] was called within `time`.
+    pub(crate) fn is_relayed_within(&self, time: Duration) -> bool {
+        self.is_within(&self.relayed_ms, time)
+    }
+
+    /// Whether the replica follows its leader through a relay.
+    pub(crate) fn has_relay(&self) -> bool {
+        self.is_relayed_within(RELAY_SILENCE + self.allowance)
+    }
+
+    fn is_within(&self, event_ms: &AtomicU64, time: Duration) -> bool {
+        let at = event_ms.load(Ordering::Relaxed);
+        at != 0 && Duration::from_millis(self.now_ms().saturating_sub(at)) < time
     }
 
     fn now_ms(&self) -> u64 {
@@ -70,7 +99,7 @@ impl LeaderLiveness {
             || answered.map_or_else(|| self.is_recent(), |answered| answered.elapsed() < SILENCE + self.allowance);
         let counts = match metrics.state {
             ServerState::Leader => is_alone() || is_answered(),
-            _ => self.is_recent(),
+            _ => self.is_recent() || self.has_relay(),
         };
         metrics.current_leader.filter(|_| counts).map(NodeId)
     }

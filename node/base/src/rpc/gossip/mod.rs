@@ -15,7 +15,8 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::node_settings::NodeSettings;
-use messenger_proto::rpc::{GossipExchange, LedShard};
+use messenger_proto::rpc::{GossipExchange, LedShard, NodeStatus, Overload};
+use messenger_raft::group::meta_relays::RelayReports;
 use rand::seq::IndexedRandom;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -94,6 +95,46 @@ impl Gossip {
     /// Publishes this node's settings.
     pub fn publish_settings(&self, settings: Option<NodeSettings>) {
         self.edit(|table| table.publish(|own| own.settings = settings));
+    }
+
+    /// In a large cluster, the summarized statuses of the nodes that are not suspected. They can be a few seconds old.
+    #[must_use]
+    pub fn statuses(&self) -> BTreeMap<NodeId, NodeStatus> {
+        let table = self.table();
+        let alive = table.reports().filter(|report| !report.version.suspected);
+        alive.filter_map(|report| Some((report.version.node, report.status.clone()?))).collect()
+    }
+
+    /// Which nodes have a relay for the meta log, and which are suspected.
+    #[must_use]
+    pub fn relay_reports(&self) -> RelayReports {
+        let (table, mut reports) = (self.table(), RelayReports::default());
+        for report in table.reports() {
+            if report.version.suspected {
+                reports.suspected.insert(report.version.node);
+            } else if report.has_relay {
+                reports.relayed.insert(report.version.node);
+            }
+        }
+        reports
+    }
+
+    /// Publishes this node's summarized status, and whether it has a relay.
+    pub fn publish_status(&self, status: Option<NodeStatus>, has_relay: bool) {
+        self.edit(|table| table.publish(|own| (own.status, own.has_relay) = (status, has_relay)));
+    }
+
+    /// The shards that their leaders report as too large or too busy.
+    #[must_use]
+    pub fn overloads(&self) -> Vec<Overload> {
+        let table = self.table();
+        let alive = table.reports().filter(|report| !report.version.suspected);
+        alive.flat_map(|report| report.overloads.iter().copied()).collect()
+    }
+
+    /// Publishes the overloads of the shards that this node leads.
+    pub fn publish_overloads(&self, overloads: Vec<Overload>) {
+        self.edit(|table| table.publish(|own| own.overloads = overloads));
     }
 
     /// Handles another node's request.

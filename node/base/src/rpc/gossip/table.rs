@@ -36,11 +36,15 @@ fn hash(version: ReportVersion) -> u64 {
     xxh3_64(&version.to_wire())
 }
 
+fn empty_report(version: ReportVersion) -> NodeReport {
+    NodeReport { version, leads: Vec::new(), settings: None, status: None, has_relay: false, overloads: Vec::new() }
+}
+
 impl Table {
     pub(super) fn new(node: NodeId, process: u64) -> Self {
         let version = ReportVersion { node, revision: 1, process, suspected: false };
         Self {
-            own: NodeReport { version, leads: Vec::new(), settings: None },
+            own: empty_report(version),
             members: Vec::new(),
             others: BTreeMap::new(),
             others_digest: 0,
@@ -96,15 +100,16 @@ impl Table {
 
     pub(super) fn suspect(&mut self, node: NodeId, now: Instant) {
         let version = ReportVersion { node, revision: 0, process: 0, suspected: true };
-        let mut report =
-            self.report(node).cloned().unwrap_or(NodeReport { version, leads: Vec::new(), settings: None });
+        let mut report = self.report(node).cloned().unwrap_or_else(|| empty_report(version));
         report.version.suspected = true;
         self.merge(report, now);
     }
 
     pub(super) fn merge(&mut self, report: NodeReport, now: Instant) {
         let node = report.version.node;
-        if self.members.binary_search(&node).is_err() || !self.lacks(report.version) {
+        // A node must refute a suspicion even before it has the metadata, because the meta leader sends nothing to a suspected node.
+        let is_member = node == self.own.version.node || self.members.binary_search(&node).is_ok();
+        if !is_member || !self.lacks(report.version) {
             return;
         }
         if node == self.own.version.node {

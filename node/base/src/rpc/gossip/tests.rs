@@ -137,3 +137,21 @@ async fn new_terms_settings_restarts_and_removals_reach_every_node() {
     assert!(!network.node(9).is_alive(node, previous) && network.node(9).settings().is_empty());
     assert_eq!(network.alive_for(9), (1..=11).collect::<Vec<_>>());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_returns_without_metadata_is_neither_suspected_nor_relayed() {
+    let (network, third) = (Network::settled(3).await, NodeId(3));
+    let seen = async || {
+        sleep(SETTLE).await;
+        let reports = network.node(1).relay_reports();
+        (reports.relayed.contains(&third), reports.suspected.contains(&third))
+    };
+    network.node(3).publish_status(None, true);
+    assert_eq!(seen().await, (true, false));
+    network.state().nodes[&third].1.abort();
+    network.state().is_cut = |_, to| to == 3;
+    assert_eq!(seen().await, (false, true));
+    network.state().nodes.get_mut(&third).unwrap().0 = Gossip::new(third);
+    network.state().is_cut = |_, _| false;
+    assert_eq!(seen().await, (false, false));
+}

@@ -6,6 +6,7 @@
 //! for nothing [`BELIEVED`] after its question was sent, by a clock that goes on while the process is stopped. The node that
 //! carries a change out tells the others before it answers; of one that it does not reach it waits until what that one
 //! believed has run out, so once it answers the change is in force everywhere. What is remembered is bounded.
+//! In a large cluster, a node is notified only for [`HELD_FOR`] after its query, so it does not use an older status.
 //!
 //! Where shards check themselves what is written, nobody waits for that here but at a device's first request. While a user's
 //! shard does not answer, what its devices read is refused, and what they write is not: a shard without a leader is to stop
@@ -19,11 +20,12 @@ pub use uptime::{Lapses, uptime};
 
 use lru::LruCache;
 use messenger_base::auth::{AuthError, Identity};
+use messenger_base::rpc::holders::HELD_FOR;
 use messenger_erased::Opaque;
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::Bearer;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::ids::{DeviceId, Millis, NodeId, UserId};
 use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery};
 use messenger_proto::rpc::{ForgetDevice, ForgetUser};
 use messenger_router::Router;
@@ -121,6 +123,8 @@ pub struct Revocations(Opaque<Inner>);
 
 /// The other nodes of the cluster.
 pub trait Peers: Send + Sync + 'static {
+    /// This node.
+    fn local(&self) -> NodeId;
     /// Has them ask again whether a device was deleted; returns whether all of them know.
     fn forget_device(&self, device: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>>;
     /// Has them ask again how any device of a user stands; returns whether all of them know.
@@ -261,6 +265,10 @@ impl Revocations {
         {
             return (entry.known, None);
         }
+        // Only recent holders are notified of a change in a large cluster.
+        entry.known.take_if(|known| {
+            !known.is_within(HELD_FOR, now) && !known.deleted && self.0.router.watch_record().borrow().is_large()
+        });
         if let Some(question) = entry.question.clone().filter(|question| question.has_changed().is_ok()) {
             // One of many requests waits for a newer answer; the others go by what is known while they may, if anything is.
             let may = |known: Known| decides != Decides::Gateway || known.is_within(BELIEVED, now);
@@ -278,10 +286,22 @@ impl Revocations {
         (known, (!goes_on).then_some(question))
     }
 
+    /// Reads a device's status, which also registers this node as a holder with the shard's leader.
+    async fn query(&self, user: UserId, device: DeviceId) -> Result<DeviceStatus, Refusal> {
+        let holder = self.0.peers.as_ref().map(|peers| peers.local());
+        self.0.router.ask(DeviceStatusQuery { user, device, holder }, Instant::now() + PATIENCE).await
+    }
+
+    /// Keeps this node among those that are notified about a user, for another [`HELD_FOR`].
+    pub async fn renew(self, user: UserId, device: DeviceId) {
+        if let Err(refusal) = self.query(user, device).await {
+            tracing::debug!(%refusal, "device status renewal failed");
+        }
+    }
+
     /// Asks how a device stands, and keeps the answer.
     async fn ask(self, (user, device): (UserId, DeviceId), now: Duration, forgotten: u64, asking: watch::Sender<()>) {
-        let query = DeviceStatusQuery { user: user.clone(), device: device.clone() };
-        match self.0.router.ask(query, Instant::now() + PATIENCE).await {
+        match self.query(user.clone(), device.clone()).await {
             Ok(status) => {
                 let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
                 let DeviceStatus { suspended, deleted, unknown, guest, .. } = status;
@@ -373,7 +393,8 @@ pub(crate) async fn is_accepted(
     bearer: Bearer,
     deadline: Instant,
 ) -> Result<bool, Refusal> {
-    let status = router.ask(DeviceStatusQuery { user: user.clone(), device: bearer.device }, deadline).await?;
+    let status =
+        router.ask(DeviceStatusQuery { user: user.clone(), device: bearer.device, holder: None }, deadline).await?;
     Ok(!status.suspended && status.revoked_at.is_none_or(|at| bearer.issued_at > at))
 }
 
@@ -394,9 +415,11 @@ mod tests {
     use super::*;
     use messenger_base::auth::{KeyMark, Scopes};
     use messenger_fixtures::cluster_state;
-    use messenger_proto::ids::{NodeId, ShardId};
+    use messenger_proto::ids::ShardId;
+    use messenger_proto::meta::{ClusterState, NodeInfo};
     use messenger_proto::query::Answer;
     use messenger_proto::rpc::{ShardOutcome, ShardRequest};
+    use messenger_proto::version::Versions;
     use messenger_router::{CallError, ShardStream, ShardTransport};
     use std::sync::atomic::{AtomicU64, Ordering};
     use tokio::sync::watch;
@@ -445,6 +468,10 @@ mod tests {
     }
 
     fn world() -> World {
+        world_of(cluster_state())
+    }
+
+    fn world_of(record: ClusterState) -> World {
         let (shard, says) = watch::channel(Some(DeviceStatus {
             revoked_at: None,
             low: None,
@@ -455,7 +482,7 @@ mod tests {
             deleted: false,
         }));
         let asked = Arc::new(AtomicU64::new(0));
-        let (_, record) = watch::channel(Arc::new(cluster_state()));
+        let (_, record) = watch::channel(Arc::new(record));
         let router = Router::new(Shard { says, asked: Arc::clone(&asked) }, record);
         World { shard, asked, revocations: Revocations::of(router, None, paused) }
     }
@@ -566,6 +593,9 @@ mod tests {
     struct Slow(Duration, bool);
 
     impl Peers for Slow {
+        fn local(&self) -> NodeId {
+            NodeId(1)
+        }
         fn forget_device(&self, _: ForgetDevice) -> Pin<Box<dyn Future<Output = bool> + Send + '_>> {
             Box::pin(async move {
                 tokio::time::sleep(self.0).await;
@@ -744,5 +774,18 @@ mod tests {
         };
         assert_eq!(tokio::join!(check, late).0, Ok(()));
         assert_eq!(world.asked.load(Ordering::SeqCst), 2, "the first answer came too late");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn in_a_large_cluster_a_write_does_not_use_a_status_whose_holder_was_forgotten() {
+        for (count, expected) in [(8, Ok(())), (9, Err(AuthError::Revoked))] {
+            let model = cluster_state();
+            let nodes = (1..=count).map(|id| NodeInfo { id: NodeId(id), ..model.nodes[0].clone() }).collect();
+            let world = world_of(ClusterState { nodes, version: Versions::SPOKEN.newest, ..model });
+            assert_eq!(world.revocations.check(&issued_at(5), Decides::ThreadShard).await, Ok(()));
+            tokio::time::advance(HELD_FOR).await;
+            world.shard.send_replace(Some(deleted_at(5)));
+            assert_eq!(world.revocations.check(&issued_at(5), Decides::ThreadShard).await, expected);
+        }
     }
 }

@@ -96,7 +96,7 @@ impl AccountContext<'_> {
     /// The shard's refusal.
     pub async fn knows_device(&self, candidate: &Candidate, device: &DeviceId) -> Result<bool, Refusal> {
         let user = candidate.user.clone();
-        let status = self.ask(DeviceStatusQuery { user: user.clone(), device: device.clone() });
+        let status = self.ask(DeviceStatusQuery { user: user.clone(), device: device.clone(), holder: None });
         let (status, current) = tokio::try_join!(status, self.ask(SignInsQuery { user }))?;
         Ok(status.revoked_at.is_some() || current.sign_ins.iter().any(|sign_in| sign_in.device == *device))
     }

@@ -75,7 +75,10 @@ fn refresh(on: &str, id: u8, generation: u64) -> Op {
 }
 
 fn revoked_at(shard: &Shard, on: &str) -> Option<Millis> {
-    match shard.ask(&Query::DeviceStatus(DeviceStatusQuery { user: user("ann"), device: device(on) })).unwrap() {
+    match shard
+        .ask(&Query::DeviceStatus(DeviceStatusQuery { user: user("ann"), device: device(on), holder: None }))
+        .unwrap()
+    {
         Answer::DeviceStatus(status) => status.revoked_at,
         other => panic!("{other:?}"),
     }

@@ -184,7 +184,8 @@ fn the_first_factor_signs_out_apps_and_other_devices_from_version_9() {
             shard.run(op.into()).unwrap();
         }
         add_factor(&mut shard);
-        let status = |on| ask(&shard, DeviceStatusQuery { user: user("ann"), device: device(on) }).unwrap();
+        let status =
+            |on| ask(&shard, DeviceStatusQuery { user: user("ann"), device: device(on), holder: None }).unwrap();
         assert_eq!(["laptop", "phone", "app"].map(|on| status(on).revoked_at.is_some()), revoked);
         assert_eq!(ask(&shard, SignInsQuery { user: user("ann") }).unwrap().sign_ins.len(), left);
     }

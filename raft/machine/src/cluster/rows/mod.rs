@@ -4,3 +4,6 @@
 //! Must not know: when a row is written or read.
 
 pub mod cluster;
+pub mod cluster_node;
+pub mod cluster_shard;
+pub mod cluster_split;

@@ -64,7 +64,7 @@ impl Lookup for DeviceStatusQuery {
 
 /// Whether a device may speak, and whether it runs out of keys.
 pub(crate) fn status(tables: &dyn Tables, query: &DeviceStatusQuery) -> Result<DeviceStatus, Stop> {
-    let DeviceStatusQuery { user, device } = query;
+    let DeviceStatusQuery { user, device, .. } = query;
     let past = rows::get(tables, &DevicePastKey { user: user.clone(), device: device.clone() })?;
     let deleted = deletion::is_deleted(tables, user)?;
     let suspension = suspension::of(tables, user)?;

@@ -102,7 +102,7 @@ fn in_store(shard: &Shard, device: &str) -> Result<KeyCounts, ErrorCode> {
 }
 
 fn status(shard: &Shard, device: &str) -> DeviceStatus {
-    let query = DeviceStatusQuery { user: user("bob"), device: crate::engine::tests::device(device) };
+    let query = DeviceStatusQuery { user: user("bob"), device: crate::engine::tests::device(device), holder: None };
     match shard.ask(&Query::DeviceStatus(query)) {
         Ok(Answer::DeviceStatus(status)) => status,
         other => panic!("{other:?}"),

@@ -60,6 +60,9 @@ macro_rules! families {
 families! {
     engine::shard::ShardKey => Corrected, // one
     cluster::cluster::ClusterKey => Copied, // one, in the meta group alone
+    cluster::cluster_node::ClusterNodeKey => Copied, // one per node, in the meta group alone
+    cluster::cluster_shard::ClusterShardKey => Copied, // one per shard, in the meta group alone
+    cluster::cluster_split::ClusterSplitKey => Copied, // one per split, in the meta group alone
     threads::thread::ThreadKey => Prefix, // one per thread
     threads::head::HeadKey => Prefix, // one per thread
     threads::member::MemberKey => Prefix, // one per member there ever was

@@ -21,7 +21,7 @@ fn state(shard: &Shard, name: &str) -> SuspensionState {
 }
 
 fn suspended(shard: &Shard, name: &str, on: &str) -> bool {
-    let query = DeviceStatusQuery { user: user(name), device: device(on) };
+    let query = DeviceStatusQuery { user: user(name), device: device(on), holder: None };
     match shard.ask(&Query::DeviceStatus(query)).unwrap() {
         Answer::DeviceStatus(status) => status.suspended,
         other => panic!("{other:?}"),

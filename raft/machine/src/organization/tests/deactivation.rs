@@ -32,7 +32,7 @@ fn account(shard: &Shard) -> Account {
 }
 
 fn status(shard: &Shard) -> DeviceStatus {
-    ask(shard, DeviceStatusQuery { user: user("ann"), device: device("unseen") }).unwrap()
+    ask(shard, DeviceStatusQuery { user: user("ann"), device: device("unseen"), holder: None }).unwrap()
 }
 
 fn sign_in(password_mark: Option<u64>) -> Op {

@@ -161,7 +161,7 @@ fn a_deletion_ends_all_that_a_user_is_reached_and_signed_in_by() {
         assert!(!any(&shard.tables, &place).unwrap());
     }
     assert_eq!(family::<NameWordKey>(&shard.tables), []);
-    let status = DeviceStatusQuery { user: user("ann"), device: device("phone") };
+    let status = DeviceStatusQuery { user: user("ann"), device: device("phone"), holder: None };
     let Ok(Answer::DeviceStatus(status)) = shard.ask(&Query::DeviceStatus(status)) else { panic!() };
     assert!(status.deleted && status.suspended && !status.unknown);
     // Whatever its token, and whenever it was issued.

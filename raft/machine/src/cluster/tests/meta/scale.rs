@@ -1,8 +1,9 @@
 //! Tests of the record of a large or long-lived cluster.
 
 use super::*;
+use crate::cluster::replay::Replay;
 use messenger_proto::limits::NODES_MAX;
-use messenger_proto::meta::REMOVED_MAX;
+use messenger_proto::meta::{BeginSplit, EndSplit, REMOVED_MAX};
 use messenger_proto::wire::Wire;
 
 fn started(state: ClusterState) -> Meta {
@@ -80,4 +81,56 @@ fn removed_nodes_are_forgotten_from_version_9_and_their_ids_are_not_reused() {
     let (store, versions) = (StoreId([9; 16]), Versions::SPOKEN);
     let check_in = CheckIn { node: NodeId(3), store, versions, run: None, found: None, files: None };
     assert_eq!(meta.run(MetaCommand::CheckIn(check_in)).unwrap_err().detail, "the node was removed");
+}
+
+/// Applies a command in a batch of the newest version, and returns the size of the values that it writes.
+fn written_bytes(meta: &mut Meta, change: MetaCommand) -> usize {
+    let op = Op::Meta(change);
+    let command =
+        Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
+    let batch =
+        CommandBatch { stamp: Millis(5), commands: vec![command], version: Versions::SPOKEN.newest, traced: vec![] };
+    let mut overlay = Overlay::new(&meta.0);
+    meta::apply(&mut overlay, LogIndex(1), &batch).unwrap().results.remove(0).unwrap();
+    let writes = overlay.into_writes();
+    let bytes = writes.iter().map(|(_, value)| value.as_ref().map_or(0, Bytes::len)).sum();
+    meta.0.absorb(writes);
+    bytes
+}
+
+#[test]
+fn separate_rows_hold_the_same_record_and_a_change_writes_only_its_own() {
+    let mut first = large(Versions::SPOKEN.newest).state().unwrap();
+    first.nodes.push(NodeInfo { state: NodeState::Draining, ..node(2_000) });
+    first.nodes.extend((1_001..1_200).map(|id| NodeInfo { state: NodeState::Removed, ..node(id) }));
+    // `Meta::run` uses batches of the first version, which keep the single row.
+    let (mut single, mut separate) = (started(first.clone()), started(first));
+    let mut run = |change: MetaCommand| {
+        single.run(change.clone()).unwrap();
+        let bytes = written_bytes(&mut separate, change);
+        assert_eq!(separate.state(), single.state());
+        (bytes, separate.state().unwrap())
+    };
+    let (converted, state) = run(MetaCommand::BeginSplit(BeginSplit { parent: ShardId(0), at: 1, automatic: false }));
+    let (finished, state) = run(MetaCommand::FinishSplit(EndSplit { split: state.splitting.unwrap() }));
+    let mut shards = state.shards.clone();
+    shards[7].replicas[2] = NodeId(999);
+    let (moved, _) = run(state.placement_change(shards, 0));
+    assert!(converted > 50_000 && finished < 200 && moved < 200, "{converted}, {finished}, {moved}");
+
+    let removal = ChangeNode { node: NodeId(2_000), state: NodeState::Removed, fewer_replicas: false };
+    let (_, state) = run(MetaCommand::Change(removal));
+    assert_eq!(state.nodes.len(), 1_000 + REMOVED_MAX, "the rows of forgotten nodes are deleted");
+    assert_eq!(Replay::new(std::sync::Arc::new(separate.0)).record().unwrap(), Some(state), "a recovery reads them");
+}
+
+#[test]
+fn the_limit_on_splits_grows_with_the_cluster_from_version_10() {
+    let newest = Versions::SPOKEN.newest;
+    for (version, count, limit) in [(Version::NINE, 64, 8), (newest, 16, 8), (newest, 64, 16)] {
+        let shards = (0..64).map(|shard| placement(shard, &[u64::from(shard) % count + 1])).collect();
+        let mut meta = started(ClusterState { version, nodes: (1..=count).map(node).collect(), shards, ..cluster(1) });
+        let begin = |shard: u32| BeginSplit { parent: ShardId(shard), at: shard * 256 + 128, automatic: false };
+        assert_eq!((0..64).filter(|shard| meta.run(MetaCommand::BeginSplit(begin(*shard))).is_ok()).count(), limit);
+    }
 }
