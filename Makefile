@@ -29,7 +29,7 @@ CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messeng
 SLOW_TESTS := cargo test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -92,6 +92,9 @@ test-bots: build ## test Slack's API and the MCP server with their official clie
 test-stalls: build ## test real nodes while one is paused or partitioned, and on slow disks; needs an idle machine
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
 	  -- stalls:: --nocapture --test-threads=1
+
+test-large: setup ## test relays, operations and deletions in a simulated cluster of 12 nodes
+	@$(SLOW_TESTS) --package messenger-chaos -- large:: --include-ignored
 
 lint: setup ## check formatting, lints, types, links, licences and security advisories
 	@.ci/test 'lint-*'

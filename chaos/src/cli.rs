@@ -114,6 +114,15 @@ enum Commands {
         #[command(flatten)]
         load: cost::Load,
     },
+    /// Run a test scenario of a large cluster in this process
+    #[command(hide = true)]
+    SimulateLarge {
+        /// Working directory
+        directory: PathBuf,
+        /// What happens to the cluster
+        #[arg(value_enum)]
+        scenario: sim::large::Scenario,
+    },
     /// Simulate three distant zones, and measure elections, delivery times and the recovery from losing a zone
     #[command(after_help = help::REGIONS_HELP)]
     Regions(regions::Options),
@@ -182,6 +191,9 @@ pub fn main() -> ExitCode {
         Commands::Counts(load) => counts::report(load).map(|()| Verdict::Kept),
         Commands::SimulateCounts { directory, load } => {
             counts::simulate(&directory, load).map(|()| Verdict::Kept).map_err(Into::into)
+        }
+        Commands::SimulateLarge { directory, scenario } => {
+            sim::large::simulate(&directory, scenario).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::Regions(options) => regions::report(&options),
         Commands::SimulateRegions { directory, options } => {

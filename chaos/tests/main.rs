@@ -7,6 +7,7 @@ mod day;
 mod detour;
 mod failover;
 mod kill;
+mod large;
 mod links;
 mod oracle;
 mod point_in_time;

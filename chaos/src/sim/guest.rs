@@ -46,7 +46,7 @@ pub(super) async fn visit(cluster: Arc<Endpoints>, orders: Orders, clock: Clock)
 }
 
 /// Repeats a request through each node in turn, until it succeeds with an acceptable response.
-async fn repeat(cluster: &Endpoints, method: Method, path: &str, is_done: impl Fn(&Value) -> bool) {
+pub(super) async fn repeat(cluster: &Endpoints, method: Method, path: &str, is_done: impl Fn(&Value) -> bool) {
     let deadline = Instant::now() + STEP_WITHIN;
     for node in cluster.nodes().cycle() {
         match cluster.admin_request(node, method.clone(), path).await {

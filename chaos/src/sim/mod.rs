@@ -12,6 +12,7 @@ pub mod counts;
 pub mod day;
 mod faults;
 mod guest;
+pub mod large;
 pub mod launch;
 mod machine;
 mod node;
