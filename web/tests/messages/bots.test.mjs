@@ -2,11 +2,13 @@
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { createRequire } from "node:module";
 import { Live, tokensOf } from "../../../sdk/typescript/dist/index.js";
-import { idOf, message, PASSWORD, photo, programOf, signUp, stage, test } from "../harness.mjs";
+import { composer, idOf, message, PASSWORD, photo, programOf, signUp, stage, test } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
 import { absent, button, confirm, dialog, openChat } from "../support/team.mjs";
 
+const { WebSocket } = createRequire(new URL("../../../sdk/typescript/package.json", import.meta.url))("ws");
 const all = stage();
 const options = (...values) => values.map((value) => ({ label: value, value: value.toLowerCase() }));
 
@@ -211,6 +213,33 @@ test("bots", async (steps) => {
     assert.equal((await append(" four")).state, "stopped");
     await absent(message(page, "Grüße").getByText("edited"));
     await page.getByRole("log").getByText("deployer: Grüße, one two three (This reply was stopped)").waitFor({ state: "attached" });
+  });
+
+  await steps.test("a Slack app's command is not posted, and stays in the composer if the app is offline", async () => {
+    const { app, credentials } = await asAdmin("POST", "/v1/admin/slack-apps", { manifest: MANIFEST, username: "scrum" });
+    const members = [...participants, app.bot_user_id];
+    const { id } = await asAdmin("POST", "/v1/threads", { type: "GROUP", title: "Scrum", participants: members, encryption: "server" });
+    await openChat(page, "Scrum");
+    await composer(page).fill("/standup hunter2");
+    await composer(page).press("Enter");
+    await page.getByText("The app didn’t respond.").waitFor();
+
+    const open = `http://127.0.0.1:${all.cluster.ports[0]}/slack/api/apps.connections.open`;
+    const { url } = await (await fetch(open, { method: "POST", headers: { Authorization: `Bearer ${credentials.app_token}` } })).json();
+    const socket = new WebSocket(url);
+    await new Promise((resolve) => {
+      socket.onmessage = ({ data }) => {
+        const { envelope_id, payload } = JSON.parse(data);
+        if (payload) socket.send(JSON.stringify({ envelope_id, payload: { text: `Received ${payload.text}` } }));
+        resolve();
+      };
+    });
+    await composer(page).press("Enter");
+    await page.getByText("Received hunter2").first().waitFor();
+    await page.waitForFunction((field) => field.value === "", await composer(page).elementHandle());
+    assert.deepEqual((await asAdmin("GET", `/v1/threads/${id}/messages`)).messages, []);
+    socket.close();
+    await asAdmin("DELETE", `/v1/admin/slack-apps/${app.id}`);
   });
 
   await steps.test("an admin creates a Slack app, edits it, replaces its credentials and deletes it", async () => {

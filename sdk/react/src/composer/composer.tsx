@@ -200,7 +200,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     if (name === undefined) return submit();
     const isCurrent = (): boolean => input.current !== null && currentDraft() === text;
     const clear = (): void => void (isCurrent() && type(""));
-    const command = { thread, root, name, rest: said.slice(start.length), hasFiles, isCurrent, submit, clear };
+    const command = { thread, root, text: said, name, rest: said.slice(start.length), hasFiles, isCurrent, submit, clear };
     withLazy(extrasChunk, ({ runCommand }) => void runCommand(ui, command), fail);
   };
 

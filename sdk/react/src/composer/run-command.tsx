@@ -4,7 +4,8 @@
 
 import type { Chat, Command, Thread } from "messenger-sdk/chat";
 import { extensionsOf } from "../attention/extensions.js";
-import type { Ui } from "../shared/context.js";
+import { cardsChunk } from "../chunks.js";
+import { isClosed, type Ui } from "../shared/context.js";
 import { ask } from "../shared/dialog.js";
 import { perUser } from "../shared/local.js";
 import actions from "../strings/generated/actions.js";
@@ -16,6 +17,7 @@ const PATIENCE_MS = 3_000;
 export interface TypedCommand {
   thread: Thread;
   root: string | undefined;
+  text: string;
   /** Without the slash. */
   name: string;
   rest: string;
@@ -43,12 +45,31 @@ export function hasName(commands: readonly Command[] | undefined, name: string):
   return commands?.some(({ invocation }) => invocation.split("@")[0] === `/${name.toLowerCase()}`) === true;
 }
 
+function isPrivate(commands: readonly Command[] | undefined, { name, text }: TypedCommand): boolean {
+  const named = commands?.filter((command) => hasName([command], name)) ?? [];
+  const word = text.split(/\s/, 1)[0]?.toLowerCase();
+  const exact = named.find(({ invocation }) => invocation.toLowerCase() === word);
+  return (exact ? [exact] : named).some((command) => command.isPrivate);
+}
+
+async function runPrivately(ui: Ui, command: TypedCommand): Promise<void> {
+  try {
+    await ui.chat.call("runCommand", { thread: command.thread.id, text: command.text, root: command.root });
+    command.clear();
+  } catch (error) {
+    if (isClosed(error)) return;
+    const cards = await cardsChunk.load().catch(() => undefined);
+    ui.notify(cards?.explainInteraction(ui, error) ?? ui.explain(error));
+  }
+}
+
 async function run(ui: Ui, command: TypedCommand): Promise<void> {
   const { chat, t } = ui;
   const { thread, name } = command;
   const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, PATIENCE_MS));
   const commands = await Promise.race([loadCommands(chat, thread.id).catch(() => undefined), timeout]);
   if (!command.isCurrent()) return;
+  if (isPrivate(commands, command)) return runPrivately(ui, command);
   if (hasName(commands, name)) return command.submit();
   const { remind } = extensionsOf(chat).peek();
   if (remind && name.toLowerCase() === "remind" && !command.hasFiles) return remind(ui, command);
@@ -63,7 +84,8 @@ export async function runCommand(ui: Ui, command: TypedCommand): Promise<void> {
   const { id } = command.thread;
   if (running.has(id) || !command.isCurrent()) return;
   // The suggestions have usually loaded the list, so a known command is sent before the next keystroke.
-  if (hasName(lists.get(id), command.name)) return command.submit();
+  const isKnownPrivate = isPrivate(lists.get(id), command);
+  if (!isKnownPrivate && hasName(lists.get(id), command.name)) return command.submit();
   running.add(id);
-  await run(ui, command).finally(() => running.delete(id));
+  await (isKnownPrivate ? runPrivately : run)(ui, command).finally(() => running.delete(id));
 }

@@ -8485,6 +8485,8 @@ export interface components {
             /** @description The text that invokes the command: `/name`, or `/name@bot` if several bots have the name. */
             invocation: string;
             name: string;
+            /** @description If true, use `runCommand` instead of sending a message, in which other members would see the command's name. */
+            private: boolean;
             usage: string | null;
         };
         /** @description The commands that are available in a thread. */

@@ -43,6 +43,11 @@ export class Bots {
   readonly handlers: Pick<Handlers, BotCall> = {
     syncStream: async ({ thread, id }) => (await this.streams.sync(thread, id), null),
     stopStream: async ({ thread, id }) => (await this.streams.stop(thread, id), this.engine.flush(), null),
+    runCommand: async ({ thread, text, root }) => {
+      if (!this.engine.isReadable(thread)) throw new TypeError("An encrypted thread has no slash commands.");
+      await this.#post({ content: text, root_id: root }, `/v1/threads/${encodeURIComponent(thread)}/commands`);
+      return null;
+    },
     click: async ({ on, block, element, values, inputs }) => {
       const action = { block_id: block, element_id: element, values };
       if ("state" in on) await this.#interact({ ...action, type: "click", state: on.state, inputs });
@@ -69,10 +74,14 @@ export class Bots {
   };
 
   async #interact(body: object, path = "/v1/interactions"): Promise<InteractionResult> {
+    return JSON.parse(await this.#post(body, path)) as InteractionResult;
+  }
+
+  async #post(body: object, path: string): Promise<string> {
     const call = { method: "POST", path, key: freshKey(), body: JSON.stringify(body), extra: BOT_WAIT_MS, isFinal: () => true };
     const response = await this.engine.api.answer(call);
     if (response.status >= 300) throw problemOf(response.status, response.body, response.retryAfter);
-    return JSON.parse(response.body) as InteractionResult;
+    return response.body;
   }
 
   #takePrivate({

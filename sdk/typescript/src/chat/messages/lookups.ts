@@ -81,7 +81,7 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
       if (!isReadable(thread)) return [];
       const { commands } = await api.get("/v1/threads/{thread_id}/commands", { path: { thread_id: thread } });
       people.want(commands.map(({ bot_id }) => bot_id));
-      return commands.map(({ invocation, description, usage, bot_id }) => ({ invocation, description, usage, bot: bot_id }));
+      return commands.map(({ invocation, description, usage, bot_id: bot, private: isPrivate }) => ({ invocation, description, usage, bot, isPrivate }));
     },
 
     async findMessages({ query, thread, filter = {} }) {

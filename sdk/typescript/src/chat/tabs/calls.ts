@@ -54,6 +54,8 @@ export interface Command {
   description: string | null;
   usage: string | null;
   bot: string;
+  /** Whether to invoke it with `runCommand` instead of a message. */
+  isPrivate?: boolean;
 }
 
 export interface ThreadSettings {
@@ -237,6 +239,8 @@ export interface Calls {
   /** Restarts the engine if `Chat.keyStoreError` is set. `reset` first deletes the keys and the encrypted messages of this device. */
   reopenKeyStore(args: { reset: boolean }): null;
   commands(args: { thread: string }): Command[];
+  /** Runs a private slash command, without storing a message. It is never retried. */
+  runCommand(args: { thread: string; text: string; root?: string | undefined }): null;
   blocks(args: Record<string, never>): string[];
   block(args: { user: string; on: boolean }): null;
   report(args: { user: string | null; thread: string | null; message: string | null; reason: string; note?: string }): null;

@@ -20,6 +20,7 @@ const ONCE: readonly CallName[] = [
   "startOver",
   "offerMessages",
   "giveMessages",
+  "runCommand",
   "click",
   "submitForm",
 ];
