@@ -85,7 +85,7 @@ test-organization: build ## test SCIM, LDAP and SAML against third-party directo
 	@.ci/servers; for install in .ci/interop/{ldap,saml,scim}; do "$$install"; done
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --features messenger-tests/interop -- organization::interop::$(FILTER)
 
-test-bots: build ## test Slack's API and the MCP server with their official client libraries (FILTER=slack: only some)
+test-bots: build ## test Slack's API and the MCP server with official libraries and third-party bots (FILTER=slack: only some)
 	@for install in .ci/interop/{slack,mcp}*; do "$$install"; done
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --features messenger-tests/interop -- integrations::interop::$(FILTER)
 

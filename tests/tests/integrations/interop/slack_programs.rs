@@ -1,12 +1,15 @@
 //! Third-party Slack programs, which `.ci/interop/slack-programs` installs. Their scenarios are in `programs/scenarios.py`.
 
+use crate::integrations::slack_apps::allow_loopback;
 use crate::moderation::administration::with_role;
-use messenger_tests::cluster::Cluster;
+use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::workspace;
 use std::process::Command;
 
 async fn run(program: &str) {
-    let cluster = Cluster::shared();
+    // The programs react to all users and channels, so they cannot share a cluster.
+    let cluster = Cluster::start(Size { nodes: 3, shards: 2 });
+    cluster.nodes().for_each(|node| allow_loopback(&cluster, node));
     let admin = with_role(&cluster, "admin").await;
     let mut scenario = Command::new("python3");
     scenario
