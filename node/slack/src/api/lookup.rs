@@ -120,7 +120,7 @@ pub(super) async fn channel_with(call: Call<'_>, scopes: &[&'static str]) -> Res
 
 /// The thread to post in: a channel's id or name, or a user's id for a direct message.
 pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, SlackError> {
-    if let Some(user) = ids::parse_user(text) {
+    if let Some(user) = addressed_user(call, text).await? {
         let unknown = |error: SlackError| if error.code() == "user_not_found" { channel_not_found() } else { error };
         return direct(call, user).await.map(|(thread, _)| thread).map_err(unknown);
     }
@@ -140,6 +140,19 @@ pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, Sl
         return Err(SlackError::new("is_archived"));
     }
     Ok(thread)
+}
+
+/// The user that an id, `@id` or `@username` names. A username must be one that the bot can find by searching.
+async fn addressed_user(call: Call<'_>, text: &str) -> Result<Option<UserId>, SlackError> {
+    let id = ids::parse_user(text.trim_start_matches('@'));
+    let Some(name) = text.strip_prefix('@').filter(|_| id.is_none()).map(str::to_lowercase) else { return Ok(id) };
+    let mut found = match rest::search_users(call.gateway(), call.identity(), &name, None, PAGE_MAX).await {
+        Ok(page) => page.items,
+        Err(error) if matches!(error.code(), E::InvalidRequest | E::Forbidden) => Vec::new(),
+        Err(error) => return Err(error.into()),
+    };
+    found.retain(|seen| seen.profile.username.as_ref().is_some_and(|username| username.text.to_lowercase() == name));
+    Ok(found.pop().map(|seen| seen.user))
 }
 
 /// The only public channel with a name, or the one whose title is exactly that name. Without any, the bot's private channel.
