@@ -35,10 +35,10 @@ crate::wire_struct! {
 }
 
 macro_rules! define_replies {
-    ($($tag:literal => $variant:ident($reply:ty),)*) => {
+    ($($tag:literal $([$feature:ident])? => $variant:ident($reply:ty),)*) => {
         crate::wire_enum! {
             /// What there is to say of it.
-            pub enum ReplyBody { $($tag => $variant($reply)),* }
+            pub enum ReplyBody { $($tag $([$feature])? => $variant($reply)),* }
         }
 
         $(impl ReplyType for $reply {
@@ -68,6 +68,7 @@ define_replies! {
     728 => GroupRoleSet(crate::group_sync::GroupRoleSet),
     70 => Report(ReportReply),
     95 => Loaded(Loaded),
+    1884 [ColdHistory] => OpenedSegment(crate::cold::OpenedSegment),
     110 => Profile(ProfileReply),
     100 => NameHolder(NameHolder),
     102 => NameSettled(NameSettled),

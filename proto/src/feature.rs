@@ -145,6 +145,7 @@ features! {
         SignedGroups: "Clients sign the membership of new encrypted groups.",
         SecretRotation: "Operators can rotate the signing secret with `messenger cluster rotate-secret`.",
         AssetRepair: "A restored cluster repairs the references to files that its restore lost.",
+        ColdHistory: "Operators can move old messages to file storage with `messenger cluster cold-history`.",
         RetentionDelay: "Admins can preview a maximum age of messages, and `threads.retention_delay_seconds` can delay a shorter one.",
         AccountRepair: "Admins and operators can rename accounts, and detach or relink their external identities.",
         AppSurfaces: "Slack apps have a Home tab, shortcuts and assistant threads, and cards have pickers and feedback buttons.",

@@ -79,6 +79,10 @@ names_slots! {
     expiry::ExpireMessages => |op| op.due.iter().map(|due| Slot::of_thread(due.thread));
     member_snapshot::UpdateMemberSnapshot => |op| op.threads.iter().copied().map(Slot::of_thread);
     job::SettleJob => |op| once(op.place.id.slot());
+    crate::cold::OpenSegment => |op| [op.first, op.last].into_iter().map(Slot::of_thread);
+    crate::cold::CommitBlocks => |op| op.blocks.iter().map(|block| Slot::of_thread(block.span.thread));
+    crate::cold::RecallBlocks => |op| op.blocks.iter().map(|block| Slot::of_thread(block.span.thread));
+    crate::cold::KnownSegmentsQuery => |query| once(Slot::from_low_bits(query.slot as u16));
     name_upgrade::UpgradeNames => |op| op.users.iter().map(|of| &of.user).chain([&op.last]).map(Slot::of_user);
     import::RecordImportedAuthors => |op| op.users.iter().map(Slot::of_user);
     delivery::SettleDeliveries => |op| op.outcomes.iter().map(|outcome| outcome.id.slot());
@@ -130,6 +134,11 @@ shard_wide! {
     name_upgrade::NamesToUpgradeQuery,
     crate::message_filter::OutdatedKeywordsQuery,
     crate::asset_repair::UncheckedAssetsQuery,
+    crate::cold::ColdCandidatesQuery,
+    crate::cold::ColdUsageQuery,
+    crate::cold::DueSegmentsQuery,
+    crate::cold::SegmentBlocksQuery,
+    crate::cold::DropSegments,
     app::AppDevicesQuery,
     app::AppsQuery,
     delivery::DeliveriesQuery,

@@ -8,6 +8,7 @@
 pub mod background;
 pub mod blocking;
 pub mod clock;
+pub mod cold;
 pub mod entry;
 pub mod forwarded;
 pub mod group;

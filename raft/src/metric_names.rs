@@ -91,6 +91,14 @@ pub const SEARCH_ROUND_SECONDS: &str = "messenger_search_indexing_seconds";
 pub const SEARCH_QUERY_SECONDS: &str = "messenger_search_query_seconds";
 /// Searches in one shard whose results were incomplete.
 pub const SEARCH_PARTIAL: &str = "messenger_search_partial_total";
+/// Requests to file storage for a block of cold history, by outcome.
+pub const COLD_READS: &str = "messenger_cold_reads_total";
+/// Memory of the cached blocks of cold history.
+pub const COLD_CACHE_BYTES: &str = "messenger_cold_cache_bytes";
+/// Blocks of cold history that were recalled for a change.
+pub const COLD_RECALLS: &str = "messenger_cold_recalls_total";
+/// Segments of cold history that were written, deleted or damaged.
+pub const COLD_SEGMENTS: &str = "messenger_cold_segments_total";
 
 /// Describes the metrics to the recorder; once per process.
 pub fn describe() {
@@ -129,5 +137,9 @@ pub fn describe() {
     describe_histogram!(SEARCH_ROUND_SECONDS, Unit::Seconds, "Duration of a round of indexing");
     describe_histogram!(SEARCH_QUERY_SECONDS, Unit::Seconds, "Duration of a message search in one shard");
     describe_counter!(SEARCH_PARTIAL, Unit::Count, "Message searches in one shard with incomplete results");
+    describe_counter!(COLD_READS, Unit::Count, "Requests to file storage for a block of cold history, by outcome");
+    describe_gauge!(COLD_CACHE_BYTES, Unit::Bytes, "Memory of the cached blocks of cold history");
+    describe_counter!(COLD_RECALLS, Unit::Count, "Blocks of cold history that were recalled for a change");
+    describe_counter!(COLD_SEGMENTS, Unit::Count, "Segments of cold history that were written, deleted or damaged");
     describe_histogram!(APPLY_SECONDS, Unit::Seconds, "Time to apply a batch of entries");
 }

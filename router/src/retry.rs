@@ -183,7 +183,7 @@ impl RetryState {
                 Ok(("outcome_unknown", RouteFeedback::Nothing))
             }
             // Nothing was done this time, but perhaps before: the caller may not hear that nothing was.
-            ErrorCode::Overloaded if self.has_effects && self.may_have_had_effects => {
+            ErrorCode::Overloaded | ErrorCode::StorageUnavailable if self.has_effects && self.may_have_had_effects => {
                 Ok(("overloaded", RouteFeedback::Nothing))
             }
             ErrorCode::Overloaded | ErrorCode::Internal => Err((refusal, RouteFeedback::Nothing)),

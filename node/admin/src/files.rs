@@ -4,6 +4,8 @@
 //! Must not know: where backups are stored, or what makes an object an orphan.
 //! Invariants: nothing is deleted while a backup is being restored, or while another running cluster uses the same storage.
 
+pub(super) mod cold_history;
+
 use super::AdminContext;
 use super::accounts::body;
 use super::answer::{Asked, Problem, cursor, json};

@@ -79,6 +79,7 @@ const FEATURES: &[&[Route]] = &[
     rows::ROUTES,
     backup::ROUTES,
     files::ROUTES,
+    files::cold_history::ROUTES,
     restore::ROUTES,
     certificate::ROUTES,
     super::signing_secret::ROUTES,

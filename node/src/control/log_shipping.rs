@@ -48,7 +48,7 @@ impl LogShipping {
         gauge!(BACKUP_LOG_PENDING_PARTS).set(0);
         counter!(BACKUP_LOG_BYTES).increment(0);
         counter!(BACKUP_LOG_FAILURES).increment(0);
-        let shipper = Shipper::new(host.node(), clock, media.filter(|_| config.files));
+        let shipper = Shipper::new(host.node(), clock, media, config.files);
         let worker = Arc::new(Worker { config, host, shipper, store: OnceCell::new(), shipped: Notify::new() });
         let running = Arc::clone(&worker);
         let task = AbortOnDropHandle::new(messenger_erased::spawn(async move {

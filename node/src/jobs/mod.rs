@@ -6,6 +6,7 @@
 
 mod assets;
 mod channels;
+mod cold;
 mod deletions;
 pub(crate) mod digests;
 mod exports;
@@ -55,7 +56,7 @@ pub(crate) fn kinds(
         kinds.with(push_kind(*platform), wake::PUSH_POLICY, move |task| pushes.clone().push(task))
     });
     let kinds = grants::register(retention::register(kinds, &cross), &cross);
-    let kinds = guests::register(kinds, &cross);
+    let kinds = guests::register(cold::register(kinds, &mails, media.clone()), &cross);
     let kinds = streams::register(kinds, &cross);
     let kinds = user_groups::register(kinds, &cross);
     let kinds = messages::register(kinds, &cross, Previewer::new(previews, media.clone()));

@@ -3,6 +3,7 @@
 //! Owns: only the list of these modules, which the crate exports at its root.
 //! Must not know: how a shard executes them.
 
+pub mod cold;
 pub mod meta;
 pub mod node_settings;
 pub mod node_stats;

@@ -18,6 +18,8 @@ crate::wire_struct! {
         5 => mismatch: Option<Box<DeviceMismatch>>,
         /// The seconds until a retry can succeed. Since version 9.
         660 => retry_after_s: Option<u32>,
+        /// The offloaded block that the request needs. It never leaves the shard's leader.
+        1880 [ColdHistory] => cold: Option<Box<crate::cold::ColdBlock>>,
     }
 }
 
@@ -38,7 +40,15 @@ impl Refusal {
     /// A refusal with a code and what exactly is wrong.
     #[must_use]
     pub fn new(code: ErrorCode, detail: impl Into<String>) -> Self {
-        Self { code, detail: detail.into(), existing: None, field: None, mismatch: None, retry_after_s: None }
+        Self {
+            code,
+            detail: detail.into(),
+            existing: None,
+            field: None,
+            mismatch: None,
+            retry_after_s: None,
+            cold: None,
+        }
     }
 
     /// The refusal of a request that needs a cluster version that is not active yet.

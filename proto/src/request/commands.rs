@@ -83,6 +83,14 @@ macro_rules! command_table {
             371 => DeleteForUser($crate::own_deletions::DeleteForUser) -> Done, Replies, thread, |op| op.messages.len() * ITEM;
             121 => SetContacts(SetContacts) -> Done, MessageRequests, user;
             95 => LoadRows(LoadRows) -> Loaded, Core, for_shard, |op| op.rows.len();
+            1880 => SetColdPolicy($crate::cold::SetColdPolicy) -> Done, ColdHistory, webhooks;
+            1881 => ContinueColdSchedule($crate::cold::ContinueColdSchedule) -> Done, ColdHistory, webhooks;
+            1882 => StartColdPasses($crate::cold::StartColdPasses) -> Done, ColdHistory, thread;
+            1883 => ContinueColdPass($crate::cold::ContinueColdPass) -> Done, ColdHistory, thread;
+            1884 => OpenSegment($crate::cold::OpenSegment) -> $crate::cold::OpenedSegment, ColdHistory, for_shard;
+            1885 => CommitBlocks($crate::cold::CommitBlocks) -> Done, ColdHistory, for_shard, |op| op.blocks.len() * 2 * ITEM;
+            1886 => RecallBlocks($crate::cold::RecallBlocks) -> Done, ColdHistory, for_shard, |op| op.blocks.iter().map(|block| ITEM + block.content.len()).sum::<usize>();
+            1887 => DropSegments($crate::cold::DropSegments) -> Done, ColdHistory, for_shard, |op| op.segments.len() * ITEM;
             100 => ClaimName(ClaimName) -> NameHolder, Accounts, name;
             101 => ReleaseName(ReleaseName) -> Done, Accounts, name;
             102 => SettleName(SettleName) -> NameSettled, Accounts, user;

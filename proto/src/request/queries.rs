@@ -130,6 +130,12 @@ macro_rules! query_table {
             783 => ExportedVotes($crate::compliance::ExportedVotesQuery) -> ExportedVotes($crate::polls::VotesAnswer), ComplianceExports, thread;
             784 => Tasks($crate::task::TasksQuery) -> Tasks($crate::task::TaskList), ComplianceExports, user;
             300 => Extent($crate::split::ExtentQuery) -> Extent($crate::split::ExtentAnswer), Splits, for_shard;
+            1880 => ColdPolicy($crate::cold::ColdPolicyQuery) -> ColdPolicy($crate::cold::ColdPolicy), ColdHistory, webhooks;
+            1881 => ColdCandidates($crate::cold::ColdCandidatesQuery) -> ColdCandidates($crate::cold::ColdCandidates), ColdHistory, for_shard;
+            1882 => DueSegments($crate::cold::DueSegmentsQuery) -> DueSegments($crate::cold::DueSegments), ColdHistory, for_shard;
+            1883 => SegmentBlocks($crate::cold::SegmentBlocksQuery) -> SegmentBlocks($crate::cold::SegmentBlocks), ColdHistory, for_shard;
+            1884 => KnownSegments($crate::cold::KnownSegmentsQuery) -> KnownSegments($crate::cold::KnownSegments), ColdHistory, for_shard, |query| query.segments.len() * ITEM;
+            1885 => ColdUsage($crate::cold::ColdUsageQuery) -> ColdUsage($crate::cold::ColdUsage), ColdHistory, for_shard;
             310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), Channels, for_shard, |query| query.words.len() * ITEM;
             311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), Channels, for_shard;
             312 => ChannelPreview($crate::channel::ChannelPreviewQuery) -> ChannelPreview($crate::channel::ChannelPreview), Channels, thread, |query| query.blocked.len() * ITEM;

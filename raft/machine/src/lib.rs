@@ -26,7 +26,7 @@ mod search;
 mod threads;
 mod users;
 
-pub use cluster::{meta, replay, split};
+pub use cluster::{cold, meta, replay, split};
 pub use engine::{caching, rows, tables};
 pub use files::assets;
 pub use integrations::webhooks;
@@ -36,7 +36,7 @@ pub use cluster::restore::{is_restored, still_restoring};
 pub use engine::apply::{Applied, Omitted, Outputs, apply, apply_for};
 pub use engine::jobs::{adds_timed_rows, first_jobs, job_at, job_counts};
 pub use engine::outbox::{outbox_pending, outbox_scan};
-pub use engine::query::{answer, answerable};
+pub use engine::query::{answer, answer_with, answerable};
 pub use engine::rows::of_message::{OfMessage, of_messages};
 pub use engine::rows::of_user::places as places_of_user;
 pub use messages::changes::says_again;

@@ -36,10 +36,12 @@ pub enum WorkKind {
     Import,
     /// Builds of the search index.
     Index,
+    /// Offloading, rewriting and recalling cold history.
+    ColdHistory,
 }
 
 impl WorkKind {
-    const ALL: [Self; 4] = [Self::Webhooks, Self::Directory, Self::Import, Self::Index];
+    const ALL: [Self; 5] = [Self::Webhooks, Self::Directory, Self::Import, Self::Index, Self::ColdHistory];
 
     fn label(self) -> &'static str {
         match self {
@@ -47,6 +49,7 @@ impl WorkKind {
             Self::Directory => "directory",
             Self::Import => "import",
             Self::Index => "index",
+            Self::ColdHistory => "cold_history",
         }
     }
 }

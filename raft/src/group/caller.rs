@@ -30,13 +30,16 @@ pub(super) enum Applied {
 }
 
 impl Applied {
-    /// Whether the response must wait for other shards.
+    /// Whether the response must wait for other shards, or for an offloaded block.
     pub(super) fn has_barrier(&self) -> bool {
         let results = match self {
             Self::One(result) => std::slice::from_ref(result),
             Self::Run(results) => results,
         };
-        results.iter().flatten().any(|reply| reply.barrier.is_some())
+        results.iter().any(|result| match result {
+            Ok(reply) => reply.barrier.is_some(),
+            Err(refusal) => refusal.cold.is_some(),
+        })
     }
 }
 

@@ -223,7 +223,12 @@ impl Host {
         let rounds = rounds::follow(parts.registry.clone(), parts.links.clone(), parts.timing);
         let rounds = parts.runtime.spawn(boxed(rounds));
         let (search, record) = (Search::new(parts.search.clone()), watch::Sender::new(Arc::new(no_record())));
-        let index = search.clone().follow(parts.store.clone(), parts.erase_every.clone(), background);
+        let index = search.clone().follow(
+            parts.store.clone(),
+            parts.erase_every.clone(),
+            background,
+            parts.jobs.blocks.clone(),
+        );
         let (pressure, erase) = (watch.spawn(boxed(disk_pressure.follow())), watch.spawn(boxed(erase)));
         let sizes = watch.spawn(boxed(split::measure(parts.store.clone())));
         let watches =

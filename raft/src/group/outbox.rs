@@ -62,7 +62,7 @@ enum Recorded {
 }
 
 async fn record(proposer: &Proposer, op: impl Into<Op>) -> Recorded {
-    match proposer.propose(&CommandHeader::INTERNAL.with(op)).await {
+    match proposer.propose_own(&CommandHeader::INTERNAL.with(op)).await {
         Ok(Proposed::Applied(Ok(_))) => Recorded::Yes,
         Ok(Proposed::Applied(Err(refusal))) if refusal.is_wrong_shard() => Recorded::Moved,
         _ => Recorded::No,

@@ -15,6 +15,7 @@ use super::quiescence::Quiescence;
 use super::sequence::{self, Place};
 use crate::background::Background;
 use crate::clock::HybridClock;
+use crate::cold::BlockCache;
 use crate::forwarded::write_commands;
 use crate::send_phase::SendPhase;
 use crate::store::Format;
@@ -138,6 +139,7 @@ struct Waiting {
 /// The handle to a group's proposer; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Proposer {
+    pub(crate) blocks: BlockCache,
     queue: mpsc::Sender<Waiting>,
     admission: Admission,
     format: Format,
@@ -165,7 +167,7 @@ impl Proposer {
         messenger_erased::spawn(
             Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence, background }.run(),
         );
-        Self { queue, admission, format }
+        Self { blocks: BlockCache::default(), queue, admission, format }
     }
 
     /// Proposes a command and waits until it is applied.

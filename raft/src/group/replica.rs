@@ -119,8 +119,9 @@ impl Replica {
     pub fn start(parts: Parts) -> Self {
         let Parts { group, raft, rejoin_guard, reader, tail, outbox, jobs, clock, record, .. } = parts;
         let Parts { liveness, quiescence, admission, cross, links, store, stall, search, .. } = parts;
-        let proposer =
+        let mut proposer =
             Proposer::spawn(raft.clone(), clock.clone(), admission, store.format().clone(), quiescence.clone());
+        proposer.blocks = jobs.kinds.blocks.clone();
         let gate = ReadGate::spawn(raft.clone(), group, links);
         let (stop, stopped) = watch::channel(());
         let replica = Self(Arc::new(Inner {

@@ -6,11 +6,12 @@
 //! answer includes every change that was applied before the search began, or it is marked partial.
 
 use super::Search;
-use crate::store::{GroupReader, GroupTables};
+use crate::store::GroupReader;
+use messenger_machine::cold::{self, ColdReads, ColdTables};
 use messenger_machine::message_search::{self as rows, ViewerAccess};
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::split;
-use messenger_machine::tables::TableError;
+use messenger_machine::tables::{TableError, Tables};
 use messenger_proto::ids::{Millis, Seq, ShardId, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::message_search::{Hit, Rank, SearchMessages, SearchMessagesAnswer};
@@ -56,6 +57,7 @@ impl Job {
     pub(super) fn attempt(
         &mut self,
         message: &SearchMessages,
+        reads: &ColdReads<'_>,
         now: Millis,
         can_wait: bool,
     ) -> Result<Attempt, TableError> {
@@ -68,7 +70,8 @@ impl Job {
             (state.snapshot.clone(), state.backlog.behind(self.shard, &message.threads))
         };
         // The rows must not be older than the snapshot, which lacks the threads that a split has removed.
-        let view = self.reader.view();
+        let local = self.reader.view();
+        let view = ColdTables::open(&local, reads)?;
         if split::extent(&view)?.is_some_and(|extent| !message.slots().all(|slot| extent.contains(slot))) {
             return Ok(Attempt::WrongShard);
         }
@@ -85,8 +88,16 @@ impl Job {
         let SearchMessages { criteria, threads, after, .. } = message;
         let request = Request { query: &self.query, criteria, threads, after: *after, limit: limit + 1 };
         let access = ViewerAccess::new(&view, message, now)?;
-        let mut page = Page { request, access, checked: BTreeSet::new(), hits: BTreeMap::new(), partial: false };
-        let mut outcome = page.add_unindexed(&view, snapshot.as_ref(), &targets);
+        let mut page = Page {
+            tables: &view,
+            unloaded: 0,
+            request,
+            access,
+            checked: BTreeSet::new(),
+            hits: BTreeMap::new(),
+            partial: false,
+        };
+        let mut outcome = page.add_unindexed(snapshot.as_ref(), &targets);
         if outcome.is_ok() && page.partial && can_wait {
             self.targets = Some(targets);
             return Ok(Attempt::Behind);
@@ -119,6 +130,9 @@ enum Failure {
 
 /// The best hits so far. It holds one more than is returned, which shows whether more follow.
 struct Page<'a> {
+    tables: &'a dyn Tables,
+    /// The candidates whose offloaded blocks are not cached.
+    unloaded: usize,
     request: Request<'a>,
     access: ViewerAccess<'a>,
     checked: BTreeSet<(ThreadId, Seq)>,
@@ -128,12 +142,7 @@ struct Page<'a> {
 
 impl Page<'_> {
     /// Searches the messages that were sent or changed after the index's last commit.
-    fn add_unindexed(
-        &mut self,
-        view: &GroupTables<'_>,
-        snapshot: Option<&Snapshot>,
-        targets: &[(ThreadId, Seq)],
-    ) -> Result<(), Failure> {
+    fn add_unindexed(&mut self, snapshot: Option<&Snapshot>, targets: &[(ThreadId, Seq)]) -> Result<(), Failure> {
         let mut budget = UNINDEXED_BYTES_MAX;
         for &(thread, last) in targets {
             let after = snapshot.map_or(Ok(Seq(0)), |snapshot| snapshot.indexed_through(thread))?;
@@ -144,7 +153,12 @@ impl Page<'_> {
                 self.partial = true;
                 break;
             }
-            let changes = rows::changes(view, thread, SeqRange { first: after.next(), last }, false, &mut budget)?;
+            let changes =
+                rows::changes(self.tables, thread, SeqRange { first: after.next(), last }, false, &mut budget);
+            let Some(changes) = cold::optional(self.tables, changes)? else {
+                (budget, self.partial) = (budget.saturating_sub(UNINDEXED_BYTES_MAX / 16), true);
+                continue;
+            };
             self.partial |= changes.through < last;
             for (seq, change) in changes.messages {
                 let mut texts = change.texts.iter().filter_map(|text| str::from_utf8(text).ok());
@@ -177,7 +191,7 @@ impl Page<'_> {
                     return Ok(());
                 }
                 // A cursor at this candidate would reveal a message that the viewer cannot read, so the search ends here.
-                if rejected >= REJECTED_MAX {
+                if rejected >= REJECTED_MAX || self.unloaded >= self.request.limit {
                     self.partial = true;
                     return Ok(());
                 }
@@ -195,7 +209,11 @@ impl Page<'_> {
         if !self.checked.insert((thread, seq)) {
             return Ok(false);
         }
-        let Some(message) = self.access.message(thread, seq)? else { return Ok(false) };
+        let Some(message) = cold::optional(self.tables, self.access.message(thread, seq))? else {
+            (self.unloaded, self.partial) = (self.unloaded + 1, true);
+            return Ok(false);
+        };
+        let Some(message) = message else { return Ok(false) };
         let (content, criteria) = (message.content().unwrap_or_default(), self.request.criteria);
         let text = &*rows::searched_text(content, message.poll());
         let has_attachments = !message.attachments.is_empty();

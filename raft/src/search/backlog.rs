@@ -125,6 +125,11 @@ impl Backlog {
         }
     }
 
+    /// Lists a thread that a scan has skipped, because its offloaded messages could not be read.
+    pub(super) fn defer(&mut self, id: ShardId, thread: ThreadId, last: Seq) {
+        self.note(id, Change { thread, first: Seq(1), last, is_send: false });
+    }
+
     pub(super) fn rescan(&mut self, id: ShardId) {
         let shard = self.shards.entry(id).or_default();
         self.threads -= std::mem::take(&mut shard.pending).len();

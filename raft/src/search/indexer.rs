@@ -9,16 +9,19 @@ use super::Search;
 use super::backlog::{Pending, Progress, THREAD_BYTES, Task};
 use crate::background::{Background, WorkKind};
 use crate::blocking;
+use crate::cold::BlockCache;
 use crate::metric_names::{
     SEARCH_DOCUMENTS, SEARCH_FAILURES, SEARCH_INDEX_BYTES, SEARCH_MEMORY_BYTES, SEARCH_PENDING, SEARCH_ROUND_SECONDS,
     SEARCH_SCANS,
 };
 use crate::setting::Setting;
-use crate::store::{GroupTables, Store, StoreError};
+use crate::store::{Store, StoreError};
 use crate::types::GroupId;
+use messenger_machine::cold::{self, ColdReads, ColdTables};
 use messenger_machine::message_search::{self as rows, ROW_COST};
 use messenger_machine::rows::member::SeqRange;
 use messenger_machine::tables::TableError;
+use messenger_proto::cold::ColdBlock;
 use messenger_proto::ids::{Seq, ShardId, ThreadId};
 use messenger_proto::slot::SLOT_COUNT;
 use messenger_search::{Document, Index, IndexError};
@@ -34,6 +37,8 @@ const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_mins(5);
 /// The number of threads that a scan lists at a time.
 const SCAN_PAGE: usize = 256;
+/// The number of offloaded blocks that are fetched ahead of the one that is needed.
+const READ_AHEAD: usize = 16;
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
@@ -47,11 +52,18 @@ enum Failure {
 
 impl Search {
     /// Keeps the index current until the task is aborted.
-    pub(crate) async fn follow(self, store: Store, erase_every: Setting<Duration>, background: Background) {
+    pub(crate) async fn follow(
+        self,
+        store: Store,
+        erase_every: Setting<Duration>,
+        background: Background,
+        blocks: BlockCache,
+    ) {
         let (mut index, mut retry, mut failed_at) = (None, RETRY_MIN, None::<Instant>);
         let mut is_bulk = false;
         loop {
-            let mut indexer = Indexer { search: self.clone(), store: store.clone(), index: index.take() };
+            let mut indexer =
+                Indexer { search: self.clone(), store: store.clone(), blocks: blocks.clone(), index: index.take() };
             let erase_after = erase_every.get();
             let round = move || (indexer.round(erase_after), indexer.index);
             // Work that takes more than one round is a rebuild or an import, which must not delay sends.
@@ -65,6 +77,10 @@ impl Search {
                 Ok((Ok(has_more), open)) => {
                     index = open;
                     if has_more {
+                        // A scan that defers more threads than the backlog holds starts again.
+                        if blocks.is_failing() {
+                            sleep(RETRY_MIN).await;
+                        }
                         continue;
                     }
                     if index.is_some() {
@@ -118,6 +134,7 @@ impl Search {
 struct Indexer {
     search: Search,
     store: Store,
+    blocks: BlockCache,
     index: Option<Index>,
 }
 
@@ -144,9 +161,21 @@ impl Indexer {
             let share = (budget / left).max(1);
             let mut unused = share;
             let reader = self.store.reader(GroupId::of_shard(shard))?;
+            let (local, blocks) = (reader.view(), self.blocks.clone());
+            let source = |block: &ColdBlock| {
+                blocks.get(block).or_else(|| {
+                    let ahead = if blocks.is_failing() { 0 } else { READ_AHEAD };
+                    for next in cold::readable_blocks_after(&local, block, ahead).unwrap_or_default() {
+                        drop(blocks.fetch(&next));
+                    }
+                    blocks.fetch_blocking(block)
+                })
+            };
+            let reads = ColdReads::new(&source);
+            let view = ColdTables::open(&local, &reads)?;
             let done = match task {
-                Task::Scan(after) => self.scan(&reader.view(), after, &mut unused)?,
-                Task::Threads(threads) => self.threads(&reader.view(), threads, &mut unused, &mut has_more)?,
+                Task::Scan(after) => self.scan(shard, &view, after, &mut unused)?,
+                Task::Threads(threads) => self.threads(&view, threads, &mut unused, &mut has_more)?,
             };
             progress.push((shard, done));
             budget = budget.saturating_sub(share - unused);
@@ -221,7 +250,8 @@ impl Indexer {
     /// Indexes what is missing of the readable threads that follow `last`.
     fn scan(
         &mut self,
-        view: &GroupTables<'_>,
+        shard: ShardId,
+        view: &ColdTables<'_>,
         mut last: Option<ThreadId>,
         budget: &mut usize,
     ) -> Result<Progress, Failure> {
@@ -233,8 +263,16 @@ impl Indexer {
             for thread in threads {
                 let head = rows::last_event(view, thread)?.unwrap_or_default();
                 let pending = Pending { after: None, last: head, only_sends: false };
-                if *budget == 0 || self.thread(view, thread, pending, budget)? < head {
+                if *budget == 0 {
                     return Ok(Progress::Scanned { last, is_complete: false });
+                }
+                match self.thread(view, thread, pending, budget)? {
+                    Some(through) if through < head => return Ok(Progress::Scanned { last, is_complete: false }),
+                    Some(_) => {}
+                    None => {
+                        let search = self.search.clone();
+                        blocking::at_normal_priority(move || search.state().backlog.defer(shard, thread, head));
+                    }
                 }
                 *budget = budget.saturating_sub(ROW_COST);
                 last = Some(thread);
@@ -244,7 +282,7 @@ impl Indexer {
 
     fn threads(
         &mut self,
-        view: &GroupTables<'_>,
+        view: &ColdTables<'_>,
         threads: Vec<(ThreadId, Pending)>,
         budget: &mut usize,
         has_more: &mut bool,
@@ -256,7 +294,8 @@ impl Indexer {
             }
             // The thread may be encrypted, or the replica may have been destroyed since the event.
             let is_there = pending.only_sends || rows::last_event(view, thread)? >= Some(pending.last);
-            let through = if is_there { self.thread(view, thread, pending, budget)? } else { pending.last };
+            let through = if is_there { self.thread(view, thread, pending, budget)? } else { Some(pending.last) };
+            let Some(through) = through else { continue };
             *has_more |= through < pending.last;
             indexed.push((thread, through));
         }
@@ -264,24 +303,28 @@ impl Indexer {
         Ok(Progress::Threads(indexed))
     }
 
-    /// Indexes a thread's pending events until the budget is spent. Returns the last event that is indexed.
+    /// Indexes a thread's pending events until the budget is spent. Returns the last event that is indexed, or `None`
+    /// if an offloaded block is unavailable.
     fn thread(
         &mut self,
-        view: &GroupTables<'_>,
+        view: &ColdTables<'_>,
         thread: ThreadId,
         pending: Pending,
         budget: &mut usize,
-    ) -> Result<Seq, Failure> {
+    ) -> Result<Option<Seq>, Failure> {
         let index = self.index()?;
         let after = match pending.after {
             Some(after) => after,
             None => index.snapshot().indexed_through(thread)?,
         };
         if after >= pending.last {
-            return Ok(pending.last);
+            return Ok(Some(pending.last));
         }
         let range = SeqRange { first: after.next(), last: pending.last };
-        let changes = rows::changes(view, thread, range, pending.only_sends, budget)?;
+        let mut left = *budget;
+        let changes = rows::changes(view, thread, range, pending.only_sends, &mut left);
+        let Some(changes) = cold::optional(view, changes)? else { return Ok(None) };
+        *budget = left;
         let mut is_recorded = false;
         for (seq, change) in changes.messages {
             if change.replaces {
@@ -297,7 +340,7 @@ impl Indexer {
         if !is_recorded && !pending.only_sends {
             index.mark(thread, changes.through)?;
         }
-        Ok(changes.through)
+        Ok(Some(changes.through))
     }
 }
 

@@ -8,6 +8,7 @@ use super::Search;
 use super::answer::{Attempt, Job};
 use crate::metric_names::{SEARCH_PARTIAL, SEARCH_QUERY_SECONDS};
 use crate::store::GroupReader;
+use messenger_machine::cold::ColdReads;
 use messenger_machine::message_search::{MessageIndex, SearchResult};
 use messenger_machine::tables::TableError;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -39,6 +40,7 @@ pub(crate) struct IndexReader<'a> {
     pub(crate) search: &'a Search,
     pub(crate) shard: ShardId,
     pub(crate) rows: &'a GroupReader,
+    pub(crate) reads: &'a ColdReads<'a>,
     pub(crate) deadline: Instant,
     /// The state from the previous attempt. After this attempt it is set if the read must wait with [`Search::ready`].
     pub(crate) waiting: Option<Box<Waiting>>,
@@ -68,7 +70,8 @@ impl MessageIndex for IndexReader<'_> {
         };
         // Subscribing before the attempt ensures that no round is missed.
         let (rounds, can_wait) = (self.search.0.rounds.subscribe(), Instant::now() < state.patience);
-        let Ok(attempt) = catch_unwind(AssertUnwindSafe(|| state.job.attempt(message, now, can_wait))) else {
+        let Ok(attempt) = catch_unwind(AssertUnwindSafe(|| state.job.attempt(message, self.reads, now, can_wait)))
+        else {
             self.search.suspect(&"the search panicked");
             return Ok(Some(Err(Refusal::new(ErrorCode::Internal, "the search failed"))));
         };

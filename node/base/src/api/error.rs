@@ -267,7 +267,7 @@ impl From<Refusal> for ApiError {
         if refusal.is_version_inactive() {
             return Self::new(refusal.code, version_inactive(&refusal.detail));
         }
-        let Refusal { code, detail, existing, field, mismatch, retry_after_s } = refusal;
+        let Refusal { code, detail, existing, field, mismatch, retry_after_s, cold: _ } = refusal;
         if let Some(field) = field {
             return Self { existing, ..Self::new(code, FIELDS_DETAIL) }
                 .with_fields(vec![FieldError::new(field, detail)]);

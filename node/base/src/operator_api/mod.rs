@@ -11,6 +11,7 @@ mod apps;
 mod audit;
 mod backup;
 pub mod certificate;
+mod cold_history;
 mod files;
 mod jobs;
 mod moves;
@@ -37,6 +38,7 @@ pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyR
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 pub use audit::{AuditEnd, AuditRecords};
 pub use backup::{BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+pub use cold_history::{ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus};
 pub use files::{
     FILES_PER_REQUEST, FileParts, MissingFiles, MissingFilesRequest, OrphanDeletion, OrphanPage, OrphanRow,
     OrphansDeleted,

@@ -5,4 +5,5 @@
 
 pub mod acme;
 pub mod backup;
+pub mod cold;
 pub mod splits;

@@ -8,6 +8,7 @@
 use crate::files::media::{Media, StoredObject, sized_parts};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::asset::{Asset, AssetId, AssetQuery, Processing};
+use messenger_proto::cold::SegmentId;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_router::Router;
@@ -140,6 +141,16 @@ pub async fn missing_part(
     parts: &[u64],
     size: u64,
 ) -> Result<Option<u64>, Refusal> {
+    if let &[part] = parts
+        && let Some(segment) = SegmentId::of_part(file, part)
+    {
+        if let Some(router) = router
+            && crate::cluster::cold::referenced_bytes(router, segment).await?.is_none()
+        {
+            return Ok(None);
+        }
+        return Ok((!media.adopt_segment(segment).await?).then_some(part));
+    }
     let objects = media.objects_of(file).await?;
     let stored: BTreeSet<(u64, u64)> = objects.iter().filter_map(|object| Some((object.part?, object.bytes))).collect();
     let Some((missing, _)) = sized_parts(parts, size).find(|part| !stored.contains(part)) else { return Ok(None) };

@@ -27,7 +27,7 @@ use messenger_proto::ids::{BackupId, Millis};
 use messenger_service::cluster::backup::log::History;
 use messenger_service::cluster::backup::manifest::Manifest;
 use messenger_service::cluster::backup::{
-    BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files,
+    BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files, restore_segments,
 };
 use nix::sys::stat::{Mode, umask};
 use serde_json::json;
@@ -223,6 +223,14 @@ async fn make(args: &CreateArgs) -> Result<(), CliError> {
 
 /// The warning for a backup that lacks files because file storage had lost them.
 pub(super) fn missing_files_warning(manifest: &Manifest) -> Option<String> {
+    let segments: u64 = manifest.shards.iter().map(|shard| shard.missing_segments).sum();
+    if segments > 0 {
+        return Some(format!(
+            "backup {} lacks old messages: {segments} segments of cold history could not be copied; `messenger backup \
+             verify` lists them, and any missing files",
+            manifest.backup_id
+        ));
+    }
     let missing = manifest.files().map(|files| files.missing).filter(|missing| *missing > 0)?;
     Some(format!(
         "backup {} does not include {missing} files that were missing or damaged in file storage; `messenger backup \
@@ -238,9 +246,18 @@ pub(super) async fn copy_files_back(
     admin: &AdminArgs,
 ) -> Result<RestoredFiles, CliError> {
     let bar = terminal::count("files", manifest.files().map_or(0, |files| files.count));
-    let restored = restore_files(store, manifest, &ClusterFiles::new(admin).await?, |files| bar.inc(files)).await;
+    let restored = restore_files(store, manifest, &ClusterFiles::new(admin), |files| bar.inc(files)).await;
     bar.finish_and_clear();
     restored
+}
+
+/// Copies the segments of cold history that a cluster's file storage lacks. Returns `None` if the backup references none.
+pub(super) async fn copy_segments_back(
+    store: &BackupStore,
+    manifest: &Manifest,
+    admin: &AdminArgs,
+) -> Result<Option<RestoredFiles>, CliError> {
+    restore_segments(store, manifest, &ClusterFiles::new(admin)).await
 }
 
 /// A backup that was named, or else the newest.

@@ -4,6 +4,7 @@
 //! Must not know: when a node may go; how a status is shown (see [`status`]), or a drain waited for (see [`drain`]); what
 //! operators say of moves (see [`super::moves`]).
 
+mod cold_history;
 mod copies;
 mod drain;
 pub mod moves;
@@ -97,6 +98,9 @@ enum ClusterCommand {
     /// Change the number of replicas per shard
     #[command(after_help = replicas::EXAMPLES)]
     Replicas(replicas::ReplicasArgs),
+    /// Store old messages in file storage instead of on the nodes
+    #[command(after_help = cold_history::EXAMPLES)]
+    ColdHistory(cold_history::ColdHistoryArgs),
     /// Activate the next version once every node supports it
     #[command(after_help = format!("{FINALIZE_EXAMPLES}{}", Versions::SPOKEN.newest_first().map(features).collect::<String>()))]
     Finalize(ChangeArgs),
@@ -196,6 +200,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
             have_go(&args.change, args.node, &with.of("replace"), &args.wait).await
         }
         ClusterCommand::Replicas(args) => replicas::run(&args).await,
+        ClusterCommand::ColdHistory(args) => cold_history::run(&args).await,
         ClusterCommand::Finalize(args) => args.ask(Method::POST, "/admin/finalize", finalized_text).await,
         ClusterCommand::Rebalance(args) => moves::rebalance(&args).await,
         ClusterCommand::Cancel(args) => moves::cancel(&args).await,

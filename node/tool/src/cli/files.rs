@@ -4,7 +4,7 @@
 //! Must not know: what makes an object an orphan; the nodes decide that, and decide it again before each deletion.
 //! Invariants: all orphans are listed before the first is deleted.
 
-use super::backup::{PlaceArgs, chosen, copy_files_back, size};
+use super::backup::{PlaceArgs, chosen, copy_files_back, copy_segments_back, size};
 use super::operators::{AdminArgs, AdminPool, Query};
 use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
@@ -30,7 +30,8 @@ const RESTORE_EXAMPLES: &str = "Examples:
   messenger files restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
 
 Copies the files that a running cluster references but its file storage lacks. Files that were deleted after the
-backup stay deleted. If the command is interrupted, run it again to resume.";
+backup stay deleted. If the command is interrupted, run it again to resume. It also replaces damaged
+or missing segments of cold history.";
 
 /// Find orphaned files, and recover lost files from a backup
 #[derive(Debug, Args)]
@@ -160,12 +161,15 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let manifest = chosen(&store, args.backup).await?;
     let backup_id = manifest.backup_id.to_string();
-    if manifest.files().is_none() {
+    let segments = copy_segments_back(&store, &manifest, &args.admin).await?;
+    if manifest.files().is_none() && segments.is_none() {
         return Err(CliError::Usage(format!(
             "backup {backup_id} does not include files: see `messenger backup list`, and select another with --backup"
         )));
     }
-    let RestoredFiles { count, bytes, damaged } = copy_files_back(&store, &manifest, &args.admin).await?;
+    let files = copy_files_back(&store, &manifest, &args.admin).await?;
+    let RestoredFiles { count, bytes, damaged } = segments.unwrap_or_default();
+    let (count, bytes, damaged) = (count + files.count, bytes + files.bytes, [damaged, files.damaged].concat());
     if args.place.output == Output::Json {
         let files = json!({ "count": count, "bytes": bytes, "damaged": damaged });
         outln!("{}", json!({ "backup_id": backup_id, "restored_files": files }));

@@ -3,6 +3,7 @@
 //! Owns: only the list of these modules.
 //! Must not know: consensus, or how rows are stored.
 
+pub mod cold;
 pub mod meta;
 pub mod replay;
 pub(crate) mod restore;

@@ -13,6 +13,8 @@
 //! numbers and versions go on beyond any that can have been given. One-time keys may have been given as well, so none is
 //! taken in, and their device has to begin a new registration.
 
+use crate::cluster::rows::cold_numbers::ColdNumbersKey;
+use crate::cluster::rows::cold_shard::ColdShardKey;
 use crate::devices::rows::device::{DeviceKey, DeviceRow, Pool};
 use crate::devices::rows::member_access::MemberAccessKey;
 use crate::devices::rows::member_devices::MemberDevicesKey;
@@ -151,6 +153,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | MemberDevicesKey::TAG
             | rows::channel_subscriber::ChannelSubscriberKey::TAG
             | MemberAccessKey::TAG
+            | ColdShardKey::TAG
             | PrekeyKey::TAG
             | SpentKey::TAG,
         ) => {}
@@ -166,6 +169,11 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
         }
         Some(ClientSeqKey::TAG) => {
             crate::imports::restore_author(step, &ClientSeqKey::decode(&key)?)?;
+            step.put_raw(key.to_vec(), value);
+        }
+        Some(ColdNumbersKey::TAG) => {
+            let ColdNumbersKey { thread, user, device, up_to } = ColdNumbersKey::decode(&key)?;
+            crate::imports::restore_author(step, &ClientSeqKey { thread, user, device, client_seq: up_to })?;
             step.put_raw(key.to_vec(), value);
         }
         Some(ClusterRetentionKey::TAG | ThreadRetentionKey::TAG) => retention_delay::restore_row(step, &key, value)?,
@@ -193,6 +201,7 @@ fn go_on(shard: &mut ShardRow, was: ShardRow) {
     shard.last_bucket = was.last_bucket;
     shard.version = shard.version.max(was.version);
     shard.has_webhooks = was.has_webhooks;
+    shard.has_cold = was.has_cold;
     shard.usernames_from = was.usernames_from;
     shard.ahead = shard.ahead.saturating_add(was.ahead);
 }

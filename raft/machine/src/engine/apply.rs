@@ -3,7 +3,8 @@
 //! Owns: the order of a command's parts: a repeat is answered first, then the rule runs, then it is remembered.
 //! Must not know: what a rule does.
 //! Invariants: commands of a batch see the ones before them; a refusal touches none of them and is not remembered;
-//! results don't depend on how commands are grouped in batches.
+//! results don't depend on how commands are grouped in batches,
+//! except that a send is refused temporarily if it would overtake one that waits for an offloaded block.
 
 use super::dedupe;
 use super::rows::Nothing;
@@ -99,12 +100,18 @@ pub fn apply_for(
     outputs: Outputs,
 ) -> Result<Applied, TableError> {
     let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), ..Applied::default() };
+    let mut awaits_block = false;
     for (position, command) in (0..).zip(&batch.commands) {
+        if awaits_block && crate::cold::would_overtake(command, &batch.commands, &applied.results) {
+            applied.results.push(Err(Refusal::awaits_cold(None)));
+            continue;
+        }
         let before = applied.events.len();
         let may_reshape = matches!(command.op, Op::PrepareSplit(_) | Op::CommitSplit(_) | Op::AbortSplit(_));
         let extent = if may_reshape { split::extent(tables)? } else { None };
         let result = run_one(tables, batch, &mut applied, |step| run(step, command, outputs))
             .map_err(|TableError(error)| TableError(format!("applying log entry {index}: {error}")))?;
+        awaits_block |= matches!(&result, Err(Refusal { cold: Some(_), .. }));
         applied.results.push(result);
         if may_reshape && split::extent(tables)? != extent {
             applied.reshaped = true;

@@ -11,6 +11,7 @@ use super::rows::{self};
 use super::rule::{Lookup, Read};
 use super::step::{Stop, refuse};
 use super::tables::{TableError, Tables};
+use crate::cold::{ColdReads, ColdTables};
 use crate::search::message_search::MessageIndex;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::Millis;
@@ -28,7 +29,24 @@ pub fn answer(
     query: &Query,
     clock: Millis,
 ) -> Result<Option<QueryResult>, TableError> {
+    answer_with(tables, &ColdReads::default(), index, query, clock)
+}
+
+/// As [`answer`], with the offloaded blocks that `reads` provides. A query that requires another block is refused.
+///
+/// # Errors
+/// As [`answer`].
+pub fn answer_with(
+    tables: &dyn Tables,
+    reads: &ColdReads<'_>,
+    index: &mut dyn MessageIndex,
+    query: &Query,
+    clock: Millis,
+) -> Result<Option<QueryResult>, TableError> {
     let shard = rows::get(tables, &ShardKey)?;
+    let cold = ColdTables::new(tables, reads);
+    let reads_cold = shard.as_ref().is_some_and(|shard| shard.has_cold) && !matches!(query, Query::ColdCandidates(_));
+    let tables: &dyn Tables = if reads_cold { &cold } else { tables };
     if shard.as_ref().and_then(|shard| shard.extent.as_ref()).is_some_and(|extent| !query.is_within(extent)) {
         return Ok(Some(Err(Refusal::wrong_shard())));
     }
@@ -37,7 +55,11 @@ pub fn answer(
     }
     // What happened at the shard's time has happened, whatever the clock says.
     let now = shard.map_or(clock, |shard| shard.last.max(clock));
-    match read(tables, index, query, now) {
+    let result = read(tables, index, query, now);
+    if let Some(refusal) = reads.refusal_of_query() {
+        return Ok(Some(Err(refusal)));
+    }
+    match result {
         Ok(answer) => Ok(answer.map(Ok)),
         Err(Stop::Refused(refusal)) => Ok(Some(Err(refusal))),
         Err(Stop::Failed(error)) => Err(error),

@@ -11,6 +11,7 @@ use super::rows::key::Key;
 use super::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
 use super::rows::{self};
 use super::tables::{Overlay, TableError, Tables};
+use crate::cold::{ColdReads, ColdTables};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use bytes::Bytes;
 use messenger_proto::bug_injection::{self, Bug};
@@ -70,6 +71,8 @@ pub(crate) struct Step<'a> {
     pub(crate) outputs: Outputs,
     /// The events that were not built.
     pub(crate) omitted: Omitted,
+    /// The command offloads or recalls blocks, and may therefore write their rows.
+    pub(crate) moves_cold_rows: bool,
     stored: Arc<ShardRow>,
     /// The events of the batch. This command's start at `first_event`.
     events: Vec<Event>,
@@ -97,6 +100,7 @@ pub(crate) const FRESH: ShardRow = ShardRow {
     keyed_bucket: None,
     minted_bucket: None,
     last_bucket: 0,
+    has_cold: false,
 };
 
 impl<'a> Step<'a> {
@@ -127,6 +131,7 @@ impl<'a> Step<'a> {
             events: Vec::new(),
             first_event: 0,
             webhooks_muted: false,
+            moves_cold_rows: false,
         })
     }
 
@@ -256,11 +261,31 @@ pub(crate) fn run_one(
     command: impl FnOnce(&mut Step<'_>) -> Result<Reply, Stop>,
 ) -> Result<CommandResult, TableError> {
     let buffers = take(&mut tables.buffers);
+    // Commands have no source of blocks, because their results must not depend on a replica's cache.
+    let reads = ColdReads::default();
+    let cold = ColdTables::new(&*tables, &reads);
     let mut step = Step::new(&*tables, batch)?;
+    let has_cold = step.shard.has_cold;
+    if has_cold {
+        step.rows = Overlay::new(&cold);
+    }
     step.rows.buffers = buffers;
     (step.first_event, step.omitted) = (applied.events.len(), applied.omitted);
     step.events = take(&mut applied.events);
-    let result = match command(&mut step) {
+    let mut result = command(&mut step);
+    if has_cold {
+        if result.is_ok()
+            && !step.moves_cold_rows
+            && let Err(error) = cold.check_writes(step.rows.writes())
+        {
+            result = Err(error.into());
+        }
+        // This also holds if the rule ignored the error of its read.
+        if let Some(refusal) = reads.refusal_of_command() {
+            result = Err(refusal.into());
+        }
+    }
+    let result = match result {
         Ok(reply) => Ok(reply),
         Err(Stop::Refused(refusal)) => Err(refusal),
         Err(Stop::Failed(error)) => return Err(error),

@@ -68,6 +68,28 @@ pub trait Tables {
     fn cached_first_field(&self, _key: &[u8]) -> Option<Bytes> {
         None
     }
+
+    /// As [`Self::get`], but it may return only the outline of an [offloaded](crate::cold) row, which needs no file storage.
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails.
+    fn get_outline(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+        self.get(key)
+    }
+
+    /// As [`Self::scan`], with the rows of [`Self::get_outline`].
+    ///
+    /// # Errors
+    /// [`TableError`] when storage fails.
+    fn scan_outlines(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+        self.scan(from, to, direction, visit)
+    }
+
+    /// Whether the latest error was caused by a block that is not loaded. If so, the query may continue without it; see
+    /// [`crate::cold::optional`].
+    fn skip_missed_block(&self) -> bool {
+        false
+    }
 }
 
 /// Rows in memory.
@@ -218,12 +240,35 @@ impl Tables for Overlay<'_> {
         }
     }
 
+    fn get_outline(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+        match self.writes.0.get(key) {
+            Some(write) => Ok(write.value.clone()),
+            None => self.base.get_outline(key),
+        }
+    }
+
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+        self.scan_above(self.base, (from, to), direction, visit)
+    }
+
+    fn scan_outlines(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+        self.scan_above(&crate::cold::Outlines(self.base), (from, to), direction, visit)
+    }
+}
+
+impl Overlay<'_> {
+    fn scan_above(
+        &self,
+        base: &dyn Tables,
+        (from, to): (&[u8], &[u8]),
+        direction: Direction,
+        visit: Visit<'_>,
+    ) -> Result<(), TableError> {
         if from >= to {
             return Ok(());
         }
         let own = self.writes.range(from..to).map(|(key, value)| (&key[..], value.as_ref()));
-        let base = |visit: Visit<'_>| self.base.scan(from, to, direction, visit);
+        let base = |visit: Visit<'_>| base.scan(from, to, direction, visit);
         match direction {
             Direction::Forward => scan_over(own, direction, base, visit),
             Direction::Backward => scan_over(own.rev(), direction, base, visit),

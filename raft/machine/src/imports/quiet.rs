@@ -5,6 +5,7 @@
 //! Invariants: a quiet message has a `seq` but takes no `rev`, so a session has nothing to receive and detects no gap. Excluding them
 //! costs the same for any number of messages and members.
 
+use crate::cold::{self, Outlines};
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rule::Rule;
@@ -65,7 +66,7 @@ pub(crate) fn extend_read(view: &View<'_>, read: Option<LastMessage>) -> Result<
     let mut seq = marked;
     for range in view.head.quiet.iter().filter(|range| range.last() > marked && view.member.sees(range.last())) {
         let between = SeqRange { first: seq.next(), last: range.after };
-        if seq < range.after && rows::any(view.tables, &message::messages(view.id, between))? {
+        if seq < range.after && rows::any(&Outlines(view.tables), &message::messages(view.id, between))? {
             break;
         }
         seq = range.last();
@@ -73,8 +74,8 @@ pub(crate) fn extend_read(view: &View<'_>, read: Option<LastMessage>) -> Result<
     if seq == marked {
         return Ok(read);
     }
-    let row = rows::get(view.tables, &MessageKey { thread: view.id, seq })?;
-    Ok(row.map(|row| LastMessage { id: row.meta.id, seq }).or(read))
+    let meta = cold::meta_at(view.tables, MessageKey { thread: view.id, seq })?;
+    Ok(meta.map(|meta| LastMessage { id: meta.id, seq }).or(read))
 }
 
 impl Rule for AnnounceImport {

@@ -14,6 +14,7 @@ use super::rows::event::{EventKey, EventRow};
 use super::rows::message::{MessageKey, MessageRow};
 use super::rows::resent::{self, ResentKey, ResentRow};
 use super::rows::unread_resent::{self, UnreadResentKey, UnreadResentRow};
+use crate::cold;
 use crate::devices::envelopes::{self, Viewer};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
@@ -66,7 +67,7 @@ pub(crate) fn is_overtaken(
         return Ok(false);
     }
     // Nothing but being sent again changes a message that is gone.
-    let changed = rows::expect(tables, &MessageKey { thread: event.thread, seq: of })?.meta.changed;
+    let changed = cold::expect_meta(tables, MessageKey { thread: event.thread, seq: of })?.changed;
     Ok(at < changed && changed <= end)
 }
 
@@ -196,7 +197,7 @@ pub(crate) fn hide(step: &mut Step<'_>, new: &NewMember, (from, to): (Seq, Seq))
     let range = KeyWriter::of::<ResentKey>().thread(new.thread).numbers(from, to);
     let known = rows::collect::<ResentKey>(&step.rows, &range, Direction::Forward, usize::MAX)?;
     for (key, row) in known.into_iter().filter(|(key, row)| key.user == new.user && row.event == Seq(0)) {
-        let meta = rows::expect(&step.rows, &MessageKey { thread: key.thread, seq: key.seq })?.meta;
+        let meta = cold::expect_meta(&step.rows, MessageKey { thread: key.thread, seq: key.seq })?;
         if new.snapshot.blocks.binary_search(&meta.sender).is_ok() {
             step.put(&key, &ResentRow { failed_at: Some(meta.id.created_at()), hidden: true, ..row });
         }

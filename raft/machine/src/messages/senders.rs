@@ -5,6 +5,7 @@
 //! Invariants: what it holds is every message between two events; no message comes, changes or goes while it is used.
 
 use super::rows::message::{self, MessageKey};
+use crate::cold::Outlines;
 use crate::engine::rows::key::Key;
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::rows::member::SeqRange;
@@ -99,7 +100,7 @@ fn read(
     for seq in (range.first.0..=range.last.0).rev().map(Seq) {
         let key = MessageKey { thread, seq };
         let Some(meta) = tables.cached_first_field(key.encode_inline().as_bytes()) else {
-            message::newest_first(tables, thread, SeqRange { last: seq, ..range }, visit_row)?;
+            message::newest_first(&Outlines(tables), thread, SeqRange { last: seq, ..range }, visit_row)?;
             break;
         };
         if visit_row(key, &meta)?.is_break() {

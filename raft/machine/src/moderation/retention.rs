@@ -10,6 +10,7 @@ use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::thread_retention::ThreadRetentionKey;
 use super::{preserved, retention_delay};
+use crate::cold::Outlines;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
@@ -83,7 +84,7 @@ fn oldest(
     let last = head.last.as_ref().map_or(Seq(0), |last| last.seq);
     if first <= last {
         let range = message::messages(thread, SeqRange { first, last });
-        rows::scan::<MessageKey>(tables, &range, Direction::Forward, |key, row| {
+        rows::scan::<MessageKey>(&Outlines(tables), &range, Direction::Forward, |key, row| {
             found.push((key, message::meta_of(row)?));
             Ok(if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
         })?;

@@ -5,6 +5,7 @@
 //! Invariants: the pages of a count include each message once. Deleted messages and control messages do not count.
 
 use super::rows::thread_retention::ThreadRetentionKey;
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rule::Lookup;
@@ -44,7 +45,7 @@ impl Lookup for ErasableQuery {
             if index < THREADS_MAX && (self.includes_held || !thread_policy::is_held(tables, thread)?) {
                 after = after.max(rows::get(tables, &ThreadRetentionKey { thread })?.unwrap_or_default().erased_to);
                 let range = message::messages(thread, SeqRange { first: after.next(), last: Seq(u64::MAX) });
-                rows::scan::<MessageKey>(tables, &range, Direction::Forward, |key, row| {
+                rows::scan::<MessageKey>(&Outlines(tables), &range, Direction::Forward, |key, row| {
                     let meta = message::meta_of(row)?;
                     if meta.id.created_at() > self.sent_until {
                         return Ok(ControlFlow::Break(()));

@@ -9,6 +9,7 @@
 use super::facts::{Recipient, Texts};
 use super::push;
 use super::rows::woken_thread::{WokenThreadKey, WokenThreadRow};
+use crate::cold::Outlines;
 use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow};
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
@@ -152,10 +153,15 @@ pub(crate) fn read(step: &mut Step<'_>, op: &MarkRead, command: CommandId) -> Re
     let marks = watermarks::get(&step.rows, (thread, &head), &user)?;
     let unread = SeqRange { first: Seq(marks.read_seq().0.saturating_add(1)), last: head.seq };
     let mut oldest = None;
-    rows::scan::<MessageKey>(&step.rows, &message::messages(thread, unread), Direction::Forward, |_, row| {
-        oldest = Some(message::meta_of(row)?.id);
-        Ok(ControlFlow::Break(()))
-    })?;
+    rows::scan::<MessageKey>(
+        &Outlines(&step.rows),
+        &message::messages(thread, unread),
+        Direction::Forward,
+        |_, row| {
+            oldest = Some(message::meta_of(row)?.id);
+            Ok(ControlFlow::Break(()))
+        },
+    )?;
     let was_woken = |id: MessageId| step.now.0 >= id.created_at().0.saturating_add(WAKE_AFTER_MS);
     if !oldest.is_some_and(|id| id <= up_to && was_woken(id)) {
         return Ok(());
@@ -230,18 +236,26 @@ pub(crate) fn messages_of(
     let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
     let (mut said, mut scanned) = (Vec::new(), 0);
     for range in quiet::exclude(&head, vec![range]) {
-        rows::scan::<MessageKey>(tables, &message::messages(thread, range), Direction::Forward, |key, row| {
-            let meta = message::meta_of(row)?;
-            scanned += 1;
-            if meta.id.created_at() >= burst.until || said.len() >= BURST_WITH_MENTIONS_MAX || scanned > BURST_SCANNED {
-                return Ok(ControlFlow::Break(()));
-            }
-            let has_mentions = meta.audience.as_ref().is_some_and(|to| to.has_mentions());
-            if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
-                said.push((key.seq, meta));
-            }
-            Ok(ControlFlow::Continue(()))
-        })?;
+        rows::scan::<MessageKey>(
+            &Outlines(tables),
+            &message::messages(thread, range),
+            Direction::Forward,
+            |key, row| {
+                let meta = message::meta_of(row)?;
+                scanned += 1;
+                if meta.id.created_at() >= burst.until
+                    || said.len() >= BURST_WITH_MENTIONS_MAX
+                    || scanned > BURST_SCANNED
+                {
+                    return Ok(ControlFlow::Break(()));
+                }
+                let has_mentions = meta.audience.as_ref().is_some_and(|to| to.has_mentions());
+                if wanted(&meta) && !meta.control && (said.len() < BURST_MAX || has_mentions) {
+                    said.push((key.seq, meta));
+                }
+                Ok(ControlFlow::Continue(()))
+            },
+        )?;
     }
     Ok(said)
 }

@@ -12,6 +12,7 @@
 use super::facts::{Recipient, Texts};
 use super::rows::woken_thread::{WokenThreadKey, WokenThreadRow};
 use super::wake;
+use crate::cold::Outlines;
 use crate::devices::rows::member_devices::MemberDevicesKey;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
@@ -176,7 +177,7 @@ pub(crate) fn newest_messages(tables: &dyn Tables, thread: ThreadId) -> Result<V
     let head = rows::get(tables, &HeadKey { thread })?.unwrap_or_default();
     let mut newest = Vec::new();
     for range in quiet::exclude(&head, vec![SeqRange { first: Seq(1), last: Seq(u64::MAX) }]).into_iter().rev() {
-        message::newest_first(tables, thread, range, |key, row| {
+        message::newest_first(&Outlines(tables), thread, range, |key, row| {
             newest.push((key.seq, message::meta_of(row)?));
             Ok(if newest.len() < SEARCHED_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
         })?;

@@ -5,6 +5,7 @@
 //! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
 
 use super::view::View;
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
@@ -210,7 +211,8 @@ pub(crate) fn last_read(view: &View<'_>, viewer: &UserId) -> Result<Option<LastM
 fn last_message(view: &View<'_>, viewer: &UserId, device: &DeviceId) -> Result<Option<Message>, TableError> {
     let Some(last) = view.last_message()? else { return Ok(None) };
     let key = MessageKey { thread: view.id, seq: last.seq };
-    let mut message = view.message(Some(device), key, rows::expect(view.tables, &key)?)?;
+    let Some(row) = cold::optional(view.tables, rows::expect(view.tables, &key))? else { return Ok(None) };
+    let mut message = view.message(Some(device), key, row)?;
     receipts::count_own(view.tables, viewer, std::slice::from_mut(&mut message))?;
     Ok(Some(message))
 }
@@ -244,7 +246,7 @@ fn is_mention(view: &View<'_>, viewer: &UserId, seq: Seq, meta: &MessageMeta) ->
 fn newest_mentions(view: &View<'_>, viewer: &UserId, after: Seq) -> Result<(u32, u32), TableError> {
     let (mut mentions, mut rows) = (0, 0);
     for range in quiet::exclude(&view.head, view.member.visible(after, view.head.seq)).into_iter().rev() {
-        message::newest_first(view.tables, view.id, range, |key, row| {
+        message::newest_first(&Outlines(view.tables), view.id, range, |key, row| {
             mentions += u32::from(is_mention(view, viewer, key.seq, &message::meta_of(row)?)?);
             rows += 1;
             Ok(if rows < MENTION_SCAN { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
@@ -262,7 +264,7 @@ pub(crate) fn unread(view: &View<'_>, viewer: &UserId, read: Seq) -> Result<Unre
     let (mut unread, mut mentions, mut looked_at, mut counted_to) = (0, 0, 0, read);
     for range in quiet::exclude(&view.head, view.member.visible(read, view.head.seq)) {
         let range = message::messages(view.id, range);
-        rows::scan::<MessageKey>(view.tables, &range, Direction::Forward, |key, row| {
+        rows::scan::<MessageKey>(&Outlines(view.tables), &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;
             unread += u32::from(meta.root().is_none() && is_incoming(view, viewer, key.seq, &meta)?);
             mentions += u32::from(is_mention(view, viewer, key.seq, &meta)?);

@@ -6,6 +6,7 @@
 //! from them: a whole thread, messages, edits, reactions, titles, pictures.
 
 use crate::channels::roster;
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::{Stop, refuse};
@@ -92,7 +93,7 @@ impl<'a> View<'a> {
         let (mut found, mut hidden) = (None, 0);
         for range in self.member.visible(Seq(0), up_to).into_iter().rev() {
             let range = message::messages(self.id, range);
-            rows::scan::<MessageKey>(self.tables, &range, Direction::Backward, |key, row| {
+            rows::scan::<MessageKey>(&Outlines(self.tables), &range, Direction::Backward, |key, row| {
                 let meta = message::meta_of(row)?;
                 if self.visibility.hides(self.tables, &meta.sender, key.seq)? {
                     hidden += 1;

@@ -12,10 +12,11 @@ use super::profiles;
 use super::rows::deleted_user::{DeletedUserKey, DeletedUserRow};
 use super::rows::user::{UserKey, UserRow};
 use crate::accounts;
+use crate::cold::{self, Outlines};
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
-use crate::engine::rows::key::{KeyRange, KeyWriter};
+use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::rows::of_user;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
@@ -252,9 +253,16 @@ fn forget_settings(step: &mut Step<'_>, key: &MemberKey) -> Result<(), TableErro
 /// Erases some of a member's messages, which its devices' numbers lead to; whether there may be more.
 fn erase_messages(step: &mut Step<'_>, MemberKey { thread, user }: &MemberKey) -> Result<bool, Stop> {
     let own = KeyWriter::of::<ClientSeqKey>().thread(*thread).user(user).range();
-    let own = rows::collect::<ClientSeqKey>(&step.rows, &own, Direction::Forward, ERASED_MESSAGES_MAX)?;
-    for (number, sent) in &own {
+    let own = rows::collect::<ClientSeqKey>(&Outlines(&step.rows), &own, Direction::Forward, ERASED_MESSAGES_MAX)?;
+    for (index, (number, sent)) in own.iter().enumerate() {
         let key = MessageKey { thread: *thread, seq: sent.seq };
+        // Each message can be in another block. Ending here keeps the progress, and the next command recalls that block.
+        if index > 0
+            && step.shard.has_cold
+            && step.rows.get_outline(&key.encode())?.is_some_and(|row| cold::is_outline(&row))
+        {
+            return Ok(true);
+        }
         if let Some(message) = step.get(&key)?.filter(|message| !message.meta.deleted) {
             changes::take_away(step, key, message, DeletionReason::Sender)?;
         }

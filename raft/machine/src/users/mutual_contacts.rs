@@ -5,6 +5,7 @@
 //! Invariants: a request that has not been accepted makes no contact. Nothing is returned about the threads of a user whom the
 //! viewer could not find in a search.
 
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
@@ -47,7 +48,7 @@ impl Lookup for PartnersQuery {
 /// are disabled, the viewer could open a 1:1 with any user and then learn whom that user talks to.
 fn has_written(tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
     let range = KeyWriter::of::<ClientSeqKey>().thread(thread).user(user).range();
-    Ok(!rows::collect::<ClientSeqKey>(tables, &range, Direction::Forward, 1)?.is_empty())
+    Ok(!rows::collect::<ClientSeqKey>(&Outlines(tables), &range, Direction::Forward, 1)?.is_empty())
 }
 
 impl Lookup for AcceptedQuery {

@@ -22,8 +22,10 @@ use crate::store::GroupReader;
 use attempts::{Attempt, Attempts};
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use messenger_machine::cold::{self, ColdReads, ColdTables};
 use messenger_machine::tables::TableError;
 use messenger_machine::webhooks::{self, Work};
+use messenger_proto::cold::ColdBlock;
 use messenger_proto::delivery::{Attempted, BATCH_MAX, DeliveryId, DeliveryStatus, SettleDeliveries, SweepDeliveries};
 use messenger_proto::ids::Millis;
 use messenger_proto::request::CommandHeader;
@@ -90,7 +92,7 @@ impl Queue for Deliveries<'_> {
                 Work::Sweep(webhook) => {
                     let began = Instant::now();
                     // If it fails, the next look finds the same work.
-                    let _ = self.proposer.propose(&CommandHeader::INTERNAL.with(SweepDeliveries { webhook })).await;
+                    let _ = self.proposer.propose_own(&CommandHeader::INTERNAL.with(SweepDeliveries { webhook })).await;
                     began + PAUSE_FAILED
                 }
             };
@@ -163,12 +165,16 @@ impl Deliveries<'_> {
         if self.gate.pass().await != Readable::Yes {
             return none(PAUSE_FAILED);
         }
-        let (reader, now) = (self.reader.clone(), self.clock.agreed());
+        let (reader, blocks, now) = (self.reader.clone(), self.proposer.blocks.clone(), self.clock.agreed());
         // A backlog is read from disk, which must not delay consensus.
         let read = blocking::run(move || {
             let view = reader.view();
             let Some(webhook) = webhooks::webhook(&view, id)? else { return Ok(None) };
-            let parcels = webhooks::due_parcels(&view, &webhook, BATCH_MAX, now)?;
+            let source = |block: &ColdBlock| blocks.get(block).or_else(|| blocks.fetch_blocking(block));
+            let reads = ColdReads::new(&source);
+            let tables = ColdTables::open(&view, &reads)?;
+            let parcels = webhooks::due_parcels(&tables, &webhook, BATCH_MAX, now);
+            let Some(parcels) = cold::optional(&tables, parcels)? else { return Ok(None) };
             Ok::<_, TableError>(Some((Arc::new(webhook), parcels, webhooks::pending(&view, id)?)))
         });
         let Some((webhook, parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
@@ -198,7 +204,7 @@ impl Deliveries<'_> {
                 let end = *self.slots_end.borrow();
                 outcomes.retain(|outcome| u32::from(outcome.id.slot().get()) < end);
                 let command = CommandHeader::INTERNAL.with(SettleDeliveries { webhook, outcomes: outcomes.clone() });
-                match self.proposer.propose(&command).await {
+                match self.proposer.propose_own(&command).await {
                     Ok(Proposed::Applied(Err(refusal)))
                         if refusal.is_wrong_shard() && *self.slots_end.borrow() < end => {}
                     Ok(Proposed::Applied(_)) => break,

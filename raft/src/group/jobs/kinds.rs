@@ -6,6 +6,7 @@
 
 use super::courier::Courier;
 use crate::background::Background;
+use crate::cold::BlockCache;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -132,13 +133,20 @@ pub struct Kinds {
     by_name: Arc<BTreeMap<JobKind, Kind>>,
     pub(super) courier: Option<Arc<dyn Courier>>,
     background: Background,
+    pub(crate) blocks: BlockCache,
 }
 
 impl Kinds {
     /// No kinds yet; those that are added run on `runtime`.
     #[must_use]
     pub fn new(runtime: Handle) -> Self {
-        Self { runtime, by_name: Arc::default(), courier: None, background: Background::default() }
+        Self {
+            runtime,
+            by_name: Arc::default(),
+            courier: None,
+            background: Background::default(),
+            blocks: BlockCache::default(),
+        }
     }
 
     /// Sets the node's admission control. Call it before adding a kind that uses [`Self::background`].
@@ -151,6 +159,12 @@ impl Kinds {
     #[must_use]
     pub fn background(&self) -> &Background {
         &self.background
+    }
+
+    /// Sets the node's access to offloaded blocks, which its replicas share with its jobs.
+    #[must_use]
+    pub fn with_blocks(self, blocks: BlockCache) -> Self {
+        Self { blocks, ..self }
     }
 
     /// Sets the sender of webhook deliveries.

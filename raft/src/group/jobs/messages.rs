@@ -53,7 +53,7 @@ impl Messages<'_> {
     async fn take_away(&self, due: Vec<DueMessage>) -> Duration {
         let first = due.first().cloned();
         let command = CommandHeader::INTERNAL.with(ExpireMessages { due });
-        match self.proposer.propose(&command).await {
+        match self.proposer.propose_own(&command).await {
             Ok(Proposed::Applied(Ok(_))) => {
                 // By the shard's time, which a clock that is wrong may have left behind, it was too early.
                 let is_there = |left: Vec<DueMessage>| left.first() == first.as_ref();

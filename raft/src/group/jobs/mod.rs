@@ -32,7 +32,7 @@ use tokio::sync::watch;
 #[derive(Clone)]
 pub struct Jobs {
     reader: GroupReader,
-    kinds: Kinds,
+    pub(super) kinds: Kinds,
     wake: watch::Sender<()>,
     /// Separate, because every message may wake it.
     wake_deliveries: watch::Sender<()>,

@@ -6,6 +6,9 @@
 
 use super::{ANSWER_TAKES, Replica, overloaded};
 use crate::group::outcome::{Lost, Proposed};
+use futures_util::future::BoxFuture;
+use messenger_erased::boxed;
+use messenger_proto::cold::ColdBlock;
 use messenger_proto::command::{Command, CommandResult, OutboxBarrier, Reply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::rpc::{Redirect, RunOutcome, ShardOutcome};
@@ -84,8 +87,19 @@ impl Replica {
         })
     }
 
+    /// Recalls the block that a command lacked. The future is boxed, so that it does not enlarge that of every command.
+    fn recall(&self, block: ColdBlock, deadline: Instant) -> BoxFuture<'_, Refusal> {
+        let limit = deadline.checked_sub(ANSWER_TAKES + self.0.quiescence.round_trip()).unwrap_or(deadline);
+        boxed(async move {
+            timeout_at(limit, self.0.proposer.recall(block)).await.unwrap_or_else(|_| Refusal::awaits_cold(None))
+        })
+    }
+
     /// The answer to a command, once it may be given.
     async fn settle(&self, result: CommandResult, deadline: Instant) -> CommandResult {
+        if let Err(Refusal { cold: Some(block), .. }) = &result {
+            return Err(self.recall(**block, deadline).await);
+        }
         let reply = result?;
         let answer_takes = ANSWER_TAKES + self.0.quiescence.round_trip();
         if let Reply { barrier: Some(barrier), .. } = &reply

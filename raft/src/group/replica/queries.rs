@@ -1,14 +1,17 @@
 //! The execution of queries at a replica.
 //!
-//! Owns: passing the read gate, and repeating a query that waits for the outbox or the search index, up to its deadline.
+//! Owns: passing the read gate, and repeating a query that waits for the outbox, the search index or offloaded blocks, up to its deadline.
 //! Must not know: what a query means.
 
 use super::{ANSWER_TAKES, Replica, overloaded};
+use crate::cold::{NextStep, QueryFetches};
 use crate::group::reads::Readable;
 use crate::search::{IndexReader, Waiting};
+use messenger_machine::cold::ColdReads;
 use messenger_machine::tables::TableError;
+use messenger_proto::cold::ColdBlock;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::query::{Query, QueryResult};
+use messenger_proto::query::{Answer, Query, QueryResult};
 use messenger_proto::rpc::{Redirect, ShardOutcome};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -28,6 +31,8 @@ enum Attempt {
     AwaitsOutbox,
     /// The index is behind or busy.
     AwaitsIndex(Box<Waiting>),
+    /// Offloaded blocks are not cached. The answer is the incomplete one without them, if the query has one.
+    AwaitsBlocks(Vec<ColdBlock>, Option<Box<Answer>>),
 }
 
 impl Replica {
@@ -43,7 +48,7 @@ impl Replica {
         }
         let mut progress = self.0.outbox.progress();
         let limit = deadline.checked_sub(ANSWER_TAKES + self.0.quiescence.round_trip()).unwrap_or(deadline);
-        let mut waiting = None;
+        let (mut waiting, mut fetches) = (None, None::<Box<QueryFetches>>);
         loop {
             progress.mark_unchanged();
             let (replica, copy, earlier) = (self.clone(), query.clone(), waiting.take());
@@ -62,6 +67,16 @@ impl Replica {
                 Attempt::AwaitsOutbox => {
                     self.0.outbox.wake();
                     timeout_at(limit, progress.changed()).await.ok().and_then(Result::ok).ok_or_else(arriving)
+                }
+                Attempt::AwaitsBlocks(missed, incomplete) => {
+                    let loading =
+                        Box::pin(fetches.get_or_insert_default().load(&self.0.proposer.blocks, missed, limit));
+                    match (loading.await, incomplete) {
+                        (NextStep::Repeat, _) => Ok(()),
+                        (NextStep::GiveUp(_), Some(answer)) => return ShardOutcome::Answer(*answer),
+                        (NextStep::GiveUp(refusal), None) => Err(refusal),
+                        (NextStep::TimedOut, _) => Err(Refusal::awaits_cold(None)),
+                    }
                 }
                 Attempt::AwaitsIndex(state) => Box::pin(self.0.search.ready(waiting.insert(state), limit)).await,
             };
@@ -83,9 +98,17 @@ impl Replica {
             return Ok(Attempt::Done(Err(messenger_machine::still_restoring())));
         }
         let Some(query) = messenger_machine::answerable(&view, query)? else { return Ok(Attempt::AwaitsOutbox) };
-        let mut index = IndexReader { search: &self.0.search, shard, rows: &self.0.reader, deadline, waiting };
-        let result = messenger_machine::answer(&view, &mut index, &query, self.0.clock.agreed())?;
-        let attempt = result.map(Attempt::Done).or(index.waiting.map(Attempt::AwaitsIndex));
+        let source = |block: &ColdBlock| self.0.proposer.blocks.get(block);
+        let reads = ColdReads::new(&source);
+        let mut index =
+            IndexReader { search: &self.0.search, shard, rows: &self.0.reader, reads: &reads, deadline, waiting };
+        let result = messenger_machine::answer_with(&view, &reads, &mut index, &query, self.0.clock.agreed())?;
+        let (waiting, missed) = (index.waiting, reads.into_missed());
+        let attempt = match result {
+            Some(result) if missed.is_empty() => Some(Attempt::Done(result)),
+            Some(result) => Some(Attempt::AwaitsBlocks(missed, result.ok().map(Box::new))),
+            None => waiting.map(Attempt::AwaitsIndex),
+        };
         attempt.ok_or_else(|| TableError("the index returned neither a result nor a wait state".into()))
     }
 

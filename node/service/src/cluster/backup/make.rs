@@ -94,7 +94,16 @@ impl Making {
             let list = self.store.put_chunk(shard, list.into()).await?;
             let bytes: u64 = chunks.iter().map(|chunk| chunk.bytes).sum();
             let digest = Some(end.digest).filter(|_| end.unread == 0);
-            let entry = ShardEntry { shard, applied: end.applied.0, rows, digest, bytes, list, files: None };
+            let entry = ShardEntry {
+                shard,
+                applied: end.applied.0,
+                rows,
+                digest,
+                bytes,
+                list,
+                files: None,
+                missing_segments: 0,
+            };
             return Ok(MadeShard { entry, written, read: bytes.saturating_sub(end.unread), end_slot });
         }
         Err(MakeError::Cut("the end marker is missing".into()))
@@ -106,6 +115,14 @@ impl Making {
     /// The error of either store; the next attempt reuses what was copied.
     pub async fn files<S: FileSource>(&self, entry: &ShardEntry, storage: &S) -> Result<CopiedFiles, S::Error> {
         files::copy(&self.store, entry, storage).await
+    }
+
+    /// Copies the segments of cold history that a shard's rows reference, unless an earlier backup has them. Returns their bytes.
+    ///
+    /// # Errors
+    /// The error of either store; the next attempt reuses what was copied.
+    pub async fn segments<S: FileSource>(&self, entry: &mut ShardEntry, storage: &S) -> Result<u64, S::Error> {
+        files::segments::copy(&self.store, entry, storage).await
     }
 
     async fn keep(&self, shard: u32, frame: ShardFrame) -> Result<Kept, MakeError> {
@@ -171,7 +188,8 @@ impl Making {
 
     async fn check_files(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
         for entry in &manifest.shards {
-            if files::count_absent(&self.store, entry).await? > 0 {
+            let absent_segments = files::segments::absent(&self.store, entry).await?.len() as u64;
+            if files::count_absent(&self.store, entry).await? > 0 || absent_segments > entry.missing_segments {
                 let why = "copies of files were deleted during the backup: run the backup again to rewrite them";
                 return Err(BackupStoreError::Damaged(format!("{}: {why}", self.store)));
             }

@@ -189,6 +189,14 @@ pub struct ShardEntry {
     /// Its files, if the backup includes them. Earlier releases ignore this field and restore only the rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<FilesEntry>,
+    /// The number of segments of cold history that its rows reference, but that could not be copied.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub missing_segments: u64,
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// The files that a backup includes.
@@ -306,7 +314,7 @@ pub(super) mod tests {
                 let digest = Some(digest).filter(|digest| !digest.is_multiple_of(3));
                 let list = ChunkName::of(b"x");
                 let files = digest.map(|count| FilesEntry { count, bytes: rows, missing: 1, missing_list: Some(list) });
-                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files }
+                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files, missing_segments: 0 }
             };
             let manifest = manifest(9, (0u32..).zip(numbers).map(entry).collect());
             let mut file = seal(&manifest).unwrap();
@@ -341,7 +349,16 @@ pub(super) mod tests {
     #[test]
     fn only_a_backup_with_splits_has_the_new_format_and_its_splits_are_checked() {
         let list = ChunkName::of(b"x");
-        let entry = |shard| ShardEntry { shard, applied: 1, rows: 1, digest: Some(1), bytes: 1, list, files: None };
+        let entry = |shard| ShardEntry {
+            shard,
+            applied: 1,
+            rows: 1,
+            digest: Some(1),
+            bytes: 1,
+            list,
+            files: None,
+            missing_segments: 0,
+        };
         let even = manifest(9, vec![entry(0), entry(1)]);
         assert_eq!(even.format, 1);
         assert!(!String::from_utf8(seal(&even).unwrap()).unwrap().contains("splits"));

@@ -30,6 +30,7 @@ mod store;
 mod tests;
 mod totp_keys;
 
+pub use files::segments::restore_segments;
 pub use files::{BackupFile, CopiedFiles, FileSource, FileStorage, RestoredFiles, restore_files};
 pub use key::BackupKey;
 pub use make::{MadeShard, MakeError, Making};

@@ -48,6 +48,7 @@ async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned,
     let (mut backups, mut kept, mut oldest) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     let mut needed: BTreeMap<u32, BTreeSet<ChunkName>> = BTreeMap::new();
     let mut with_files: BTreeMap<u32, Vec<ShardEntry>> = BTreeMap::new();
+    let mut kept_shards = Vec::new();
     // The newest first.
     for backup in store.backups().await?.into_iter().rev() {
         let manifest = store.manifest(backup).await?;
@@ -61,6 +62,7 @@ async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned,
             *of_cluster += 1;
             oldest.insert(manifest.origin(), manifest.made_at.0);
         }
+        kept_shards.extend_from_slice(&manifest.shards);
         for entry in manifest.shards {
             needed.entry(entry.shard).or_default().extend(names(store, &entry).await?);
             if entry.files.is_some() {
@@ -91,6 +93,9 @@ async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned,
         pruned.file_parts += parts;
         pruned.file_bytes += bytes;
     }
+    let (segments, bytes) = files::segments::prune(store, &kept_shards, lease).await?;
+    pruned.file_parts += segments;
+    pruned.file_bytes += bytes;
     pruned.log_bytes = log::prune(store, &oldest, lease).await?;
     Ok(pruned)
 }

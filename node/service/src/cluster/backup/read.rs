@@ -158,6 +158,7 @@ async fn verify_shard(
     }
     if found.faults.is_empty() {
         files::verify(store, entry, &mut found).await?;
+        found.damaged_files.extend(files::segments::verify(store, entry).await?);
     }
     Ok(found)
 }

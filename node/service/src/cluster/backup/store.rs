@@ -34,6 +34,7 @@ use std::time::Duration;
 pub(super) const BACKUPS: &str = "backups";
 pub(super) const CHUNKS: &str = "chunks";
 pub(super) const FILES: &str = "files";
+pub(super) const HISTORY: &str = "history";
 
 /// What is wrong with a place for backups, or with what is kept there.
 #[derive(Debug, thiserror::Error)]
@@ -245,7 +246,7 @@ impl BackupStore {
         if objects::bucket_of(&self.name).is_some() {
             return Ok(());
         }
-        let folders = [CHUNKS, FILES].map(|folder| std::fs::read_dir(Path::new(&*self.name).join(folder)));
+        let folders = [CHUNKS, FILES, HISTORY].map(|folder| std::fs::read_dir(Path::new(&*self.name).join(folder)));
         for shard in folders.into_iter().flatten().flatten() {
             for file in std::fs::read_dir(shard?.path())? {
                 let file = file?;

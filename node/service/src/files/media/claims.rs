@@ -36,7 +36,7 @@ impl Claim {
     }
 }
 
-fn name(cluster: &ClusterState) -> String {
+pub(super) fn name(cluster: &ClusterState) -> String {
     match cluster.incarnation {
         Some(incarnation) => format!("{}-{incarnation}", cluster.cluster),
         None => cluster.cluster.to_string(),

@@ -10,6 +10,7 @@ use crate::files::objects;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use messenger_proto::asset::{ASSET_PART, AssetId};
+use messenger_proto::cold::SegmentId;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::Millis;
 use object_store::path::Path as Place;
@@ -73,7 +74,7 @@ fn temporary_files(root: &Path, folder: &str, depth: u8) -> Vec<StoredObject> {
     found
 }
 
-fn unavailable(error: impl std::fmt::Display) -> Refusal {
+pub(super) fn unavailable(error: impl std::fmt::Display) -> Refusal {
     Refusal::new(ErrorCode::StorageUnavailable, format!("File storage is unavailable: {error}."))
 }
 
@@ -125,7 +126,7 @@ impl Media {
         Ok(found)
     }
 
-    fn local_root(&self) -> Option<PathBuf> {
+    pub(super) fn local_root(&self) -> Option<PathBuf> {
         let place = &self.0.config.place;
         objects::bucket_of(place).is_none().then(|| PathBuf::from(place))
     }
@@ -157,7 +158,14 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`], also if the whole store is absent, as an unmounted volume is.
     pub async fn export_part(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, Refusal> {
-        let read = async { self.0.store.get(&Self::place(file, part)).await?.bytes().await };
+        match SegmentId::of_part(file, part) {
+            Some(segment) => self.export_segment(segment).await,
+            None => self.read_object(&Self::place(file, part)).await,
+        }
+    }
+
+    pub(super) async fn read_object(&self, place: &Place) -> Result<Option<Bytes>, Refusal> {
+        let read = async { self.0.store.get(place).await?.bytes().await };
         match read.await {
             Ok(bytes) => Ok(Some(bytes)),
             Err(object_store::Error::NotFound { .. }) => match mark::is_there(&*self.0.store).await {
@@ -174,6 +182,9 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::StorageFull`], [`ErrorCode::StorageUnavailable`].
     pub async fn import_part(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), Refusal> {
+        if let Some(segment) = SegmentId::of_part(file, part) {
+            return self.put_segment(segment, bytes).await;
+        }
         let written = self.0.store.put(&Self::place(file, part), bytes.into()).await;
         written.map(drop).map_err(|error| refused(&error))
     }

@@ -9,6 +9,7 @@
 //! | `store-id` | tells this store from others |
 //! | `clusters/NAME` | records that a cluster uses this store |
 //! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
+//! | `history/NAME/NNNN/ID` | a segment of the cold history of the cluster `NAME` |
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
@@ -21,12 +22,14 @@ mod mark;
 mod missing;
 pub mod pictures;
 mod reading;
+mod segments;
 mod transfers;
 
 pub use claims::{CLAIM_EVERY, Claim};
 pub use forbidden::Forbidden;
 pub use hashing::Hashing;
 pub use inventory::{StoredObject, sized_parts};
+pub use segments::{LateRecord, SegmentObject};
 pub use transfers::{TransferRoom, Transfers};
 
 use crate::files::media::pictures::Sandbox;
@@ -81,6 +84,8 @@ struct Inner {
     forbidden: ArcSwap<Forbidden>,
     /// See [`Media::use_for`].
     cluster: OnceLock<ClusterId>,
+    /// See [`Media::use_record`].
+    record: OnceLock<LateRecord>,
 }
 
 /// Whether a failure is that of a full disk, or of a bucket that takes no more.
@@ -154,6 +159,7 @@ impl Media {
             threads,
             pictures,
             cluster: OnceLock::new(),
+            record: OnceLock::new(),
             forbidden,
         }))
     }

@@ -18,7 +18,7 @@ use messenger_proto::ids::{ClusterId, IncarnationId, ShardId};
 use messenger_service::cluster::backup::coverage::Coverage;
 use messenger_service::cluster::backup::manifest::{Manifest, Origin, ShardEntry, format_of};
 use messenger_service::cluster::backup::{BackupStore, MadeShard, Making, fresh_id};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -71,13 +71,13 @@ pub async fn create(
     let incarnation = source.incarnation.as_deref().map(str::parse::<IncarnationId>).transpose().map_err(unread)?;
     // By the cluster's time: which backup is the newest must not hang on the clock of whoever makes it.
     let backup_id = fresh_id(source.now.0);
-    let storage = if files { Some(ClusterFiles::new(admin).await?) } else { None };
+    let storage = ClusterFiles::new(admin);
     let making = Making::begin(store, backup_id).await?;
     let bar = bar(source.shards.into());
     let all = async {
         let newest = if full { None } else { store.newest_of(Origin { cluster, incarnation }).await? };
         let earlier = newest.and_then(|newest| earlier_shards(newest, &source)).unwrap_or_default();
-        let reader = Reader { making: &making, store, admin, storage: storage.as_ref(), earlier: Earlier::of(earlier) };
+        let reader = Reader { making: &making, store, admin, storage: &storage, files, earlier: Earlier::of(earlier) };
         let read = reader.read_all(&source, &bar).await?;
         // Rows may be of a version that was put in force meanwhile.
         Ok((read, describe(admin).await?))
@@ -147,7 +147,8 @@ struct Reader<'a> {
     making: &'a Making,
     store: &'a BackupStore,
     admin: &'a AdminArgs,
-    storage: Option<&'a ClusterFiles>,
+    storage: &'a ClusterFiles,
+    files: bool,
     earlier: Earlier,
 }
 
@@ -203,24 +204,26 @@ impl Reader<'_> {
     async fn read(&self, shard: u32) -> Result<(MadeShard, u64), CliError> {
         let (making, store, admin) = (self.making, self.store, self.admin);
         let mut made = fetch::shard(making, store, admin, &self.earlier, shard).await?;
-        let Some(storage) = self.storage else { return Ok((made, 0)) };
-        let mut copied = making.files(&made.entry, storage).await?;
-        let mut written = copied.written;
-        for _ in 0..REREADS {
-            if copied.missing.is_empty() {
+        let (mut written, mut missing_files) = (0, BTreeSet::new());
+        for reread in 0..=REREADS {
+            let segment_bytes = making.segments(&mut made.entry, self.storage).await?;
+            made.written += segment_bytes;
+            // Segments are rewritten and deleted too.
+            let mut is_settled = made.entry.missing_segments == 0;
+            if self.files {
+                let copied = making.files(&made.entry, self.storage).await?;
+                written += copied.written;
+                is_settled &= copied.missing.is_subset(&missing_files);
+                (made.entry.files, missing_files) = (Some(copied.entry), copied.missing);
+            }
+            if is_settled || reread == REREADS {
                 break;
             }
             // If the shard's first split has happened since, 0 does not match its end, and all of its rows are read.
             let earlier = Earlier::of(vec![(made.entry.clone(), made.end_slot.unwrap_or(0))]);
             let again = fetch::shard(making, store, admin, &earlier, shard).await?;
             made = MadeShard { written: made.written + again.written, read: made.read + again.read, ..again };
-            let before = std::mem::replace(&mut copied, making.files(&made.entry, storage).await?);
-            written += copied.written;
-            if copied.missing.is_subset(&before.missing) {
-                break;
-            }
         }
-        made.entry.files = Some(copied.entry);
         Ok((made, written))
     }
 }

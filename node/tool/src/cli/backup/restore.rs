@@ -8,7 +8,9 @@
 use super::moment::Moment;
 use super::point_in_time;
 use super::totp_keys::TotpKeyArgs;
-use crate::cli::backup::{PlaceArgs, chosen, copy_files_back, line, missing_files_warning, row, size};
+use crate::cli::backup::{
+    PlaceArgs, chosen, copy_files_back, copy_segments_back, line, missing_files_warning, row, size,
+};
 use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
 use bytes::Bytes;
@@ -67,6 +69,9 @@ pub struct RestoreArgs {
     /// Do not copy the files that the backup includes; `messenger files restore` can copy them later
     #[arg(long)]
     no_files: bool,
+    /// Restore even if segments of cold history are damaged or missing, so that their messages cannot be read
+    #[arg(long)]
+    allow_missing_history: bool,
     #[command(flatten)]
     totp_keys: TotpKeyArgs,
     #[command(flatten)]
@@ -96,6 +101,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     if args.at.is_none() && args.backup.is_none() {
         point_in_time::warn_of_later_changes(&store, &manifest).await;
     }
+    restore_cold_history(&store, &manifest, &args).await?;
     let mut files = None;
     if !args.no_files && manifest.files().is_some() {
         files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
@@ -109,6 +115,21 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let has_cutoff = started.is_none() && args.at.is_some_and(|moment| moment != Moment::Latest);
     warn_of_undone_changes(&manifest, has_cutoff, revoked.is_some());
     Ok(())
+}
+
+async fn restore_cold_history(store: &BackupStore, manifest: &Manifest, args: &RestoreArgs) -> Result<(), CliError> {
+    let damaged = copy_segments_back(store, manifest, &args.admin).await?.unwrap_or_default().damaged;
+    for damage in &damaged {
+        eprintln!("warning: {damage}");
+    }
+    if damaged.is_empty() || args.allow_missing_history {
+        return Ok(());
+    }
+    Err(CliError::CorruptData(format!(
+        "{} segments of cold history are damaged or missing: copy `history/` from the old file storage to the \
+         new one and run the command again, or add --allow-missing-history",
+        damaged.len()
+    )))
 }
 
 fn suggest_no_files(error: CliError) -> CliError {

@@ -13,12 +13,21 @@ use messenger_client::Call;
 use messenger_proto::asset::AssetId;
 use messenger_service::cluster::backup::{BackupFile, FileSource, FileStorage};
 use std::collections::BTreeMap;
+use tokio::sync::OnceCell;
 
-pub(super) struct ClusterFiles(AdminPool);
+/// It connects on first use, because a backup may reference nothing in file storage.
+pub(super) struct ClusterFiles {
+    admin: AdminArgs,
+    pool: OnceCell<AdminPool>,
+}
 
 impl ClusterFiles {
-    pub(super) async fn new(admin: &AdminArgs) -> Result<Self, CliError> {
-        AdminPool::new(admin).await.map(Self)
+    pub(super) fn new(admin: &AdminArgs) -> Self {
+        Self { admin: admin.clone(), pool: OnceCell::new() }
+    }
+
+    async fn pool(&self) -> Result<&AdminPool, CliError> {
+        self.pool.get_or_try_init(|| AdminPool::new(&self.admin)).await
     }
 }
 
@@ -30,7 +39,7 @@ impl FileSource for ClusterFiles {
     type Error = CliError;
 
     async fn read(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, CliError> {
-        self.0.send(&Call::new(Method::GET, path(file, part))).await
+        self.pool().await?.send(&Call::new(Method::GET, path(file, part))).await
     }
 }
 
@@ -38,7 +47,7 @@ impl FileStorage for ClusterFiles {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), CliError> {
         let octets = HeaderValue::from_static("application/octet-stream");
         let call = Call::new(Method::POST, path(file, part)).body(bytes).header(header::CONTENT_TYPE, octets);
-        let response = self.0.send(&call).await?;
+        let response = self.pool().await?.send(&call).await?;
         response.map(drop).ok_or_else(|| CliError::Failed(format!("the cluster did not store a part of {file}")))
     }
 
@@ -46,7 +55,7 @@ impl FileStorage for ClusterFiles {
         let parts =
             |file: &BackupFile| FileParts { id: file.id.to_string(), parts: file.parts.clone(), size: file.size };
         let request = MissingFilesRequest { files: files.iter().map(parts).collect() };
-        let MissingFiles { missing_parts } = self.0.post("/admin/files/missing", &request).await?;
+        let MissingFiles { missing_parts } = self.pool().await?.post("/admin/files/missing", &request).await?;
         Ok(files.iter().zip(missing_parts).filter_map(|(file, part)| Some((file.id, part?))).collect())
     }
 }

@@ -46,6 +46,14 @@ pub(crate) fn due_thread(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(Slot::of_thread(DueKey::decode(key)?.thread))
 }
 
+pub(crate) fn cold_reference(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_thread(super::cold_reference::ColdReferenceKey::decode(key)?.thread))
+}
+
+pub(crate) fn cold_count(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(super::cold_count::ColdCountKey::decode(key)?.slot)
+}
+
 pub(crate) fn job_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(JobKey::decode(key)?.id.slot())
 }

@@ -201,6 +201,14 @@ families! {
     messages::scheduled_message::ScheduledMessageKey => Prefix, // one per message that is not sent yet, up to 100 per user
     threads::cluster_limits::ClusterLimitsKey => Prefix, // one in the cluster, if its limits were set
     threads::last_post::LastPostKey => Prefix, // one per channel member who has posted under slow mode
+    cluster::cold_policy::ColdPolicyKey => Prefix, // one in the cluster, if cold history was ever set
+    cluster::cold_shard::ColdShardKey => Copied, // one, if cold history was ever set
+    cluster::cold_thread::ColdThreadKey => Prefix, // one per thread that has had an offloaded block
+    cluster::cold_block::ColdBlockKey => Prefix, // one per offloaded block of up to 128 messages
+    cluster::cold_numbers::ColdNumbersKey => Prefix, // one per run of up to 256 offloaded messages of a device
+    cluster::cold_segment::ColdSegmentKey => Copied, // one per segment that the shard may reference
+    cluster::cold_reference::ColdReferenceKey => Derived(division::cold_reference), // one per offloaded block
+    cluster::cold_count::ColdCountKey => Derived(division::cold_count), // one per slot with offloaded blocks
 }
 
 #[cfg(test)]

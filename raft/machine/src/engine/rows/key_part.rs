@@ -11,6 +11,7 @@ use messenger_proto::accounts::NameId;
 use messenger_proto::app::AppId;
 use messenger_proto::asset::AssetId;
 use messenger_proto::channel::{ChannelVisibility, MemberPlace};
+use messenger_proto::cold::SegmentId;
 use messenger_proto::custom_emoji::EMOJI_REGISTRY;
 use messenger_proto::delivery::{DeliveryId, DeliveryStatus};
 use messenger_proto::export::TaskId;
@@ -117,6 +118,7 @@ macro_rules! struct_parts {
 struct_parts! {
     AppId { 0 } AssetId { 0 } ClientSeq { 0 } CommandId { 0 } DeliveryId { 0 } GroupId { 0 } JobId { 0 } KeyId { 0 } LaterId { 0 }
     MessageId { 0 } Millis { 0 } NameId { 0 } ReportId { 0 } Seq { 0 } TaskId { 0 } ThreadId { 0 } WebhookId { 0 }
+    SegmentId { 0 }
     MemberPlace { role, joined, user }
     VersionPosition { message, written }
 }

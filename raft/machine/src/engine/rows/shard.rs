@@ -57,6 +57,8 @@ messenger_proto::wire_struct! {
         1101 [ExpiryBuckets] => minted_bucket: Option<OpenBucket>,
         /// The number of the latest bucket.
         1102 [ExpiryBuckets] => last_bucket: u64,
+        /// The shard has a record of a segment. Without one, no request reads a row about [cold history](crate::cold).
+        1880 [ColdHistory] => has_cold: bool,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
         95 => ahead: u64,
@@ -117,7 +119,7 @@ mod tests {
             row_round_trips(&ShardRow {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
                 usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
-                keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead,
+                keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead, has_cold: ahead > 9,
             });
         }
     }

@@ -5,7 +5,9 @@
 //! Invariants: the text and the reactions of a deleted or expired message are never returned. A member's webhook receives
 //! only what that member can currently see.
 
+use crate::cold;
 use crate::engine::rows;
+use crate::engine::rows::key::Key;
 use crate::engine::tables::{TableError, Tables};
 use crate::messages::disappear;
 use crate::messages::rows::event::EventKey;
@@ -25,8 +27,13 @@ use messenger_proto::webhook::{EventType, Webhook};
 
 /// Whether a message is neither deleted nor expired.
 pub(super) fn is_present(tables: &dyn Tables, key: MessageKey, now: Millis) -> Result<bool, TableError> {
-    let message = rows::get(tables, &key)?;
-    Ok(message.is_some_and(|message| !message.meta.deleted && !disappear::is_over(message.expires_at, now)))
+    let Some(row) = tables.get_outline(key.encode_inline().as_bytes())? else { return Ok(false) };
+    // A message that will expire is not offloaded.
+    if cold::is_outline(&row) {
+        return Ok(!rows::message::meta_of(&row)?.deleted);
+    }
+    let message = rows::decode::<MessageKey>(row)?;
+    Ok(!message.meta.deleted && !disappear::is_over(message.expires_at, now))
 }
 
 /// A delivery with its resource, if the webhook's payloads include it.

@@ -9,6 +9,7 @@
 //! the thread's unread counts include it. The page has every item from `stopped_at` up, unless it is marked as partial.
 
 use super::{locate, reply_threads};
+use crate::cold;
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rule::Lookup;
@@ -195,8 +196,9 @@ impl Page<'_> {
             }
             let listed = rows::decode::<ActivityKey>(Bytes::copy_from_slice(row))?;
             let key = MessageKey { thread, seq: listed.seq };
-            if view.member.sees(key.seq) {
-                let row = rows::expect(view.tables, &key)?;
+            if view.member.sees(key.seq)
+                && let Some(row) = cold::optional(view.tables, rows::expect(view.tables, &key))?
+            {
                 match feed {
                     Feed::Reactions(_) => self.add_reaction(view, (id, listed), row)?,
                     _ => self.add_message(reader, key, row)?,
@@ -229,9 +231,11 @@ impl Page<'_> {
                 let range = KeyWriter::of::<ReplyKey>().thread(thread).seq(root).numbers(range.first, range.last);
                 rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { seq, .. }, _| {
                     let key = MessageKey { thread, seq };
-                    let reply = rows::expect(view.tables, &key)?;
-                    let id = reply.meta.id;
                     flow = Break(());
+                    let Some(reply) = cold::optional(view.tables, rows::expect(view.tables, &key))? else {
+                        return Ok(flow);
+                    };
+                    let id = reply.meta.id;
                     if !self.is_below_floor(id) {
                         self.add_message(reader, key, reply)?;
                         flow = self.count_row(scan_start, id);

@@ -10,6 +10,7 @@
 use super::super::rows::event::{EventKey, EventRow};
 use super::super::rows::message::{self, MessageKey};
 use super::history::Page;
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::tables::{Direction, TableError};
@@ -73,15 +74,20 @@ impl Found {
 /// Messages in sight that are as they were sent.
 fn unchanged(view: &View<'_>, range: SeqRange, limit: usize) -> Result<Found, TableError> {
     let mut found = Found::default();
-    rows::scan::<MessageKey>(view.tables, &message::messages(view.id, range), Direction::Forward, |key, row| {
-        if view.member.sees(key.seq) {
-            let meta = message::meta_of(row)?;
-            if meta.changed == Seq(0) && !view.visibility.hides(view.tables, &meta.sender, key.seq)? {
-                found.places.insert(key.seq, key.seq);
+    rows::scan::<MessageKey>(
+        &Outlines(view.tables),
+        &message::messages(view.id, range),
+        Direction::Forward,
+        |key, row| {
+            if view.member.sees(key.seq) {
+                let meta = message::meta_of(row)?;
+                if meta.changed == Seq(0) && !view.visibility.hides(view.tables, &meta.sender, key.seq)? {
+                    found.places.insert(key.seq, key.seq);
+                }
             }
-        }
-        Ok(found.looked(key.seq, range.last, limit))
-    })?;
+            Ok(found.looked(key.seq, range.last, limit))
+        },
+    )?;
     Ok(found)
 }
 
@@ -98,7 +104,7 @@ fn changes(view: &View<'_>, range: SeqRange, limit: usize) -> Result<Found, Tabl
             let changed = if let Some(changed) = known {
                 changed
             } else {
-                let meta = rows::expect(view.tables, &MessageKey { thread: view.id, seq: of })?.meta;
+                let meta = cold::expect_meta(view.tables, MessageKey { thread: view.id, seq: of })?;
                 // No event has the number that one hidden from the viewer is given here.
                 if view.visibility.hides(view.tables, &meta.sender, of)? { Seq(0) } else { meta.changed }
             };

@@ -163,6 +163,7 @@ fn page(
         ranges.reverse();
     }
     let (mut messages, mut hidden, mut next) = (Vec::new(), 0, None);
+    let mut visited = None;
     for range in ranges {
         let mut visit = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
             let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
@@ -177,17 +178,23 @@ fn page(
             } else {
                 messages.push(view.message(Some(device), key, row)?);
             }
+            visited = Some(key.seq);
             Ok(if next.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
         };
-        if let Some(root) = root {
+        let scanned = if let Some(root) = root {
             let replies = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
             rows::scan::<ReplyKey>(view.tables, &replies, window.direction, |ReplyKey { thread, seq, .. }, _| {
                 let key = MessageKey { thread, seq };
                 let row = view.tables.get(&key.encode())?.ok_or_else(|| TableError("a reply is missing".into()))?;
                 visit(key, &row)
-            })?;
+            })
         } else {
-            rows::scan::<MessageKey>(view.tables, &message::messages(view.id, range), window.direction, visit)?;
+            rows::scan::<MessageKey>(view.tables, &message::messages(view.id, range), window.direction, visit)
+        };
+        match scanned {
+            // Without file storage, the page ends before the offloaded messages, and the next page reports the error.
+            Err(_) if visited.is_some() && view.tables.skip_missed_block() => next = visited,
+            scanned => scanned?,
         }
         if next.is_some() {
             break;

@@ -5,6 +5,7 @@
 //! Invariants: costs O(log distance from the end) look-ups, since most look for a recent place.
 
 use super::super::rows::message::{self, MessageKey};
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::rows::head::HeadRow;
@@ -67,7 +68,7 @@ fn nearest(
 ) -> Result<Option<(Position, MessageId)>, TableError> {
     let mut found = None;
     let range = message::messages(thread, SeqRange { first, last });
-    rows::scan::<MessageKey>(tables, &range, Direction::Backward, |key, row| {
+    rows::scan::<MessageKey>(&Outlines(tables), &range, Direction::Backward, |key, row| {
         let meta = message::meta_of(row)?;
         found = Some((Position { seq: key.seq, rev: meta.rev }, meta.id));
         Ok(ControlFlow::Break(()))

@@ -12,6 +12,7 @@ use super::super::rows::resent::ResentKey;
 use super::super::rows::watermark::Mark;
 use super::super::watermarks;
 use super::resume::Missed;
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::tables::{Direction, TableError};
@@ -105,7 +106,7 @@ struct Own {
 impl Own {
     fn of(missed: &Missed<'_>) -> Result<Self, TableError> {
         let range = KeyWriter::of::<ClientSeqKey>().thread(missed.thread).user(&missed.query.user).range();
-        let rows = rows::collect::<ClientSeqKey>(missed.tables, &range, Direction::Forward, OWN_SCAN)?;
+        let rows = rows::collect::<ClientSeqKey>(&Outlines(missed.tables), &range, Direction::Forward, OWN_SCAN)?;
         let (mut messages, too_many) = (Vec::new(), rows.len() == OWN_SCAN);
         messages.extend(rows.into_iter().map(|(_, row)| row.seq));
         messages.sort_unstable();

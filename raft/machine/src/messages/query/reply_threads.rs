@@ -7,6 +7,7 @@
 
 use super::message::look;
 use super::{locate, receipts};
+use crate::cold;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
@@ -58,7 +59,7 @@ fn count_unread(
     for range in live.into_iter().rev() {
         let range = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
         rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { thread, seq, .. }, _| {
-            let meta = rows::expect(view.tables, &MessageKey { thread, seq })?.meta;
+            let meta = cold::expect_meta(view.tables, MessageKey { thread, seq })?;
             let counts = meta.sender != *viewer && !meta.deleted && view.member.sees(seq);
             if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
                 unread.replies += 1;

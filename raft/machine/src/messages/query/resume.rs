@@ -25,6 +25,7 @@ use super::locate;
 use super::missed_events::{self, EVENT_OVERHEAD};
 use super::missed_receipts;
 use super::receipts::Standings;
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
@@ -68,11 +69,17 @@ impl Lookup for ResumeQuery {
 pub(crate) fn resume(tables: &dyn Tables, query: &ResumeQuery, now: Millis) -> Result<ResumeAnswer, Stop> {
     let mut budget = Budget { left: usize::try_from(query.max_bytes).unwrap_or(usize::MAX), taken: false };
     let mut threads = Vec::new();
-    for from in &query.threads {
-        threads.push(match Missed::of(tables, query, from, now)? {
-            Some(missed) => missed.collect(&mut budget)?,
-            None => nothing(from),
-        });
+    for (index, from) in query.threads.iter().enumerate() {
+        let resumed = match Missed::of(tables, query, from, now)? {
+            Some(missed) => missed.collect(&mut budget),
+            None => Ok(nothing(from)),
+        };
+        // A session requests an omitted thread again, so an unavailable block delays only its own thread.
+        if threads.is_empty() && index + 1 == query.threads.len() {
+            threads.push(resumed?);
+        } else {
+            threads.extend(cold::optional(tables, resumed)?);
+        }
     }
     Ok(ResumeAnswer { threads })
 }
@@ -310,10 +317,15 @@ impl<'a> Missed<'a> {
 
     fn end_of(&self, range: SeqRange, direction: Direction) -> Result<Option<MessageId>, TableError> {
         let mut found = None;
-        rows::scan::<MessageKey>(self.tables, &message::messages(self.thread, range), direction, |_, row| {
-            found = Some(message::meta_of(row)?.id);
-            Ok(ControlFlow::Break(()))
-        })?;
+        rows::scan::<MessageKey>(
+            &Outlines(self.tables),
+            &message::messages(self.thread, range),
+            direction,
+            |_, row| {
+                found = Some(message::meta_of(row)?.id);
+                Ok(ControlFlow::Break(()))
+            },
+        )?;
         Ok(found)
     }
 }
@@ -340,7 +352,7 @@ fn place(
     let Some(id) = query.last_seen else { return Ok((acknowledged, None)) };
     if let Some(at) = rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread) {
         let key = MessageKey { thread, seq: at.seq };
-        let rev = rows::expect(tables, &key)?.meta.rev;
+        let rev = cold::expect_meta(tables, key)?.rev;
         return Ok((earlier(acknowledged, Position { seq: at.seq, rev }), None));
     }
     let overlap = u64::try_from(CLOCK_OVERLAP.as_millis()).unwrap_or(u64::MAX);

@@ -4,6 +4,7 @@
 //! Must not know: how the answers of several shards are combined.
 //! Invariants: the threads are those that the totals of the unread counts include. Only the threads of a page are counted.
 
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
@@ -16,7 +17,6 @@ use crate::threads::list::{self, UNREAD_SCAN};
 use crate::threads::membership::is_arriving;
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
-use bytes::Bytes;
 use messenger_proto::ids::{Millis, Seq};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX, UNREAD_MAX};
@@ -52,7 +52,7 @@ fn may_be_unread(view: &View<'_>) -> Result<bool, TableError> {
         if found {
             break;
         }
-        message::newest_first(view.tables, view.id, range, |key, row| {
+        message::newest_first(&Outlines(view.tables), view.id, range, |key, row| {
             probed += 1;
             found = probed >= PROBED_MAX || is_counted(view, key.seq, &message::meta_of(row)?)?;
             Ok(if found { Break(()) } else { Continue(()) })
@@ -103,7 +103,7 @@ impl Lookup for UnreadMessagesQuery {
             let (mut unread, mut messages, mut scanned) = (0, Vec::new(), 0);
             for range in unread_ranges(&view)? {
                 rows::scan::<MessageKey>(
-                    tables,
+                    &Outlines(tables),
                     &message::messages(*thread, range),
                     Direction::Forward,
                     |key, row| {
@@ -114,8 +114,10 @@ impl Lookup for UnreadMessagesQuery {
                         if !is_counted(&view, key.seq, &message::meta_of(row)?)? {
                             return Ok(Continue(()));
                         }
-                        if messages.len() < UNREAD_MESSAGES_MAX && bytes < PAGE_BYTES_MAX {
-                            let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
+                        if messages.len() < UNREAD_MESSAGES_MAX
+                            && bytes < PAGE_BYTES_MAX
+                            && let Some(row) = cold::optional(tables, cold::full_row(tables, key, row))?
+                        {
                             if disappear::is_over(row.expires_at, now) {
                                 return Ok(Continue(()));
                             }

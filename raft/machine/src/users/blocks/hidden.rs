@@ -8,6 +8,7 @@
 //! nothing is answered to it. One that the user declined is hidden until it turns to the thread itself, whoever writes there.
 
 use super::{in_force, keeping_away};
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
@@ -75,7 +76,7 @@ fn has_been_written_to(
         return Ok(false);
     }
     let (mut found, mut left) = (false, LOOKED_AT);
-    message::newest_first(tables, thread, SeqRange { first: joined.next(), last: head.seq }, |key, row| {
+    message::newest_first(&Outlines(tables), thread, SeqRange { first: joined.next(), last: head.seq }, |key, row| {
         left -= 1;
         found = left == 0 || !in_force(tables, thread, &message::meta_of(row)?.sender, user, key.seq)?;
         Ok(if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })

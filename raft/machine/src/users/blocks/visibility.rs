@@ -8,6 +8,7 @@
 //! before the first edit that is hidden from it, and no reaction that is; what its sender deletes is gone for the viewer, too.
 
 use super::{in_force, versions};
+use crate::cold;
 use crate::devices::envelopes;
 use crate::devices::envelopes::Viewer;
 use crate::engine::rows;
@@ -111,7 +112,7 @@ impl Visibility {
         if self.is_open() {
             return self.is_own_deletion(tables, seq);
         }
-        let MessageMeta { sender, .. } = rows::expect(tables, &MessageKey { thread: self.thread, seq })?.meta;
+        let MessageMeta { sender, .. } = cold::expect_meta(tables, MessageKey { thread: self.thread, seq })?;
         self.hides(tables, &sender, seq)
     }
 
@@ -134,7 +135,7 @@ impl Visibility {
             return Ok(is_hideable && self.hides_details(tables, &updated.by, at)?);
         }
         let Some(of) = event.body.subject() else { return Ok(false) };
-        let MessageMeta { sender, .. } = rows::expect(tables, &MessageKey { thread: self.thread, seq: of.seq })?.meta;
+        let MessageMeta { sender, .. } = cold::expect_meta(tables, MessageKey { thread: self.thread, seq: of.seq })?;
         if self.hides(tables, &sender, of.seq)? {
             return Ok(true);
         }

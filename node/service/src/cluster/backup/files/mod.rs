@@ -8,6 +8,7 @@
 mod check;
 mod copy;
 mod restore;
+pub(super) mod segments;
 mod surviving;
 #[cfg(test)]
 mod tests;

@@ -9,14 +9,18 @@ use super::{FileSource, place};
 use crate::files::media::Media;
 use bytes::Bytes;
 use messenger_proto::asset::AssetId;
+use messenger_proto::cold::SegmentId;
 use messenger_proto::split::SlotTable;
 
 /// The sources of a recovery's files.
+#[derive(Default)]
 pub struct SurvivingFiles {
     /// The old cluster's file storage.
     pub media: Option<Media>,
     /// The location and slot table of a backup that includes files.
     pub backup: Option<(BackupStore, SlotTable)>,
+    /// The location of any backup, which has segments of cold history.
+    pub segments: Option<BackupStore>,
 }
 
 impl FileSource for SurvivingFiles {
@@ -29,6 +33,9 @@ impl FileSource for SurvivingFiles {
             if found.is_some() {
                 return Ok(found);
             }
+        }
+        if let (Some(store), Some(segment)) = (&self.segments, SegmentId::of_part(file, part)) {
+            return super::segments::read(store, segment).await;
         }
         let Some((store, table)) = &self.backup else { return Ok(None) };
         match store.get(&place(table.shard_of(file.slot()).0, file, part)).await {

@@ -87,9 +87,10 @@ impl Builder<'_> {
             let initial =
                 self.shards.remove(&shard).ok_or_else(|| failed(format!("no split creates shard {shard}")))?;
             let mut entry = self.shard(initial).await?;
+            let lineage = lineage(shard, count, &splits);
+            let source = ShippedFiles { store: self.store.clone(), origin: plan.base.origin(), lineage };
+            self.making.segments(&mut entry, &source).await?;
             if plan.files {
-                let lineage = lineage(shard, count, &splits);
-                let source = ShippedFiles { store: self.store.clone(), origin: plan.base.origin(), lineage };
                 entry.files = Some(self.making.files(&entry, &source).await?.entry);
             }
             shards.push(entry);

@@ -15,6 +15,7 @@ use crate::files::media::Media;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use messenger_proto::asset::AssetId;
+use messenger_proto::cold::SegmentId;
 use messenger_proto::command::{CommandBatch, Op};
 use messenger_proto::ids::{LogIndex, Millis, NodeId};
 use messenger_proto::meta::ClusterState;
@@ -36,6 +37,8 @@ const SEGMENT_BYTES: usize = 16 << 20;
 const PENDING_MAX: usize = 20_000;
 /// How long a leader may take to confirm that it has all acknowledged entries.
 const CONFIRM_WITHIN: Duration = Duration::from_secs(2);
+/// How long a shipment waits for its segments of cold history.
+const COLD_WITHIN: Duration = Duration::from_secs(30);
 
 /// The result of a shipment.
 #[derive(Debug, Clone, Copy)]
@@ -53,6 +56,7 @@ pub struct Shipper {
     node: NodeId,
     clock: HybridClock,
     media: Option<Media>,
+    copies_files: bool,
     pending: Mutex<BTreeSet<(AssetId, u64)>>,
     resume_pending: Once,
 }
@@ -63,6 +67,8 @@ struct Draft {
     progress: Progress,
     runs: Vec<LogRun>,
     bytes: usize,
+    /// The segments of cold history that the runs reference.
+    cold: BTreeSet<(AssetId, u64)>,
 }
 
 /// What a run's commands mean for the backup.
@@ -77,6 +83,10 @@ fn unreadable(error: impl Display) -> BackupStoreError {
     BackupStoreError::Unusable(format!("cannot read the log: {error}"))
 }
 
+fn is_cold((file, part): &(AssetId, u64)) -> bool {
+    SegmentId::of_part(*file, *part).is_some()
+}
+
 fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
     let mut contents = Contents::default();
     for (index, batch) in (run.after + 1..).zip(&run.batches).filter(|(_, batch)| !batch.is_empty()) {
@@ -88,6 +98,7 @@ fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
                     let point = SplitPoint { index, time: batch.stamp.0, parent: run.shard, at: op.split.at };
                     contents.commits.push((op.split, point));
                 }
+                Op::CommitBlocks(op) => contents.parts.push(op.segment.as_part()),
                 Op::ExtendAsset(op) => contents.parts.extend(op.parts.iter().map(|part| (op.asset, *part))),
                 Op::ProcessedAsset(op) => {
                     contents.parts.extend(op.parts.iter().map(|part| (op.asset, *part)));
@@ -105,10 +116,10 @@ async fn is_current(replica: &Replica) -> bool {
 }
 
 impl Shipper {
-    /// A shipper that also copies new files from `media`, if that is given.
+    /// A shipper that also copies new segments of cold history from `media`, and new files if `copies_files` is set.
     #[must_use]
-    pub fn new(node: NodeId, clock: HybridClock, media: Option<Media>) -> Self {
-        Self { node, clock, media, pending: Mutex::default(), resume_pending: Once::new() }
+    pub fn new(node: NodeId, clock: HybridClock, media: Option<Media>, copies_files: bool) -> Self {
+        Self { node, clock, media, copies_files, pending: Mutex::default(), resume_pending: Once::new() }
     }
 
     fn pending(&self) -> MutexGuard<'_, BTreeSet<(AssetId, u64)>> {
@@ -158,7 +169,8 @@ impl Shipper {
         let now = self.clock.agreed().0;
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| is_current(replica)).collect();
         let confirmations = join_all(confirmations).await;
-        let (mut draft, mut own) = (Draft { progress: known.clone(), runs: Vec::new(), bytes: 0 }, stored.clone());
+        let (mut draft, mut own) =
+            (Draft { progress: known.clone(), runs: Vec::new(), bytes: 0, cold: BTreeSet::new() }, stored.clone());
         for (&(shard, replica), is_current) in shards.iter().zip(confirmations) {
             let applied = replica.applied_index().0;
             let last = match known.spans(shard).last() {
@@ -175,13 +187,15 @@ impl Shipper {
             }
         }
 
-        let Draft { progress, runs, bytes } = draft;
+        let Draft { progress, runs, bytes, cold } = draft;
+        // These entries drop old messages, so their segments go first. If that fails, they stay pending like files.
+        let _ = timeout(COLD_WITHIN, self.copy_parts(store, origin, cold.into_iter().collect())).await;
         if !runs.is_empty() {
             let content = blocking::run(move || seal(LogSegment { runs }.to_wire())).await.map_err(unreadable)?;
             store.put(&new_place(origin, self.clock.agreed()), content).await?;
         }
         own.splits.clone_from(&progress.splits);
-        own.files = self.media.is_some();
+        own.files = self.media.is_some() && self.copies_files;
         own.pending_parts = self.pending().iter().map(|(file, part)| (file.0, *part)).collect();
         if own != stored {
             own.write(store, origin, self.node).await?;
@@ -221,6 +235,7 @@ impl Shipper {
                     draft.progress.add_split(split.child.0, point);
                 }
             }
+            draft.cold.extend(parts.iter().filter(|part| is_cold(part)));
             self.enqueue(parts.into_iter());
             draft.progress.add(shard, Span { after, last: run.last(), through: last_stamp });
             draft.bytes += run.batches.iter().map(Bytes::len).sum::<usize>();
@@ -229,10 +244,11 @@ impl Shipper {
         Ok(true)
     }
 
-    fn enqueue(&self, mut parts: impl Iterator<Item = (AssetId, u64)>) {
+    fn enqueue(&self, parts: impl Iterator<Item = (AssetId, u64)>) {
         if self.media.is_none() {
             return;
         }
+        let mut parts = parts.filter(|part| self.copies_files || is_cold(part));
         let mut pending = self.pending();
         let free = PENDING_MAX.saturating_sub(pending.len());
         pending.extend(parts.by_ref().take(free));
@@ -247,8 +263,17 @@ impl Shipper {
     /// # Errors
     /// The error of either store; the next call retries the parts that failed.
     pub async fn copy_files(&self, store: &BackupStore, origin: Origin) -> Result<(), BackupStoreError> {
+        let parts = self.pending().iter().copied().collect();
+        self.copy_parts(store, origin, parts).await
+    }
+
+    async fn copy_parts(
+        &self,
+        store: &BackupStore,
+        origin: Origin,
+        mut parts: Vec<(AssetId, u64)>,
+    ) -> Result<(), BackupStoreError> {
         let Some(media) = &self.media else { return Ok(()) };
-        let mut parts: Vec<(AssetId, u64)> = self.pending().iter().copied().collect();
         // In a fixed order, the parts of one unreadable file would look like an outage and end every pass.
         parts.shuffle(&mut rand::rng());
         let mut outcome = Ok(());

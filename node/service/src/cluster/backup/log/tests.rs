@@ -16,7 +16,16 @@ use proptest::prelude::*;
 /// A backup that took 10 ms.
 fn backup(time: u64, applied: &[u64]) -> Manifest {
     let list = ChunkName::of(b"");
-    let entry = |(shard, &applied)| ShardEntry { shard, applied, rows: 0, digest: None, bytes: 0, list, files: None };
+    let entry = |(shard, &applied)| ShardEntry {
+        shard,
+        applied,
+        rows: 0,
+        digest: None,
+        bytes: 0,
+        list,
+        files: None,
+        missing_segments: 0,
+    };
     let (made_at, finished_at) = (Rfc3339(Millis(time)), Some(Rfc3339(Millis(time + 10))));
     Manifest { made_at, finished_at, ..manifest(1, (0..).zip(applied).map(entry).collect()) }
 }

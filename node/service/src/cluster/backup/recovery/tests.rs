@@ -135,7 +135,10 @@ fn an_unreadable_replica_is_skipped_with_a_warning() {
 async fn a_backup_replaces_only_missing_and_older_replicas() {
     let directory = tempfile::tempdir().unwrap();
     let (store, log) = (BackupStore::make(directory.path().to_str().unwrap()).unwrap(), log_with_split());
-    let written = plan(vec![replica(1, 1, &log[..2])], None).write(&store, None, NOW, || {}).await.unwrap();
+    let written = plan(vec![replica(1, 1, &log[..2])], None)
+        .write(&store, &super::SurvivingFiles::default(), false, NOW, || {})
+        .await
+        .unwrap();
     let backup = Fallback::open(&store, manifest(1, written.shards)).await.unwrap();
     tokio::task::block_in_place(|| {
         assert_eq!(contents(&plan(vec![replica(1, 1, &log[..1])], Some(&backup))), ["ab"]);

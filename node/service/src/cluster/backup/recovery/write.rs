@@ -15,14 +15,15 @@ use messenger_proto::ids::{IncarnationId, Millis};
 use std::sync::Arc;
 
 impl Plan {
-    /// Writes the backup, with files if they have a source. `progress` is called after each shard.
+    /// Writes the backup, with cold history and optionally with files. `progress` is called after each shard.
     ///
     /// # Errors
     /// [`RecoveryError`]; the next attempt reuses what was written.
     pub async fn write(
         &self,
         store: &BackupStore,
-        files: Option<&SurvivingFiles>,
+        files: &SurvivingFiles,
+        copies_files: bool,
         now: Millis,
         progress: impl Fn(),
     ) -> Result<Manifest, RecoveryError> {
@@ -30,7 +31,7 @@ impl Plan {
         let newest = store.backups().await?.last().map_or(0, |backup| begun_at(*backup).0);
         let backup_id = fresh_id(Millis(now.0.max(newest + 1)));
         let making = Making::begin(store, backup_id).await?;
-        let shards = match self.write_shards(&making, files, progress).await {
+        let shards = match self.write_shards(&making, files, copies_files, progress).await {
             Ok(shards) => shards,
             Err(error) => {
                 making.give_up().await;
@@ -60,7 +61,8 @@ impl Plan {
     async fn write_shards(
         &self,
         making: &Making,
-        files: Option<&SurvivingFiles>,
+        files: &SurvivingFiles,
+        copies_files: bool,
         progress: impl Fn(),
     ) -> Result<Vec<ShardEntry>, RecoveryError> {
         let mut entries = Vec::new();
@@ -70,7 +72,8 @@ impl Plan {
                 Err(MakeError::Store(error)) => return Err(error.into()),
                 Err(error) => return Err(RecoveryError::Unreadable(format!("shard {id}: {error}"))),
             };
-            if let Some(files) = files {
+            making.segments(&mut entry, files).await?;
+            if copies_files {
                 entry.files = Some(making.files(&entry, files).await?.entry);
             }
             entries.push(entry);

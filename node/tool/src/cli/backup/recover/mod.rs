@@ -98,7 +98,7 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
     // The backup contains the cluster secret.
     umask(Mode::from_bits_truncate(0o077));
     let survivors = block_in_place(|| Survivors::open(&args.directories))?;
-    let mut files = SurvivingFiles { media: open_media(&args, &survivors).await?, backup: None };
+    let mut files = SurvivingFiles { media: open_media(&args, &survivors).await?, backup: None, segments: None };
     let mut fallback = None;
     if let Some(place) = &args.fallback {
         let store = args.key.open(place).await?;
@@ -106,6 +106,7 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
         if args.backup.is_none() && manifest.cluster_id == survivors.cluster {
             manifest = with_shipped_log(&store, manifest, args.dry_run).await?;
         }
+        files.segments = Some(store.clone());
         files.backup = manifest.files().and(manifest.slot_table()).map(|table| (store.clone(), table));
         fallback = Some(Fallback::open(&store, manifest).await?);
     }
@@ -128,7 +129,7 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
     }
     let copies_files = args.reuse_media.is_none() && (files.media.is_some() || files.backup.is_some());
     let bar = terminal::count("shards", plan.shards.len() as u64);
-    let written = plan.write(&store, copies_files.then_some(&files), now(), || bar.inc(1)).await;
+    let written = plan.write(&store, &files, copies_files, now(), || bar.inc(1)).await;
     bar.finish_and_clear();
     report::result(&args, &survivors, &plan, Some(&written?));
     Ok(())

@@ -1,0 +1,68 @@
+//! Cold history, for operators.
+//!
+//! Owns: `/admin/cold-history`.
+//! Must not know: how messages are offloaded or recalled.
+
+use crate::AdminContext;
+use crate::accounts::body;
+use crate::answer::{Problem, json, with_detail};
+use crate::auth::Named;
+use crate::routes::Route;
+use axum::Json;
+use axum::extract::State;
+use axum::extract::rejection::JsonRejection;
+use axum::response::Response;
+use messenger_base::api::error::ApiError;
+use messenger_base::auth::Role;
+use messenger_base::operator_api::{ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus};
+use messenger_erased::Opaque;
+use messenger_gateway::routing::{get, post};
+use messenger_service::cluster::cold::{self, Status};
+
+pub(crate) const ROUTES: &[Route] = &[
+    Route { path: "/admin/cold-history", methods: || get(status), role: Role::Watch, recorded: false },
+    Route { path: "/admin/cold-history/on", methods: || post(turn_on), role: Role::Full, recorded: true },
+    Route { path: "/admin/cold-history/off", methods: || post(turn_off), role: Role::Full, recorded: true },
+];
+
+/// Ten years.
+const AFTER_SECONDS_MAX: u32 = 315_360_000;
+
+/// `GET /admin/cold-history`
+async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
+    let media = context.media.as_ref();
+    let Status { policy, messages, bytes, is_drained } =
+        cold::status(&context.router, media, AdminContext::deadline()).await?;
+    let state = match policy.after_s {
+        Some(_) => ColdHistoryState::On,
+        None if is_drained => ColdHistoryState::Off,
+        None => ColdHistoryState::Recalling,
+    };
+    let folder = media.and_then(|media| media.history_root().ok());
+    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder })
+}
+
+async fn change(context: &AdminContext, after_s: Option<u32>) -> Result<Response, Problem> {
+    cold::set(&context.router, after_s, AdminContext::deadline()).await?;
+    // The status would need every shard, and its failure would suggest that the setting is unchanged.
+    json(&serde_json::json!({ "after_seconds": after_s }))
+}
+
+/// `POST /admin/cold-history/on`
+async fn turn_on(
+    State(context): State<Opaque<AdminContext>>,
+    _: Named,
+    request: Result<Json<ColdHistoryRequest>, JsonRejection>,
+) -> Result<Response, Problem> {
+    let after_s = u32::try_from(body(request)?.after_seconds).unwrap_or(0);
+    if !(1..=AFTER_SECONDS_MAX).contains(&after_s) {
+        return Err(ApiError::field("after_seconds", "must be 1 to 315,360,000 (10 years)").into());
+    }
+    super::media(&context)?.check_mounted().await?;
+    Ok(with_detail(change(&context, Some(after_s)).await?, format!("after_seconds={after_s}")))
+}
+
+/// `POST /admin/cold-history/off`
+async fn turn_off(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
+    change(&context, None).await
+}

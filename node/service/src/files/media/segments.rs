@@ -1,0 +1,218 @@
+//! Segments of cold history in file storage.
+//!
+//! Owns: the objects under `history/`.
+//! Must not know: which segments a shard references.
+//! Invariants: a cluster writes and deletes only in its own folder, and a restored cluster has a new one. Two clusters that share a
+//! store therefore never delete each other's history.
+
+use super::inventory::unavailable;
+use super::{Media, claims, mark, refused};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use futures_util::future::BoxFuture;
+use messenger_erased::boxed;
+use messenger_machine::cold::codec;
+use messenger_proto::cold::{BlockLocation, SegmentId};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::meta::ClusterState;
+use messenger_raft::blocking;
+use messenger_raft::cold::{BlockCache, SegmentStore};
+use object_store::path::Path as Place;
+use object_store::{Error, ObjectStoreExt};
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+use tokio::sync::watch;
+
+const HISTORY: &str = "history";
+/// The memory for cached blocks per core, for 2 to 32 cores.
+const CACHE_BYTES_PER_CORE: usize = 32 << 20;
+
+/// The cluster's record, which is available only after the node's parts are assembled.
+pub type LateRecord = Arc<OnceLock<watch::Receiver<Arc<ClusterState>>>>;
+
+/// An object in this cluster's folder.
+#[derive(Debug, Clone)]
+pub struct SegmentObject {
+    /// The segment that it was written for.
+    pub segment: SegmentId,
+    /// The path, if it is the temporary file of an unfinished write to a directory.
+    temporary: Option<PathBuf>,
+}
+
+fn place(root: &str, segment: SegmentId) -> Place {
+    Place::from(format!("{root}/{:04}/{segment}", segment.folder()))
+}
+
+impl SegmentStore for Media {
+    fn read(&self, location: BlockLocation) -> BoxFuture<'_, Result<Option<Bytes>, Refusal>> {
+        boxed(async move {
+            let (place, start) = (place(&self.history_root()?, location.segment), u64::from(location.offset));
+            let end = start + u64::from(location.length);
+            let error = match self.0.store.get_range(&place, start..end).await {
+                Ok(bytes) => return Ok(Some(bytes)),
+                Err(error) => error,
+            };
+            let is_lost = if matches!(error, Error::NotFound { .. }) {
+                mark::is_there(&*self.0.store).await.unwrap_or(false)
+            } else {
+                self.0.store.head(&place).await.is_ok_and(|object| object.size < end)
+            };
+            if is_lost { Ok(None) } else { Err(refused(&error)) }
+        })
+    }
+}
+
+impl Media {
+    /// Provides the record from which the name of this cluster's folder is derived.
+    pub fn use_record(&self, record: LateRecord) {
+        self.0.record.get_or_init(|| record);
+    }
+
+    /// A new cache of the blocks in this store.
+    #[must_use]
+    pub fn block_cache(&self) -> BlockCache {
+        BlockCache::new(
+            Arc::new(self.clone()),
+            self.0.threads.clone(),
+            blocking::cores().clamp(2, 32) * CACHE_BYTES_PER_CORE,
+        )
+    }
+
+    /// This cluster's folder.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Unavailable`] while the node is starting.
+    pub fn history_root(&self) -> Result<String, Refusal> {
+        let record = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone());
+        let name = record.filter(|record| record.epoch > 0).map(|record| claims::name(&record));
+        name.map(|name| format!("{HISTORY}/{name}"))
+            .ok_or_else(|| Refusal::new(ErrorCode::Unavailable, "the node is starting"))
+    }
+
+    async fn subfolders(&self, folder: &str) -> Result<Vec<Place>, Refusal> {
+        let listed = self.0.store.list_with_delimiter(Some(&Place::from(folder))).await;
+        Ok(listed.map_err(|error| refused(&error))?.common_prefixes)
+    }
+
+    /// Checks that the store responds and is the cluster's. An unmounted directory would accept writes, but on one node's disk.
+    ///
+    /// # Errors
+    /// [`ErrorCode::StorageUnavailable`].
+    pub async fn check_mounted(&self) -> Result<(), Refusal> {
+        if !mark::is_there(&*self.0.store).await.map_err(|error| refused(&error))? {
+            return Err(unavailable("media.place has no store-id object"));
+        }
+        self.check_fence().await
+    }
+
+    /// Stores a segment, and verifies it by reading it back.
+    ///
+    /// # Errors
+    /// [`ErrorCode::InvalidRequest`] if the bytes are not this segment, or the store's error.
+    pub async fn put_segment(&self, segment: SegmentId, object: Bytes) -> Result<(), Refusal> {
+        if !codec::is_intact(segment, &object) {
+            return Err(Refusal::new(ErrorCode::InvalidRequest, "The segment does not match its checksum."));
+        }
+        self.check_mounted().await?;
+        let place = place(&self.history_root()?, segment);
+        self.0.store.put(&place, object.clone().into()).await.map_err(|error| refused(&error))?;
+        if self.read_object(&place).await? != Some(object) {
+            return Err(unavailable("a segment differs from what was written"));
+        }
+        self.check_mounted().await
+    }
+
+    /// Reads a segment without verifying it; `None` if it does not exist.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        self.read_object(&place(&self.history_root()?, segment)).await
+    }
+
+    /// An intact copy of a segment from any cluster's folder.
+    async fn find_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        for root in self.subfolders(HISTORY).await? {
+            let object = self.read_object(&place(root.as_ref(), segment)).await?;
+            if object.as_ref().is_some_and(|object| codec::is_intact(segment, object)) {
+                return Ok(object);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads a segment for a backup. A recovery runs without a cluster, and searches all folders.
+    pub(super) async fn export_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        if self.0.record.get().is_some() { self.segment(segment).await } else { self.find_segment(segment).await }
+    }
+
+    /// Whether this cluster has an intact segment, after copying it from another cluster's folder if necessary.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn adopt_segment(&self, segment: SegmentId) -> Result<bool, Refusal> {
+        if self.segment(segment).await?.is_some_and(|object| codec::is_intact(segment, &object)) {
+            return Ok(true);
+        }
+        let Some(object) = self.find_segment(segment).await? else { return Ok(false) };
+        self.put_segment(segment, object).await.map(|()| true)
+    }
+
+    /// The numbers of this cluster's subfolders, in order; see [`SegmentId::folder`].
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn segment_folders(&self) -> Result<Vec<u32>, Refusal> {
+        self.check_mounted().await?;
+        let found = self.subfolders(&self.history_root()?).await?;
+        let mut folders: Vec<u32> = found.iter().filter_map(|folder| folder.filename()?.parse().ok()).collect();
+        folders.sort_unstable();
+        Ok(folders)
+    }
+
+    /// The objects in a subfolder that are named exactly as a segment is.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn segments_in(&self, folder: u32) -> Result<Vec<SegmentObject>, Refusal> {
+        let (root, mut found) = (self.history_root()?, Vec::new());
+        let folder = format!("{root}/{folder:04}");
+        let mut listing = self.0.store.list(Some(&Place::from(folder.as_str())));
+        while let Some(object) = listing.try_next().await.map_err(|error| refused(&error))? {
+            let segment =
+                object.location.filename().and_then(SegmentId::parse).filter(|id| place(&root, *id) == object.location);
+            found.extend(segment.map(|segment| SegmentObject { segment, temporary: None }));
+        }
+        if let Some(directory) = self.local_root() {
+            // The library omits its temporary files from listings.
+            let temporary = tokio::task::spawn_blocking(move || {
+                let entries = std::fs::read_dir(directory.join(folder)).into_iter().flatten().flatten();
+                let object = |entry: std::fs::DirEntry| {
+                    let segment = SegmentId::parse(entry.file_name().to_str()?.split_once('#')?.0)?;
+                    Some(SegmentObject { segment, temporary: Some(entry.path()) })
+                };
+                entries.filter_map(object).collect::<Vec<_>>()
+            });
+            found.extend(temporary.await.map_err(unavailable)?);
+        }
+        Ok(found)
+    }
+
+    /// Deletes an object, if it still exists.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn delete_segment(&self, object: &SegmentObject) -> Result<(), Refusal> {
+        self.check_fence().await?;
+        if let Some(path) = &object.temporary {
+            return match tokio::fs::remove_file(path).await {
+                Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(unavailable(error)),
+                _ => Ok(()),
+            };
+        }
+        match self.0.store.delete(&place(&self.history_root()?, object.segment)).await {
+            Ok(()) | Err(Error::NotFound { .. }) => Ok(()),
+            Err(error) => Err(refused(&error)),
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! `messenger cluster cold-history`.
+//!
+//! Owns: its arguments, its output, and the wait until all messages are recalled.
+//! Must not know: how messages are offloaded or recalled.
+//! Invariants: a change continues however the wait ends.
+
+use super::ChangeArgs;
+use super::drain::passed;
+use crate::cli::backup::size;
+use crate::cli::operators::{AdminArgs, AdminPool};
+use crate::cli::user::accounts::post;
+use crate::cli::{CliError, Output, token};
+use clap::{Args, Subcommand};
+use http::Method;
+use messenger_base::operator_api::{ColdHistoryState, ColdHistoryStatus};
+use messenger_client::Call;
+use serde_json::json;
+use std::time::Duration;
+
+const PATH: &str = "/admin/cold-history";
+const POLL_EVERY: Duration = Duration::from_secs(1);
+
+pub(super) const EXAMPLES: &str = "Examples:
+  messenger cluster cold-history on --after 90d
+  messenger cluster cold-history status
+  messenger cluster cold-history off --wait
+
+Moves old messages from the nodes' disks to file storage (media.place), which then has their only copy outside backups.
+Clients read and change them as before. Before you turn it off, check that the nodes have space for all messages.";
+
+#[derive(Debug, Args)]
+pub(super) struct ColdHistoryArgs {
+    #[command(subcommand)]
+    command: ColdHistoryCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum ColdHistoryCommand {
+    /// Start moving old messages to file storage, or change their age
+    #[command(after_help = EXAMPLES)]
+    On {
+        /// Age at which a message is moved, such as 90d
+        #[arg(long, value_name = "AGE", value_parser = token::ttl)]
+        after: Duration,
+        #[command(flatten)]
+        change: ChangeArgs,
+    },
+    /// Move all messages back to the nodes
+    #[command(after_help = EXAMPLES)]
+    Off {
+        /// Show progress and wait until file storage has no messages
+        #[arg(long)]
+        wait: bool,
+        /// Maximum time to wait, such as 90s, 15m or 2h [default: no limit]
+        #[arg(long, value_name = "TIME", requires = "wait", value_parser = token::ttl)]
+        timeout: Option<Duration>,
+        #[command(flatten)]
+        change: ChangeArgs,
+    },
+    /// Show the setting, and how many messages are in file storage
+    #[command(after_help = EXAMPLES)]
+    Status(ChangeArgs),
+}
+
+pub(super) async fn run(args: &ColdHistoryArgs) -> Result<(), CliError> {
+    let (change, call, done) = match &args.command {
+        ColdHistoryCommand::Status(change) => return change.ask(Method::GET, PATH, status_text).await,
+        ColdHistoryCommand::On { after, change } => {
+            let call = post(format!("{PATH}/on"), &json!({ "after_seconds": after.as_secs() }));
+            (change, call, format!("messages older than {} will move to file storage", age_text(after.as_secs())))
+        }
+        ColdHistoryCommand::Off { change, .. } => (
+            change,
+            Call::new(Method::POST, format!("{PATH}/off")),
+            "all messages will move back to the nodes".to_owned(),
+        ),
+    };
+    let response = change.admin.ask(&call).await?;
+    if let ColdHistoryCommand::Off { wait: true, timeout, .. } = &args.command {
+        let continues = "the change continues: run the same command to resume waiting";
+        let waited = tokio::select! {
+            reached = until_off(&change.admin) => reached,
+            Ok(()) = tokio::signal::ctrl_c() => Err(CliError::Interrupted(continues.to_owned())),
+            () = passed(*timeout) => Err(CliError::TimedOut(format!("--timeout expired; {continues}"))),
+        };
+        waited?;
+        return change.ask(Method::GET, PATH, status_text).await;
+    }
+    match change.output {
+        Output::Json => outln!("{response}"),
+        Output::Text => outln!("{done}\n`messenger cluster cold-history status` shows the progress"),
+    }
+    Ok(())
+}
+
+async fn until_off(admin: &AdminArgs) -> Result<(), CliError> {
+    let (pool, mut shown) = (AdminPool::new(admin).await?, 0);
+    loop {
+        let status: ColdHistoryStatus = pool.json(&Call::new(Method::GET, PATH)).await?;
+        match status.state {
+            ColdHistoryState::Off => return Ok(()),
+            ColdHistoryState::On => return Err(CliError::Failed("another command has turned cold history on".into())),
+            ColdHistoryState::Recalling if status.messages == shown => {}
+            ColdHistoryState::Recalling => eprintln!("{} messages remain, {}", status.messages, size(status.bytes)),
+        }
+        shown = status.messages;
+        tokio::time::sleep(POLL_EVERY).await;
+    }
+}
+
+fn age_text(seconds: u64) -> String {
+    let units = [(86_400, 'd'), (3_600, 'h'), (60, 'm')];
+    let (length, unit) = units.into_iter().find(|(length, _)| seconds.is_multiple_of(*length)).unwrap_or((1, 's'));
+    format!("{}{unit}", seconds / length)
+}
+
+fn status_text(status: &ColdHistoryStatus) -> String {
+    let state = match (status.state, status.after_seconds) {
+        (ColdHistoryState::Off, _) => return "cold history is off: all messages are on the nodes".to_owned(),
+        (_, Some(seconds)) => format!("on, for messages older than {}", age_text(seconds.into())),
+        (_, None) => "being moved back to the nodes".to_owned(),
+    };
+    let folder = status.folder.as_ref().map(|folder| format!(", under {folder}")).unwrap_or_default();
+    format!("cold history is {state}\nin file storage: {} messages, {}{folder}", status.messages, size(status.bytes))
+}

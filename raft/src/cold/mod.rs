@@ -1,0 +1,234 @@
+//! Reads of offloaded blocks: the node's cache, and its requests to file storage.
+//!
+//! Owns: the bounds on both, and when a query stops waiting for its blocks.
+//! Must not know: where file storage is, or which blocks a request needs; see [`messenger_machine::cold`].
+//! Invariants: only verified blocks are returned. Concurrent readers of a block share one request, which continues if they time out,
+//! so that their retries find the block. Applying a log entry never uses this module.
+
+mod recall;
+#[cfg(test)]
+mod tests;
+
+use crate::blocking;
+use crate::metric_names::{COLD_CACHE_BYTES, COLD_READS, OUTCOME};
+use bytes::Bytes;
+use futures_util::FutureExt;
+use futures_util::future::{BoxFuture, Shared, join_all};
+use lru::LruCache;
+use messenger_erased::boxed;
+use messenger_machine::cold::codec::{self, BlockRows};
+use messenger_proto::cold::{BlockLocation, ColdBlock};
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::restore::Row;
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout, timeout_at};
+
+/// The time limit of a fetch. It is shorter than a client request's deadline, so that the client receives the cause.
+const FETCH_WITHIN: Duration = Duration::from_secs(3);
+/// How long a query waits while file storage is failing.
+const FAILING_WAIT: Duration = Duration::from_millis(250);
+/// The maximum number of concurrent requests to file storage.
+const REQUESTS_MAX: usize = 64;
+/// The maximum number of fetches, including those that wait for their turn.
+const FETCHES_MAX: usize = 1_024;
+/// The memory of a cache entry, in addition to its rows.
+const ENTRY_BYTES: usize = 256;
+
+/// The storage that holds segments.
+pub trait SegmentStore: Send + Sync + 'static {
+    /// Reads the bytes of a block; `None` if its segment does not exist.
+    fn read(&self, location: BlockLocation) -> BoxFuture<'_, Result<Option<Bytes>, Refusal>>;
+}
+
+/// A verified block.
+#[derive(Clone)]
+pub struct LoadedBlock {
+    /// Its encoding.
+    pub content: Bytes,
+    rows: BlockRows,
+}
+
+impl LoadedBlock {
+    fn memory(&self) -> usize {
+        ENTRY_BYTES + self.content.len() + self.rows.len() * size_of::<Row>()
+    }
+}
+
+type Fetched = Result<LoadedBlock, Refusal>;
+
+/// A node's access to offloaded blocks. Cheap to clone. The default has no storage, so every fetch fails.
+#[derive(Clone, Default)]
+pub struct BlockCache(Option<Arc<Inner>>);
+
+struct Inner {
+    store: Arc<dyn SegmentStore>,
+    runtime: Handle,
+    bytes_max: usize,
+    requests: Semaphore,
+    state: Mutex<State>,
+}
+
+struct State {
+    blocks: LruCache<BlockLocation, LoadedBlock>,
+    bytes: usize,
+    fetches: HashMap<BlockLocation, Shared<BoxFuture<'static, Fetched>>>,
+    /// File storage did not respond to the latest request.
+    is_failing: bool,
+}
+
+fn unavailable() -> Refusal {
+    Refusal::new(
+        ErrorCode::StorageUnavailable,
+        "Older messages are in file storage, which is temporarily unavailable; try again.",
+    )
+}
+
+fn damaged() -> Refusal {
+    Refusal::new(
+        ErrorCode::StorageUnavailable,
+        "Older messages are damaged or missing in file storage; an operator must restore them.",
+    )
+}
+
+impl Inner {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn download(self: Arc<Self>, location: BlockLocation) -> Fetched {
+        let request = async {
+            let _turn = self.requests.acquire().await;
+            self.store.read(location).await
+        };
+        let response = timeout(FETCH_WITHIN, request).await.ok().and_then(Result::ok);
+        let is_failing = response.is_none();
+        // The copy releases the response's buffer, which can be much larger than the block.
+        let content = response.flatten().map(|content| Bytes::copy_from_slice(&content));
+        let loaded =
+            content.and_then(|content| Some(LoadedBlock { rows: codec::decode_block(&location, &content)?, content }));
+        let (outcome, fetched) = match loaded {
+            Some(block) => ("done", Ok(block)),
+            None if is_failing => ("failed", Err(unavailable())),
+            None => {
+                tracing::error!(segment = %location.segment, "a segment of cold history is damaged or missing; see `messenger files restore`");
+                ("damaged", Err(damaged()))
+            }
+        };
+        metrics::counter!(COLD_READS, OUTCOME => outcome).increment(1);
+        self.finish(location, &fetched, is_failing);
+        fetched
+    }
+
+    fn finish(&self, location: BlockLocation, fetched: &Fetched, is_failing: bool) {
+        let mut state = self.state();
+        state.fetches.remove(&location);
+        state.is_failing = is_failing;
+        let Ok(block) = fetched else { return };
+        state.bytes += block.memory();
+        state.blocks.put(location, block.clone());
+        while state.bytes > self.bytes_max {
+            let Some((_, evicted)) = state.blocks.pop_lru() else { break };
+            state.bytes -= evicted.memory();
+        }
+        metrics::gauge!(COLD_CACHE_BYTES).set(u32::try_from(state.bytes).unwrap_or(u32::MAX));
+    }
+}
+
+impl BlockCache {
+    /// A cache of up to `bytes_max`, whose requests run on `runtime`.
+    #[must_use]
+    pub fn new(store: Arc<dyn SegmentStore>, runtime: Handle, bytes_max: usize) -> Self {
+        let state =
+            Mutex::new(State { blocks: LruCache::unbounded(), bytes: 0, fetches: HashMap::new(), is_failing: false });
+        Self(Some(Arc::new(Inner { store, runtime, bytes_max, requests: Semaphore::new(REQUESTS_MAX), state })))
+    }
+
+    /// The rows of a block, if it is cached.
+    pub(crate) fn get(&self, block: &ColdBlock) -> Option<BlockRows> {
+        self.0.as_ref()?.state().blocks.get(&block.location).map(|block| Arc::clone(&block.rows))
+    }
+
+    pub(crate) fn is_failing(&self) -> bool {
+        self.0.as_ref().is_some_and(|inner| inner.state().is_failing)
+    }
+
+    /// Loads a block into the cache. The request starts immediately, and continues if the future is dropped.
+    #[must_use]
+    pub fn fetch(&self, block: &ColdBlock) -> BoxFuture<'static, Result<LoadedBlock, Refusal>> {
+        let ready = |fetched: Fetched| std::future::ready(fetched).boxed();
+        let Some(inner) = &self.0 else { return ready(Err(unavailable())) };
+        let (location, mut state) = (block.location, inner.state());
+        if let Some(block) = state.blocks.get(&location) {
+            return ready(Ok(block.clone()));
+        }
+        if state.fetches.len() >= FETCHES_MAX {
+            return ready(Err(Refusal::new(
+                ErrorCode::Overloaded,
+                "too many older messages are being loaded; try again shortly",
+            )));
+        }
+        let start = || {
+            let task = inner.runtime.spawn(boxed(Arc::clone(inner).download(location)));
+            task.map(|ended| ended.unwrap_or_else(|_| Err(unavailable()))).boxed().shared()
+        };
+        state.fetches.entry(location).or_insert_with(start).clone().boxed()
+    }
+
+    /// Loads a block on a thread for blocking work. While file storage is failing, it only starts the request.
+    pub(crate) fn fetch_blocking(&self, block: &ColdBlock) -> Option<BlockRows> {
+        // One request is enough to detect the end of an outage.
+        if self.is_failing() && !self.0.as_ref()?.state().fetches.is_empty() {
+            return None;
+        }
+        let fetch = self.fetch(block);
+        if self.is_failing() || blocking::is_here() {
+            return None;
+        }
+        let (sender, receiver) = std::sync::mpsc::channel();
+        self.0.as_ref()?.runtime.spawn(boxed(fetch.map(move |fetched| drop(sender.send(fetched)))));
+        receiver.recv_timeout(2 * FETCH_WITHIN).ok()?.ok().map(|block| block.rows)
+    }
+}
+
+/// What a query does after an attempt that lacked blocks.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum NextStep {
+    Repeat,
+    /// The blocks cannot be loaded. The query returns its incomplete result if it has one, and otherwise this error.
+    GiveUp(Refusal),
+    /// The blocks are still being loaded, so the router should retry.
+    TimedOut,
+}
+
+/// The fetches of one query.
+#[derive(Default)]
+pub(crate) struct QueryFetches {
+    /// Each block is fetched once, so a query that needs more than the cache holds also ends.
+    tried: HashSet<ColdBlock>,
+    failure: Option<Refusal>,
+}
+
+impl QueryFetches {
+    pub(crate) async fn load(&mut self, cache: &BlockCache, mut missed: Vec<ColdBlock>, deadline: Instant) -> NextStep {
+        missed.retain(|block| self.tried.insert(*block));
+        if missed.is_empty() {
+            let evicted =
+                || Refusal::new(ErrorCode::Overloaded, "the cache of older messages is full; try again shortly");
+            return NextStep::GiveUp(self.failure.take().unwrap_or_else(evicted));
+        }
+        let fetches: Vec<_> = missed.iter().map(|block| cache.fetch(block)).collect();
+        let until = if cache.is_failing() { deadline.min(Instant::now() + FAILING_WAIT) } else { deadline };
+        let Ok(results) = timeout_at(until, join_all(fetches)).await else {
+            return if cache.is_failing() { NextStep::GiveUp(unavailable()) } else { NextStep::TimedOut };
+        };
+        if let Some(failure) = results.into_iter().find_map(Result::err) {
+            self.failure = Some(failure);
+        }
+        // The query is repeated after a failure too, because the block may have moved to another segment.
+        NextStep::Repeat
+    }
+}

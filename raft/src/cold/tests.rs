@@ -1,0 +1,52 @@
+//! Tests of the block cache.
+
+use super::*;
+use messenger_proto::cold::{BlockSpan, SegmentId};
+use messenger_proto::ids::{Seq, ThreadId};
+use messenger_proto::restore::Rows;
+use messenger_proto::wire::Wire;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// Every block has the same content, and takes its offset in milliseconds to read.
+#[derive(Default)]
+struct SlowStore(AtomicUsize);
+
+fn content() -> Bytes {
+    Rows { rows: vec![Row { key: "key".into(), value: vec![7_u8; 4_000].into() }] }.to_wire().into()
+}
+
+impl SegmentStore for SlowStore {
+    fn read(&self, location: BlockLocation) -> BoxFuture<'_, Result<Option<Bytes>, Refusal>> {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        tokio::time::sleep(Duration::from_millis(location.offset.into())).map(|()| Ok(Some(content()))).boxed()
+    }
+}
+
+fn block(offset: u32) -> ColdBlock {
+    let location = BlockLocation { segment: SegmentId(1), offset, length: 1, checksum: codec::checksum(&content()) };
+    ColdBlock { span: BlockSpan { thread: ThreadId([1; 16]), first: Seq(1), last: Seq(2) }, location }
+}
+
+#[tokio::test(start_paused = true)]
+async fn readers_share_a_request_and_the_cache_is_bounded() {
+    let store = Arc::new(SlowStore::default());
+    let cache = BlockCache::new(store.clone(), Handle::current(), 10_000);
+    assert!(join_all([10, 10, 20, 30].map(|offset| cache.fetch(&block(offset)))).await.iter().all(Result::is_ok));
+    assert_eq!(store.0.load(Ordering::Relaxed), 3);
+    assert_eq!([10, 20, 30].map(|offset| cache.get(&block(offset)).is_some()), [false, true, true]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_query_gives_up_only_after_a_failure() {
+    let cache = BlockCache::new(Arc::new(SlowStore::default()), Handle::current(), 10_000);
+    let (soon, hanging) = (|| Instant::now() + Duration::from_secs(2), block(60_000));
+    assert_eq!(QueryFetches::default().load(&cache, vec![hanging], soon()).await, NextStep::TimedOut);
+    let mut wrong = block(1);
+    wrong.location.checksum[0] ^= 1;
+    for (block, error) in [(hanging, unavailable()), (wrong, damaged())] {
+        let mut fetches = QueryFetches::default();
+        assert_eq!(fetches.load(&cache, vec![block], soon()).await, NextStep::Repeat);
+        assert_eq!(fetches.load(&cache, vec![block], soon()).await, NextStep::GiveUp(error));
+    }
+    assert!(!cache.is_failing(), "a damaged block is not an outage");
+}
