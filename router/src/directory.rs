@@ -353,6 +353,10 @@ impl Directory {
         self.cluster.borrow().version
     }
 
+    pub(crate) fn is_large(&self) -> bool {
+        self.cluster.borrow().is_large()
+    }
+
     /// Whether every node supports a version, which need not be active. A node's versions are unknown until it first checks in.
     pub(crate) fn all_support(&self, version: Version) -> bool {
         self.cluster.borrow().present().all(|node| node.store.is_none() || node.versions.contains(version))

@@ -294,6 +294,12 @@ impl Router {
         self.shared.directory.watch()
     }
 
+    /// See [`ClusterState::is_large`].
+    #[must_use]
+    pub fn is_large(&self) -> bool {
+        self.shared.directory.is_large()
+    }
+
     /// The number of [`Router::nodes`], in constant time.
     #[must_use]
     pub fn node_count(&self) -> usize {

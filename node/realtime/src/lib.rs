@@ -215,6 +215,12 @@ impl Realtime {
         self.0.publisher.is_recovering(shard, term)
     }
 
+    /// The nodes that may have a connection of a user, whose shard this node leads.
+    #[must_use]
+    pub fn connected_nodes(&self, shard: ShardId, user: &UserId) -> Vec<NodeId> {
+        self.0.publisher.connected_nodes(shard, user)
+    }
+
     /// Says who is there, as a shard's leader in `term`.
     #[must_use]
     pub fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {

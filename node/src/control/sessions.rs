@@ -101,6 +101,10 @@ impl Sessions for NodeSessions {
         self.realtime.load_full().is_some_and(|realtime| realtime.is_recovering(shard, term))
     }
 
+    fn connected_nodes(&self, shard: ShardId, user: &UserId) -> Vec<NodeId> {
+        self.realtime.load_full().map(|realtime| realtime.connected_nodes(shard, user)).unwrap_or_default()
+    }
+
     fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {
         let nothing = || PresenceAnswer { term, leader: NodeId(0), people: Vec::new() };
         self.realtime.load_full().map_or_else(nothing, |realtime| realtime.presence(shard, term, call))

@@ -17,15 +17,14 @@ use futures_util::stream::BoxStream;
 use messenger_proto::audit::{AuditPage, AuditQuery, SendersAnswer, SendersQuery};
 use messenger_proto::ephemeral::{Ephemeral, EphemeralItems, PresenceAnswer, PresenceCall};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{NodeId, ShardId, Term};
-use messenger_proto::limits::CONNECTED_DEVICES_MAX;
+use messenger_proto::ids::{NodeId, ShardId, Term, UserId};
 use messenger_proto::node_settings::NodeSettings;
 use messenger_proto::node_stats::NodeStats;
 use messenger_proto::query::Query;
 use messenger_proto::rpc::{
-    ForgetDevice, ForgetUser, Handover, Holders, HoldersQuery, InterestChange, LedShard, LocateUser, NodeCall,
-    NodeStatus, NoticeCall, PushFrame, RateBalances, RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer,
-    RowsQuery, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
+    ForgetDevice, ForgetUser, Handover, Holders, HoldersQuery, InterestChange, LedShard, NodeCall, NodeStatus,
+    NoticeCall, PushFrame, RateBalances, RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer, RowsQuery,
+    SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
 };
 use messenger_proto::secret_rotation::KnownSigningSecret;
 use messenger_proto::slot::Slot;
@@ -53,6 +52,8 @@ pub trait Sessions: Send + Sync + 'static {
     fn session(&self, shard: ShardId, term: Term, call: SessionCall) -> SessionOutcome;
     /// Whether nodes may still be registering their connections with this node, which leads the shard in this term.
     fn is_recovering(&self, shard: ShardId, term: Term) -> bool;
+    /// The nodes that may have a connection of a user, whose shard this node leads.
+    fn connected_nodes(&self, shard: ShardId, user: &UserId) -> Vec<NodeId>;
     /// Says who is there; this node leads the shard, in this term.
     fn presence(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer;
     /// Closes a connection that a newer one of its device replaced.
@@ -172,6 +173,19 @@ impl NodeHandler {
         let Some(replica) = self.host.shard(shard) else {
             return ShardOutcome::Redirect(Redirect { leader: None });
         };
+        // In a large cluster, a confirmed lease promises deletion notices. A deposed leader cannot keep that promise, and neither can
+        // the parent of a split for the users that it has lost.
+        if matches!(request.call, ShardCall::Session(SessionCall::Lease(_)))
+            && replica.leads()
+            && self.host.record().borrow().is_large()
+        {
+            if !replica.is_level() {
+                return ShardOutcome::Redirect(Redirect { leader: None });
+            }
+            if replica.extent().is_some_and(|extent| extent.is_newer_than(request.known_shards)) {
+                return ShardOutcome::Refused(Refusal::wrong_shard());
+            }
+        }
         match (&request.call, replica.leading_term()) {
             (call, Some(_)) if replica.extent().is_some_and(|extent| !is_within(call, &extent)) => {
                 ShardOutcome::Refused(Refusal::wrong_shard())
@@ -291,10 +305,8 @@ impl NodeHandler {
             }
             let term = replica.leading_term()?;
             let mut nodes = self.holders.of(LedShard { shard, term }, &user, Instant::now())?;
-            let located = self.sessions.session(shard, term, SessionCall::Locate(LocateUser { user })).connections;
-            nodes.extend(located.iter().map(|connection| connection.node));
-            // A full list may have been truncated.
-            (located.len() < CONNECTED_DEVICES_MAX).then_some(nodes)
+            nodes.extend(self.sessions.connected_nodes(shard, &user));
+            Some(nodes)
         };
         let nodes = complete.await;
         Holders { is_complete: nodes.is_some(), nodes: nodes.into_iter().flatten().collect() }.to_wire().into()

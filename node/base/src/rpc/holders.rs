@@ -13,9 +13,12 @@ use std::time::Duration;
 use tokio::time::Instant;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// For how long after it sent a status query a node can rely on being notified of a change.
+/// How long a node can rely on being notified of a change after it has sent a status query.
 pub const HELD_FOR: Duration = Duration::from_mins(3);
-/// For how long a leader remembers a query, at least. The margin allows for clocks that run at different rates.
+/// A connection checks its device again if it has not been a known holder for this long. The margin allows for a cached status, and for
+/// a deposed leader that still confirms leases.
+pub const RECHECK_AFTER: Duration = HELD_FOR.saturating_sub(Duration::from_secs(20));
+/// The minimum time for which a leader remembers a holder. The margin allows for clocks that run at different rates.
 pub const REMEMBERED_FOR: Duration = HELD_FOR.saturating_add(Duration::from_secs(10));
 /// The maximum size of one generation. An entry has 16 bytes, plus the overhead of the tree.
 const ENTRIES_MAX: usize = 1 << 20;

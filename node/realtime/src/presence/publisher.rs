@@ -119,6 +119,11 @@ impl PresencePublisher {
         lock(&self.shared.table).is_recovering((shard, term), Instant::now())
     }
 
+    /// See [`PresenceTable::connected_nodes`].
+    pub(crate) fn connected_nodes(&self, shard: ShardId, user: &UserId) -> Vec<NodeId> {
+        lock(&self.shared.table).connected_nodes(shard, user, Instant::now())
+    }
+
     /// Answers for a shard that this node leads in `term`.
     #[must_use]
     pub fn answer(&self, shard: ShardId, term: Term, call: PresenceCall) -> PresenceAnswer {

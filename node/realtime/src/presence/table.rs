@@ -196,6 +196,13 @@ impl PresenceTable {
         person.map(|person| person.connections.alive(now).cloned().collect()).unwrap_or_default()
     }
 
+    /// The nodes that may have a connection of a user, including one that is no longer registered. A node can appear twice.
+    pub(crate) fn connected_nodes(&self, shard: ShardId, user: &UserId, now: Instant) -> Vec<NodeId> {
+        let mut nodes = self.shards.get(&shard).map(|shard| shard.leases.unlisted_nodes()).unwrap_or_default();
+        nodes.extend(self.connections_of(shard, user, now).iter().map(|connection| connection.node));
+        nodes
+    }
+
     /// Whether connections that were open before this term may still be missing. The time counts from the term's first call.
     pub(super) fn is_recovering(&mut self, place: (ShardId, Term), now: Instant) -> bool {
         now.saturating_duration_since(self.shard(place.0, place.1, now).since) < RECOVERY

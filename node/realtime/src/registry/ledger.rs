@@ -7,6 +7,7 @@
 
 use super::RENEWAL;
 use crate::mailbox::Mailbox;
+use messenger_base::rpc::holders::RECHECK_AFTER;
 use messenger_proto::ids::{ConnectionId, ShardId, UserId};
 use messenger_proto::rpc::RegisterConnection;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -45,6 +46,8 @@ struct Lease {
     grant: Option<u64>,
     /// When the leader last confirmed a grant that it had confirmed before.
     upheld: Option<Instant>,
+    /// Since this time, every member has been registered at the leader, or has had to check its device.
+    listed_at: Option<Instant>,
 }
 
 impl Lease {
@@ -60,6 +63,8 @@ pub(super) struct Batch {
     pub(super) grant: Option<u64>,
     pub(super) opened: Vec<RegisterConnection>,
     pub(super) closed: Vec<RegisterConnection>,
+    /// No open connection is left for a later update.
+    pub(super) is_last: bool,
 }
 
 #[derive(Default)]
@@ -124,7 +129,8 @@ impl Ledger {
             opened.push(open.session.clone());
         }
         (lease.must_check, lease.sequence) = (false, lease.sequence + 1);
-        Some(Batch { sequence: lease.sequence, grant: lease.grant, opened, closed })
+        let is_last = lease.changed.is_empty() && lease.repeated.is_empty();
+        Some(Batch { sequence: lease.sequence, grant: lease.grant, opened, closed, is_last })
     }
 
     /// Settles an update that may not have been applied.
@@ -149,6 +155,31 @@ impl Ledger {
         batch.opened.iter().for_each(|session| self.confirm(session, now));
     }
 
+    /// Notes that a shard's leader had all of its connections at this time.
+    pub(super) fn note_listed(&mut self, shard: ShardId, at: Instant) {
+        self.leases.entry(shard).or_default().listed_at = Some(at);
+    }
+
+    /// Returns the connections that must check their devices, because a deletion may soon not notify this node. An update is requested
+    /// well before that.
+    pub(super) fn take_unlisted(&mut self, now: Instant) -> Vec<Arc<Mailbox>> {
+        let mut unlisted: Vec<ConnectionId> = Vec::new();
+        for lease in self.leases.values_mut() {
+            if lease.members.is_empty() {
+                lease.listed_at = None;
+                continue;
+            }
+            // A connection checks its device when it opens.
+            let age = now.saturating_duration_since(*lease.listed_at.get_or_insert(now));
+            lease.must_check |= age >= RECHECK_AFTER / 2;
+            if age >= RECHECK_AFTER {
+                lease.listed_at = Some(now);
+                unlisted.extend(lease.members.iter().copied());
+            }
+        }
+        unlisted.into_iter().filter_map(|connection| self.mailbox(connection)).collect()
+    }
+
     /// Notes that a leader has registered a connection with this status.
     pub(super) fn confirm(&mut self, session: &RegisterConnection, now: Instant) {
         if let Some(open) = self.open.get_mut(&session.connection).filter(|open| open.session.away == session.away) {
@@ -168,7 +199,9 @@ impl Ledger {
             let parent = self.leases.entry(std::mem::replace(&mut open.shard, shard)).or_default();
             parent.members.remove(connection);
             open.note_upheld(parent.upheld);
+            let listed_at = parent.listed_at;
             let child = self.leases.entry(shard).or_default();
+            child.listed_at = child.listed_at.into_iter().chain(listed_at).min();
             child.members.insert(*connection);
             child.changed.insert(*connection);
             children.insert(shard);

@@ -5,7 +5,6 @@
 //! Invariants: nothing here is replicated: a new leader starts empty and nodes register their connections again, so a device
 //! may have two connections for as long as a failover and a renewal take, and no longer.
 
-mod attached;
 mod connections;
 mod leases;
 mod ledger;

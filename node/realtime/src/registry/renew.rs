@@ -100,11 +100,6 @@ impl Registrations {
         self.shared.attached().insert(connection, Arc::downgrade(mailbox));
     }
 
-    /// The mailboxes of the attached connections.
-    pub(super) fn attached(&self) -> Vec<Arc<Mailbox>> {
-        self.shared.attached().values().filter_map(Weak::upgrade).collect()
-    }
-
     /// Removes an attached connection.
     pub fn detach(&self, connection: ConnectionId) {
         self.shared.attached().remove(&connection);
@@ -120,7 +115,7 @@ impl Registrations {
     #[must_use]
     pub fn mailboxes(&self) -> Vec<Arc<Mailbox>> {
         let mut all = self.shared.lock().mailboxes();
-        all.extend(self.attached());
+        all.extend(self.shared.attached().values().filter_map(Weak::upgrade));
         all
     }
 
@@ -211,12 +206,17 @@ impl Shared {
 
     /// Returns whether the leader applied the update.
     async fn send_update(&self, shard: ShardId, batch: Batch) -> bool {
-        let ((node, process), Batch { sequence, grant, opened, closed }) = (self.gossip.process(), batch.clone());
+        let ((node, process), Batch { sequence, grant, opened, closed, is_last }) =
+            (self.gossip.process(), batch.clone());
         let update = LeaseUpdate { node, process, sequence, opened, closed, grant };
+        let sent_at = Instant::now();
         // Twice the deadline lets the router give up on a silent leader and find its successor.
-        match self.router.lease(shard, update, Instant::now() + 2 * DEADLINE).await {
+        match self.router.lease(shard, update, sent_at + 2 * DEADLINE).await {
             Ok(outcome) => {
                 self.lock().grant(shard, &batch, outcome.grant, Instant::now());
+                if is_last && grant == Some(outcome.grant) {
+                    self.lock().note_listed(shard, sent_at);
+                }
                 outcome.replaced.into_iter().for_each(|connection| self.close(connection));
                 true
             }
@@ -276,6 +276,12 @@ async fn renew_all(shared: Weak<Shared>, mut slots: SlotWatch) {
         if !has_leases && shared.has_leases() {
             // Every shard needs a lease before its single registrations expire.
             (checks, has_leases) = (ShardChecks::new(RENEWAL), true);
+        }
+        if shared.router.is_large() {
+            let unlisted = shared.lock().take_unlisted(Instant::now());
+            for mailbox in unlisted {
+                mailbox.doubt();
+            }
         }
         let due = if let Some(now) = tick {
             let mut ledger = shared.lock();

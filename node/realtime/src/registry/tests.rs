@@ -4,15 +4,16 @@ use super::{RENEWAL, Registrations};
 use crate::mailbox::{CloseReason, Mailbox};
 use crate::presence::table::PresenceTable;
 use messenger_base::rpc::gossip::Gossip;
+use messenger_base::rpc::holders::{HELD_FOR, REMEMBERED_FOR};
 use messenger_fixtures::{cluster_state, shard_of};
 use messenger_proto::ids::{ConnectionId, DeviceId, Millis, NodeId, ShardId, Term, UserId};
-use messenger_proto::meta::ClusterState;
+use messenger_proto::meta::{ClusterState, NodeInfo};
 use messenger_proto::rpc::{
     LeaseUpdate, RegisterConnection, SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::Split;
-use messenger_proto::version::Version;
+use messenger_proto::version::{Version, Versions};
 use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeMap;
@@ -227,6 +228,41 @@ async fn only_the_lease_of_a_dead_process_expires() {
         sleep(Duration::from_secs(1)).await;
         leader.table.expire_leases(|_, process| process == 2, now());
         assert_eq!((leader.knows("alice"), leader.knows("bob")), (seconds < 15, true), "after {seconds} s");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_node_of_a_displaced_or_expired_connection_remains_a_holder() {
+    let (mut leader, shard, alice) = (Leader::default(), ShardId(0), UserId::new("alice").unwrap());
+    for process in [1, 2] {
+        let node = NodeId(process);
+        let opened = vec![RegisterConnection { node, ..session("alice", process) }];
+        leader.apply(shard, &LeaseUpdate { node, process, sequence: 1, opened, closed: vec![], grant: None });
+    }
+    let both = vec![NodeId(1), NodeId(2)];
+    assert_eq!(leader.table.connected_nodes(shard, &alice, now().0), both);
+    for (time, holders) in [(4 * RENEWAL, both.clone()), (HELD_FOR, both), (REMEMBERED_FOR, Vec::new())] {
+        sleep(time).await;
+        leader.table.expire_leases(|_, _| false, now());
+        assert!(!leader.knows("alice"));
+        assert_eq!(leader.table.connected_nodes(shard, &alice, now().0), holders);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn in_a_large_cluster_a_connection_checks_its_device_while_its_lease_is_unconfirmed() {
+    for (count, must_check) in [(8, false), (9, true)] {
+        let node = Node::new(Versions::SPOKEN.newest);
+        let nodes = (1..=count).map(|id| NodeInfo { id: NodeId(id), ..cluster_state().nodes[0].clone() }).collect();
+        node.record.send_modify(|state| Arc::make_mut(state).nodes = nodes);
+        node.open("alice", 1);
+        sleep(2 * HELD_FOR).await;
+        assert!(!node.mailbox.take_doubt(), "a registered connection makes no queries");
+        node.leader().silent = Some(shard_of(slot("alice")));
+        for _ in 0..2 {
+            sleep(HELD_FOR.saturating_sub(RENEWAL)).await;
+            assert_eq!(node.mailbox.take_doubt(), must_check);
+        }
     }
 }
 

@@ -20,6 +20,7 @@ use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{AuthError, Identity};
 use messenger_base::metric_names as names;
+use messenger_base::rpc::holders::RECHECK_AFTER;
 use messenger_gateway::peer_of;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::ConnectionId;
@@ -81,6 +82,8 @@ struct Member {
     lapses: u64,
     /// Events of the user's shard may have been missed, so the device's status must be read.
     is_stale: bool,
+    /// When the last check of the device began.
+    checked_at: Instant,
 }
 
 impl Realtime {
@@ -270,7 +273,16 @@ impl Member {
         let left = Duration::from_millis(identity.valid_until().0.saturating_sub(node.now().0));
         let now = Instant::now();
         let timers = Timers::new(now, now + left.min(LIFETIME_MAX), node.tuning());
-        Self { node: node.clone(), id, identity: Arc::clone(identity), mailbox, timers, lapses: 0, is_stale: true }
+        Self {
+            node: node.clone(),
+            id,
+            identity: Arc::clone(identity),
+            mailbox,
+            timers,
+            lapses: 0,
+            is_stale: true,
+            checked_at: now,
+        }
     }
 
     /// Checks that the token is still valid, and queries the user's shard if a revocation may have been missed.
@@ -282,7 +294,13 @@ impl Member {
 
         let lapses = self.node.lapses().count();
         let mut is_doubted = self.mailbox.take_doubt() || self.is_stale || self.lapses != lapses;
-        let until = Instant::now() + UNCONFIRMED_MAX;
+        let now = Instant::now();
+        // No shard has registered this connection, so in a large cluster only a recent check ensures a notice of a deletion.
+        is_doubted |= now.duration_since(self.checked_at) >= RECHECK_AFTER && self.node.router().is_large();
+        if is_doubted {
+            self.checked_at = now;
+        }
+        let until = now + UNCONFIRMED_MAX;
         loop {
             match self.mailbox.closing() {
                 Some(CloseReason::Draining) => return Err(Close::DRAINING),

@@ -266,9 +266,7 @@ impl Revocations {
             return (entry.known, None);
         }
         // Only recent holders are notified of a change in a large cluster.
-        entry.known.take_if(|known| {
-            !known.is_within(HELD_FOR, now) && !known.deleted && self.0.router.watch_record().borrow().is_large()
-        });
+        entry.known.take_if(|known| !known.is_within(HELD_FOR, now) && !known.deleted && self.0.router.is_large());
         if let Some(question) = entry.question.clone().filter(|question| question.has_changed().is_ok()) {
             // One of many requests waits for a newer answer; the others go by what is known while they may, if anything is.
             let may = |known: Known| decides != Decides::Gateway || known.is_within(BELIEVED, now);
@@ -286,22 +284,11 @@ impl Revocations {
         (known, (!goes_on).then_some(question))
     }
 
-    /// Reads a device's status, which also registers this node as a holder with the shard's leader.
-    async fn query(&self, user: UserId, device: DeviceId) -> Result<DeviceStatus, Refusal> {
-        let holder = self.0.peers.as_ref().map(|peers| peers.local());
-        self.0.router.ask(DeviceStatusQuery { user, device, holder }, Instant::now() + PATIENCE).await
-    }
-
-    /// Keeps this node among those that are notified about a user, for another [`HELD_FOR`].
-    pub async fn renew(self, user: UserId, device: DeviceId) {
-        if let Err(refusal) = self.query(user, device).await {
-            tracing::debug!(%refusal, "device status renewal failed");
-        }
-    }
-
-    /// Asks how a device stands, and keeps the answer.
+    /// Reads and caches a device's status. The shard's leader records this node as a holder.
     async fn ask(self, (user, device): (UserId, DeviceId), now: Duration, forgotten: u64, asking: watch::Sender<()>) {
-        match self.query(user.clone(), device.clone()).await {
+        let holder = self.0.peers.as_ref().map(|peers| peers.local());
+        let query = DeviceStatusQuery { user: user.clone(), device: device.clone(), holder };
+        match self.0.router.ask(query, Instant::now() + PATIENCE).await {
             Ok(status) => {
                 let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
                 let DeviceStatus { suspended, deleted, unknown, guest, .. } = status;
