@@ -401,7 +401,6 @@ impl Node {
             ended = life => ended,
             // Also while it starts: what it leads by then it may not be able to serve.
             () = leaders.balance(self.readiness.clone(), &self.settings) => Ok(()),
-            () = self.meta.follow_relays() => Ok(()),
             () = moves.steer() => Ok(()),
             () = splits.drive() => Ok(()),
         }

@@ -119,6 +119,7 @@ pub fn start(
     let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
     spawn(stop.clone().run_until_cancelled_owned(digests));
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
+    spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
     let folded = metrics.clone();
     spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));

@@ -43,27 +43,27 @@ pub fn relays_of(record: &ClusterState, voters: &[NodeId], node: NodeId) -> Vec<
     (0..CHOICES.min(above.len())).map(|choice| above[(position - start + choice) % above.len()]).collect()
 }
 
-/// The intended voters and learners of the meta group. `level` are the members that respond and have caught up.
+/// The intended voters and learners of the meta group. `caught_up` contains the members that respond and have the log.
 #[must_use]
 pub fn intended_members(
     record: &ClusterState,
     now: &Members,
-    level: &BTreeSet<NodeId>,
+    caught_up: &BTreeSet<NodeId>,
     reports: &RelayReports,
 ) -> (BTreeSet<NodeId>, BTreeSet<NodeId>) {
-    let mut eligible: BTreeSet<NodeId> = reports.relayed.difference(&now.voters).chain(level).copied().collect();
+    let mut eligible: BTreeSet<NodeId> = reports.relayed.difference(&now.voters).chain(caught_up).copied().collect();
     // A candidate that the leader cannot reach stays a learner. Otherwise it would be chosen again, instead of the next one.
     let mut skipped = BTreeSet::new();
     loop {
         let (voters, mut learners) = meta_voters::choose(record, &now.voters, &eligible);
-        if let Some(lagging) = voters.iter().find(|id| now.learners.contains(id) && !level.contains(id))
+        if let Some(lagging) = voters.iter().find(|id| now.learners.contains(id) && !caught_up.contains(id))
             && eligible.remove(lagging)
         {
             skipped.insert(*lagging);
             continue;
         }
         learners.retain(|id| {
-            let is_running = level.contains(id) || !reports.suspected.contains(id);
+            let is_running = caught_up.contains(id) || !reports.suspected.contains(id);
             now.voters.contains(id) || skipped.contains(id) || (is_running && !reports.relayed.contains(id))
         });
         return (voters, learners);
@@ -135,8 +135,8 @@ mod tests {
     fn a_relayed_node_replaces_a_voter_unless_the_leader_cannot_reach_it() {
         let (mut record, reports) = (record(12), RelayReports { relayed: set(6..=12), suspected: set([]) });
         record.nodes[0].state = NodeState::Draining;
-        let members = |learners, level| {
-            intended_members(&record, &Members { voters: set(1..=5), learners, joint: false }, &level, &reports)
+        let members = |learners, caught_up| {
+            intended_members(&record, &Members { voters: set(1..=5), learners, joint: false }, &caught_up, &reports)
         };
         assert_eq!(members(set([]), set(1..=5)), (set(2..=6), set([1])));
         assert_eq!(members(set([6]), set(1..=6)), (set(2..=6), set([1])));

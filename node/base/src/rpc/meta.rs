@@ -108,8 +108,8 @@ impl MetaClient {
         timeout_at(deadline, asking).await.unwrap_or_else(|_| Err(silent(ErrorCode::Unavailable)))
     }
 
-    /// Keeps this node's record current through relays, whenever the cluster is large. Runs for as long as the host exists.
-    pub async fn follow_relays(&self) {
+    /// Keeps this node's record current through relays, whenever the cluster is large. Runs until its task is cancelled.
+    pub async fn follow_relays(self) {
         let mut record = self.host.record();
         while record.wait_for(|state| state.is_large()).await.is_ok() {
             match self.host.group(META_GROUP) {

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 /// How long nothing may be heard of a leader: some heartbeats, and an election or two.
 const SILENCE: Duration = Duration::from_secs(3);
-/// How long a relay's response counts. It covers an election, or trying every other relay.
+/// How long a relay's response is valid. It covers an election, or trying every other relay.
 const RELAY_SILENCE: Duration = Duration::from_secs(5);
 
 /// When a replica last heard from its leader; cheap to clone.

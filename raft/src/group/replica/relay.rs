@@ -4,7 +4,7 @@
 //! soon as it has applied the entry. Node 6 passes the entry to its Raft core, applies it, and responds to the request of node 11.
 //!
 //! Owns: both sides of that request, and switching to another relay.
-//! Must not know: what the entries contain, or how the leader learns that a node has no relay.
+//! Must not know: what the entries contain, or how a node reports that it has no relay.
 //! Invariants: a relay sends only applied entries, under the vote of an elected leader whose log contains them. Every relayed append
 //! is therefore one that this leader could have sent. Voters request nothing, so relays take no part in commits or elections.
 
@@ -39,7 +39,7 @@ wire_struct! {
 wire_struct! {
     /// Its response.
     struct MetaLogResponse {
-        /// The relay has had recent contact with a leader, directly or through its own relay.
+        /// The relay has had recent contact with a leader, directly or through its own relay, and is applying its log.
         1 => is_connected: bool,
         /// An encoded append, or empty if there are no new entries.
         2 => append: Bytes,
@@ -67,11 +67,16 @@ impl Replica {
             return Err(format!("node {to} is not in the cluster"));
         }
         let after: Option<LogId> = request.applied.map(Into::into);
+        let committed = next_index(self.with_metrics(|metrics| metrics.cluster_committed));
         if request.may_wait {
-            self.wait_applied(next_index(after)).await;
+            self.wait_applied(next_index(after), HOLD).await;
         }
         let append = self.append_for(to, after).await?;
-        let is_connected = if self.leads() {
+        // Heartbeats still reach a relay that waits for its disk or for a snapshot. The nodes below it must not wait too.
+        let is_stuck = self.0.stall.is_stuck() || (append.is_empty() && next_index(after) < committed);
+        let is_connected = if is_stuck {
+            false
+        } else if self.leads() {
             self.is_level()
         } else {
             self.has_direct_contact() || self.0.liveness.is_relayed_within(HOLD + 2 * self.slack())
@@ -105,7 +110,7 @@ impl Replica {
         while self.0.record.borrow().is_large() {
             let this = links.local();
             let is_member = self.with_metrics(|it| it.membership_config.membership().get_node(&this.0).is_some());
-            self.0.quiescence.set_detached(!is_member && !self.takes_part());
+            self.0.quiescence.set_detached(!is_member && !self.votes_or_leads());
             if switched_at.elapsed() >= RETURN_AFTER {
                 turn = 0;
             }
@@ -130,7 +135,7 @@ impl Replica {
     }
 
     fn relays(&self, this: NodeId) -> Vec<NodeId> {
-        let Some(members) = self.applied_members().filter(|_| !self.takes_part()) else { return Vec::new() };
+        let Some(members) = self.applied_members().filter(|_| !self.votes_or_leads()) else { return Vec::new() };
         relays_of(&self.0.record.borrow(), &members.voters, this)
     }
 
@@ -150,22 +155,30 @@ impl Replica {
             let (_, append) = decode_append(response.append).map_err(|error| error.to_string())?;
             self.apply_relayed(append).await?;
         }
-        if response.is_connected { Ok(()) } else { Err("the relay has no path to a leader".into()) }
+        if response.is_connected { Ok(()) } else { Err("the relay is not following a leader".into()) }
     }
 
     async fn apply_relayed(&self, append: Append) -> Result<(), String> {
         let Some(last) = append.leader_commit else { return Err("the relayed entries are not committed".into()) };
-        // While the leader replicates to this node, possibly with a snapshot, it remains the only source.
-        if !self.has_direct_contact() && !self.takes_part() {
+        // While the leader replicates to this node, possibly with a snapshot, it remains the only source. A learner is not
+        // notified of its removal, so it waits until that contact has ended.
+        if self.has_direct_contact() && self.wait_applied(last.index, self.contact_timeout()).await {
+            return Ok(());
+        }
+        if !self.has_direct_contact() && !self.votes_or_leads() {
             self.wake();
-            // A rejection shows below, because the entries are not applied.
+            // After a rejection, the wait below fails.
             let _response = self.0.raft.append_entries(append).await.map_err(|error| error.to_string())?;
         }
-        if self.wait_applied(last.index).await { Ok(()) } else { Err("the relayed entries were not applied".into()) }
+        if self.wait_applied(last.index, HOLD).await {
+            Ok(())
+        } else {
+            Err("the relayed entries were not applied".into())
+        }
     }
 
-    /// Waits for up to [`HOLD`], and returns whether the entry at `index` has been applied.
-    async fn wait_applied(&self, index: u64) -> bool {
+    /// Waits for up to `time`, and returns whether the entry at `index` has been applied.
+    async fn wait_applied(&self, index: u64, time: Duration) -> bool {
         let mut metrics = self.0.raft.metrics();
         let applied = async move {
             loop {
@@ -179,17 +192,20 @@ impl Replica {
                 }
             }
         };
-        timeout(HOLD, applied).await.is_ok()
+        timeout(time, applied).await.is_ok()
     }
 
-    /// Whether this replica votes or leads.
-    fn takes_part(&self) -> bool {
+    fn votes_or_leads(&self) -> bool {
         self.votes() || self.leads()
     }
 
-    /// The limit is shorter than the pauses in the heartbeats of a leader that has lost its quorum.
     fn has_direct_contact(&self) -> bool {
-        self.0.liveness.is_direct_within(Timing::for_round_trip(self.0.quiescence.round_trip()).lost_after())
+        self.0.liveness.is_direct_within(self.contact_timeout())
+    }
+
+    /// Shorter than the pauses in the heartbeats of a leader that has lost its quorum.
+    fn contact_timeout(&self) -> Duration {
+        Timing::for_round_trip(self.0.quiescence.round_trip()).lost_after()
     }
 
     fn slack(&self) -> Duration {
