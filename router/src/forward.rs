@@ -42,7 +42,7 @@ pub(crate) struct Shared {
     pub(crate) transport: Arc<dyn ShardTransport>,
     pub(crate) directory: Arc<Directory>,
     pub(crate) gate: Arc<Gate>,
-    last_cluster_limits: Mutex<ClusterLimits>,
+    last_cluster_limits: Mutex<Option<(ClusterLimits, Instant)>>,
 }
 
 impl Router {
@@ -61,19 +61,19 @@ impl Router {
     ) -> Self {
         let directory = Arc::new(Directory::new(cluster, transport.round_trip()));
         let transport = Arc::new(transport);
-        let last_cluster_limits = Mutex::new(ClusterLimits::default());
+        let last_cluster_limits = Mutex::new(None);
         Self { shared: Opaque::new(Shared { transport, directory, gate: Gate::new(limits), last_cluster_limits }) }
     }
 
-    /// The value last passed to [`Router::remember_cluster_limits`], or the defaults.
+    /// The values last passed to [`Router::remember_cluster_limits`].
     #[must_use]
-    pub fn last_cluster_limits(&self) -> ClusterLimits {
+    pub fn last_cluster_limits(&self) -> Option<(ClusterLimits, Instant)> {
         *self.shared.last_cluster_limits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Stores the cluster's limits for use while their shard is unavailable.
-    pub fn remember_cluster_limits(&self, limits: ClusterLimits) {
-        *self.shared.last_cluster_limits.lock().unwrap_or_else(PoisonError::into_inner) = limits;
+    /// Stores the cluster's limits, and the start of the request that read or wrote them.
+    pub fn remember_cluster_limits(&self, limits: ClusterLimits, sent_at: Instant) {
+        *self.shared.last_cluster_limits.lock().unwrap_or_else(PoisonError::into_inner) = Some((limits, sent_at));
     }
 
     /// The shard that owns a slot; shard 0 while the cluster has none.

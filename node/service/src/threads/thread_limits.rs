@@ -2,7 +2,8 @@
 //!
 //! Owns: reading and changing them, and fetching the cluster's limits for a command.
 //! Must not know: how a limit is enforced, or who is a server admin, which the caller has checked.
-//! Invariants: the cluster's limits are read for every command that they apply to, so a change applies on all nodes at once.
+//! Invariants: a change of the cluster's limits applies on all nodes once it is acknowledged. A small cluster reads them for every
+//! command. A large one caches them for [`CACHED_FOR`], and a change waits that long.
 //! While their shard is unavailable, a command uses the last value that this node read or wrote, or the defaults.
 
 use crate::actor::Actor;
@@ -17,6 +18,8 @@ use tokio::time::Instant;
 
 /// The maximum time that a command waits for the cluster's limits.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a node of a large cluster uses the limits after it has sent their query.
+const CACHED_FOR: Duration = Duration::from_secs(2);
 
 /// Returns the cluster's limits.
 ///
@@ -24,8 +27,9 @@ const QUERY_TIMEOUT: Duration = Duration::from_millis(500);
 /// `unavailable` before version 9; the shard's refusal.
 pub async fn of_cluster(actor: Actor<'_>) -> Result<Limits, Refusal> {
     actor.require(Feature::ThreadLimits)?;
+    let sent_at = Instant::now();
     let limits = actor.ask(ClusterLimitsQuery {}).await?;
-    actor.router.remember_cluster_limits(limits);
+    actor.router.remember_cluster_limits(limits, sent_at);
     Ok(limits)
 }
 
@@ -34,14 +38,22 @@ pub(crate) async fn for_command(actor: Actor<'_>) -> Result<Option<Limits>, Refu
     if !actor.router.has(Feature::ThreadLimits) {
         return Ok(None);
     }
-    // The command keeps at least half of the request's remaining time.
-    let timeout = QUERY_TIMEOUT.min(actor.deadline.saturating_duration_since(Instant::now()) / 2);
-    let limits = match of_cluster(actor.within(timeout)).await {
-        Ok(limits) => limits,
-        Err(refusal) if refusal.code.retryable() => actor.router.last_cluster_limits(),
-        Err(refusal) => return Err(refusal),
+    let limits = match actor.router.last_cluster_limits() {
+        Some((limits, sent_at)) if sent_at.elapsed() < CACHED_FOR && actor.router.is_large() => limits,
+        _ => current_or_last(actor).await?,
     };
     Ok((limits != Limits::default()).then_some(limits))
+}
+
+async fn current_or_last(actor: Actor<'_>) -> Result<Limits, Refusal> {
+    // The command keeps at least half of the request's remaining time.
+    let timeout = QUERY_TIMEOUT.min(actor.deadline.saturating_duration_since(Instant::now()) / 2);
+    match of_cluster(actor.within(timeout)).await {
+        Err(refusal) if refusal.code.retryable() => {
+            Ok(actor.router.last_cluster_limits().map(|(limits, _)| limits).unwrap_or_default())
+        }
+        result => result,
+    }
 }
 
 /// Whether the cluster's time limits apply to an edit or a deletion. A thread's own limits always do.
@@ -70,8 +82,12 @@ impl Window {
 /// `unavailable` before version 9; the shard's refusal.
 pub async fn set_for_cluster(actor: Actor<'_>, limits: Limits) -> Result<(), Refusal> {
     actor.require(Feature::ThreadLimits)?;
+    let (sent_at, was_large) = (Instant::now(), actor.router.is_large());
     actor.do_once(SetClusterLimits { limits }).await?;
-    actor.router.remember_cluster_limits(limits);
+    actor.router.remember_cluster_limits(limits, sent_at);
+    if was_large || actor.router.is_large() {
+        tokio::time::sleep(CACHED_FOR).await;
+    }
     Ok(())
 }
 
@@ -103,6 +119,76 @@ pub async fn set_for_thread(actor: Actor<'_>, thread: ThreadId, change: LimitsCh
 #[cfg(test)]
 mod tests {
     use super::*;
+    use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
+    use messenger_fixtures::{MemoryShard, cluster_state, plain};
+    use messenger_proto::accounts::ServerRole;
+    use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, UserId};
+    use messenger_proto::meta::{ClusterState, NodeInfo};
+    use messenger_proto::rpc::{ShardCall, ShardOutcome, ShardRequest};
+    use messenger_proto::version::Versions;
+    use messenger_router::{CallError, Router, ShardStream, ShardTransport};
+    use std::sync::{Arc, Mutex};
+
+    /// The shard that stores the limits, and its number of calls.
+    #[derive(Clone, Default)]
+    struct Shard(Arc<Mutex<(MemoryShard, usize)>>);
+
+    #[async_trait::async_trait]
+    impl ShardTransport for Shard {
+        fn local(&self) -> NodeId {
+            NodeId(1)
+        }
+
+        async fn call(
+            &self,
+            _: NodeId,
+            mut requests: Vec<ShardRequest>,
+            _: Instant,
+        ) -> Vec<Result<ShardOutcome, CallError>> {
+            let (rows, calls) = &mut *self.0.lock().unwrap();
+            *calls += 1;
+            vec![Ok(match requests.remove(0).call {
+                ShardCall::Query(query) => ShardOutcome::Answer(rows.query(&query).unwrap()),
+                ShardCall::Command(command) => ShardOutcome::Reply(rows.apply(Millis(1), plain(command.op)).0.unwrap()),
+                other => panic!("{other:?}"),
+            })]
+        }
+
+        async fn open(&self, _: NodeId, _: ShardId) -> Result<ShardStream, CallError> {
+            Err(CallError::NotSent("there are no streams".into()))
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_large_cluster_caches_the_limits_and_an_acknowledged_change_applies_on_other_nodes() {
+        let identity = Identity {
+            user: UserId::new("ann").unwrap(),
+            device: DeviceId::new("phone").unwrap(),
+            scopes: Scopes::ALL,
+            issued_at: Millis(1),
+            expires_at: Millis(u64::MAX),
+            signed_by: KeyMark(0),
+            role: ServerRole::Admin,
+            person: None,
+            holder: Holder::Device,
+        };
+        for (count, queries) in [(8, 3), (9, 1)] {
+            let (shard, model) = (Shard::default(), cluster_state());
+            let nodes = (1..=count).map(|id| NodeInfo { id: NodeId(id), ..model.nodes[0].clone() }).collect();
+            let record = ClusterState { nodes, version: Versions::SPOKEN.newest, ..model };
+            let record = tokio::sync::watch::Sender::new(Arc::new(record));
+            let routers = [(); 2].map(|()| Router::new(shard.clone(), record.subscribe()));
+            let deadline = Instant::now() + Duration::from_secs(5);
+            let [editor, admin] = routers.each_ref().map(|router| Actor::internal(&identity, router, deadline));
+            for _ in 0..3 {
+                assert_eq!(for_command(editor).await, Ok(None));
+            }
+            assert_eq!(shard.0.lock().unwrap().1, queries);
+            let limits = Limits { edit_s: 0, ..Limits::default() };
+            set_for_cluster(admin, limits).await.unwrap();
+            assert_eq!(for_command(editor).await, Ok(Some(limits)));
+        }
+    }
 
     #[test]
     fn a_lifted_window_has_no_end_unless_the_action_is_forbidden() {
