@@ -344,6 +344,18 @@ groups:
           summary: "File storage requests are failing"
           description: "Users cannot upload or download photos and files. The nodes log the cause: `file storage request failed`."
           runbook: docs/operating/files.md
+      - alert: MessengerColdHistoryFails
+        expr: >-
+          sum(rate(messenger_cold_reads_total{job="messenger",outcome="failed"}[5m])) > 0
+          or sum(increase(messenger_cold_reads_total{job="messenger",outcome="damaged"}[2h])) > 0
+          or sum(increase(messenger_cold_segments_total{job="messenger",outcome="damaged"}[2h])) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Old messages cannot be read from file storage"
+          description: "File storage does not respond, or a segment is damaged. The nodes log the id of a damaged segment."
+          runbook: docs/operating/storage/cold-history.md
       - alert: MessengerPushFails
         expr: >-
           sum by (platform) (rate(messenger_push_total{job="messenger",result=~"failed|refused|not_configured"}[15m]))

@@ -5,6 +5,7 @@ mod addresses;
 pub(crate) mod backup;
 mod backup_encryption;
 pub(crate) mod backup_files;
+mod cold_history;
 mod continuous_backup;
 pub(crate) mod copies;
 pub(crate) mod disk;

@@ -44,6 +44,7 @@ use messenger_erased::{Opaque, boxed};
 use messenger_proto::asset::{ASSET_PART, Asset, AssetId, KeptAsset};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ClusterId, StoreId, UserId};
+use messenger_raft::metric_names::{COLD_READS, COLD_SEGMENTS, OUTCOME};
 use object_store::path::Path as Place;
 use object_store::{GetOptions, GetRange, ObjectStore, ObjectStoreExt};
 use std::collections::BTreeSet;
@@ -168,6 +169,9 @@ impl Media {
     pub fn count(&self) {
         for family in [MEDIA_ERRORS, MEDIA_WRITTEN, MEDIA_READ, MEDIA_DELETED] {
             metrics::counter!(family).increment(0);
+        }
+        for (family, outcome) in [(COLD_READS, "failed"), (COLD_READS, "damaged"), (COLD_SEGMENTS, "damaged")] {
+            metrics::counter!(family, OUTCOME => outcome).increment(0);
         }
     }
 

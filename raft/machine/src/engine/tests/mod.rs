@@ -111,6 +111,7 @@ impl Shard {
         let applied = apply(&mut overlay, LogIndex(self.log.len() as u64), &batch).unwrap();
         let writes = overlay.into_writes();
         fenced.check_writes(&writes);
+        crate::cold::tests::shadow::check_batch(self, &batch.commands, &applied, &writes);
         self.tables.absorb(writes);
         self.log.push(batch);
         self.events.extend(applied.events.iter().cloned());
@@ -138,7 +139,9 @@ impl Shard {
     }
 
     pub(crate) fn ask(&self, query: &Query) -> QueryResult {
-        answer(&reach::Fenced::for_query(&self.tables, query), query, Millis(self.now)).unwrap()
+        let result = answer(&reach::Fenced::for_query(&self.tables, query), query, Millis(self.now)).unwrap();
+        crate::cold::tests::shadow::check_query(self, query, &result);
+        result
     }
 
     pub(crate) fn thread(&self, thread: ThreadId, viewer: &str) -> Result<Thread, Refusal> {

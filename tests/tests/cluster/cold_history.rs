@@ -1,0 +1,177 @@
+//! Tests of cold history in a directory: reads and changes, erasure, splits, new replicas, outages and backups.
+
+use super::backup_files::{run, stdout};
+use crate::moderation::administration::with_role;
+use messenger_proto::slot::Slot;
+use messenger_tests::cluster::{Cluster, Size};
+use messenger_tests::device::{Device, ids, text};
+use messenger_tests::wait;
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const SINGLE: Size = Size { nodes: 1, shards: 1 };
+
+fn cold(cluster: &Cluster, arguments: &[&str]) -> String {
+    stdout(&run(cluster, &[&["cluster", "cold-history"], arguments].concat()))
+}
+
+/// Turns the feature on once all messages are old enough, so that one pass writes them to one segment.
+fn offload(cluster: &Cluster, messages: u64) {
+    let sent = std::time::Instant::now();
+    wait::until("the messages are old", wait::PATIENCE, || (sent.elapsed().as_millis() > 1_100).then_some(()));
+    cold(cluster, &["on", "--after", "1s"]);
+    wait::until("the messages are offloaded", wait::PATIENCE, || {
+        cluster.told(1, "/admin/cold-history").contains(&format!("\"messages\":{messages},")).then_some(())
+    });
+}
+
+/// The segments under a directory that contain a text. Files and folders can disappear during the search.
+fn segments_with(directory: &Path, content: &str) -> Vec<PathBuf> {
+    let (mut paths, mut found) = (vec![directory.join("history")], Vec::new());
+    while let Some(path) = paths.pop() {
+        paths.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
+        if fs::read(&path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(content)) {
+            found.push(path);
+        }
+    }
+    found
+}
+
+fn wait_erased(media: &Path, content: &str) {
+    wait::until("the content leaves file storage", wait::PATIENCE, || {
+        segments_with(media, content).is_empty().then_some(())
+    });
+}
+
+/// A new readable group with Bob, and its three messages. The first two can be offloaded.
+async fn conversation(sender: &Device, word: &str) -> (String, Vec<Value>) {
+    let thread = sender.readable_group("old", &["bob"]).await;
+    for number in 0..3 {
+        let _sent = sender.send_text(&thread, &format!("{word}{number}")).await;
+    }
+    let history = sender.history(&thread).await;
+    (thread, history)
+}
+
+fn path_of(message: &Value) -> String {
+    format!("/v1/messages/{}", text(message, "id"))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn offloaded_messages_are_read_changed_split_moved_and_recalled() {
+    let cluster = Cluster::start(Size { nodes: 3, shards: 1 });
+    let (ann, media) = (cluster.device(1, "ann", "phone"), cluster.data().join("media"));
+    let threads =
+        [conversation(&ann, "apple").await, conversation(&ann, "pear").await, conversation(&ann, "plum").await];
+    offload(&cluster, 6);
+    let shared = segments_with(&media, "");
+    assert_eq!(shared.len(), 1);
+    let slots = threads.iter().map(|(thread, _)| Slot::of_thread(thread.parse().expect("a thread id")).get());
+    cluster.split_at(0, slots.max().expect("three slots")).await;
+
+    // A new node receives no offloaded rows, and an empty index is rebuilt from file storage.
+    let _node = cluster.join("new", 1);
+    let _drained = cluster.does(1, &["drain", "3", "--wait"]);
+    cluster.nodes().for_each(|node| cluster.kill(node));
+    for node in [1, 2] {
+        fs::remove_dir_all(cluster.node_directory(node).join("data/search")).expect("the node has an index");
+    }
+    cluster.nodes().for_each(|node| cluster.start_node(node));
+    cluster.wait_ready();
+    let ann = cluster.device(2, "ann", "phone");
+    wait::until("the index has the offloaded messages", wait::PATIENCE, || {
+        (super::backup::metric(&cluster, 1, "messenger_search_documents") >= 9.0).then_some(())
+    });
+    let frames = json!(cluster.device(1, "bob", "new").connect().await.catch_up().await).to_string();
+    for (thread, history) in &threads {
+        assert_eq!(ann.history(thread).await, *history);
+        assert_eq!(ann.get(&path_of(&history[0])).await.expect(200)["content"], history[0]["content"]);
+        let _page = ann.finds(&[("q", text(&history[1], "content").as_str())], &[&history[1]]).await;
+        assert!(frames.contains(&text(&history[0], "content")));
+    }
+    assert_eq!(segments_with(&media, ""), shared, "splits and moves copy no segment");
+
+    // At least one of the three nodes forwards the command.
+    for (node, (_, history)) in (1..).zip(&threads) {
+        let _deleted = cluster.device(node, "ann", "phone").delete(&path_of(&history[0])).await.expect(204);
+        wait_erased(&media, &text(&history[0], "content"));
+    }
+    assert!(cold(&cluster, &["off", "--wait", "--timeout", "60s"]).contains("is off"));
+    assert!(segments_with(&media, "").is_empty());
+    for (thread, history) in &threads {
+        assert_eq!(ann.history(thread).await[1..], history[1..]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn retention_and_user_deletion_erase_segments_and_a_hold_keeps_them() {
+    let cluster = Cluster::start(SINGLE);
+    let (admin, media) = (with_role(&cluster, "admin").await, cluster.data().join("media"));
+    let (ann, cy) = (cluster.device(1, "ann", "phone"), cluster.device(1, "cy", "phone"));
+    let (held, history) = conversation(&ann, "evidence").await;
+    let _others = (conversation(&ann, "expiring").await, conversation(&cy, "leaving").await);
+    assert!(!run(&cluster, &["cluster", "cold-history", "on", "--after", "0s"]).status.success());
+    offload(&cluster, 6);
+    let segment = segments_with(&media, "leaving").remove(0);
+    assert_eq!(segments_with(&media, "expiring0").len(), 1);
+    // A crash during a write leaves such a file.
+    fs::copy(&segment, format!("{}#1", segment.display())).expect("the directory is writable");
+    stdout(&run(&cluster, &["user", "delete", "--id", "cy", "--erase-messages"]));
+    wait_erased(&media, "leaving");
+    let _held = admin.put(&format!("/v1/admin/legal-holds/{held}"), &json!({})).await.expect(204);
+    let _set = admin.put("/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect(204);
+    wait_erased(&media, "expiring");
+    assert_eq!(ann.history(&held).await, history);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
+    let (cluster, backups) = (Cluster::start(SINGLE), tempfile::tempdir().expect("a temporary directory"));
+    let (place, media) = (backups.path().to_str().expect("a UTF-8 path"), cluster.data().join("media"));
+    cluster.back_up_continuously(place, "");
+    let ann = cluster.device(1, "ann", "phone");
+    let (thread, history) = conversation(&ann, "apple").await;
+    offload(&cluster, 2);
+    cold(&cluster, &["on", "--after", "90d"]);
+    assert!(cold(&cluster, &["status"]).contains("older than 90d"));
+    cluster.wait_shipped(place);
+    assert_eq!(Cluster::restored_at(SINGLE, place, "latest").device(1, "ann", "phone").history(&thread).await, history);
+
+    // The next backup must copy the segment itself, although it includes no files.
+    fs::remove_dir_all(backups.path().join("history")).expect("the replay has copied the segment");
+    let _backup = cluster.back_up(place);
+    stdout(&cluster.backup(&["prune", place, "--keep", "1"], &Vec::new()));
+    stdout(&cluster.backup(&["verify", place], &Vec::new()));
+
+    // A restored cluster that shares the store deletes only its own copy.
+    let twin = Cluster::restored_with_media(SINGLE, place, media.to_str().expect("a UTF-8 path"));
+    cold(&twin, &["off", "--wait", "--timeout", "60s"]);
+    assert_eq!(twin.device(1, "ann", "phone").history(&thread).await, history);
+    drop(twin);
+    let segment = segments_with(&media, "apple0").remove(0);
+
+    let mut bytes = fs::read(&segment).expect("the segment exists");
+    bytes[60] ^= 1;
+    fs::write(&segment, bytes).expect("the segment is writable");
+    // The indexer may have cached the block.
+    cluster.kill(1);
+    cluster.restart(1);
+    let ann = cluster.device(1, "ann", "tablet");
+    let new = ann.send_text(&thread, "still works").await;
+    let recent = ann.get(&format!("/v1/threads/{thread}/messages")).await.expect(200);
+    assert_eq!(ids(recent["messages"].as_array().expect("a page")), ids(&[new, history[2].clone()]));
+    let (older, reactions) = (
+        format!("/v1/threads/{thread}/messages?cursor={}", text(&recent, "next_cursor")),
+        path_of(&history[0]) + "/reactions",
+    );
+    for response in [ann.get(&older).await, ann.post(&reactions, &[], &json!({"emoji": "+"})).await] {
+        assert_eq!(response.expect(503)["code"], "storage_unavailable");
+    }
+    stdout(&run(&cluster, &["files", "restore", place]));
+    assert_eq!(ann.history(&thread).await[..3], history[..]);
+    let _reacted = ann.post(&reactions, &[], &json!({"emoji": "+"})).await.expect(200);
+
+    fs::write(segments_with(backups.path(), "apple0").remove(0), "damaged").expect("the copy is writable");
+    assert!(!cluster.backup(&["verify", place], &Vec::new()).status.success());
+}
