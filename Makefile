@@ -29,7 +29,7 @@ CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messeng
 SLOW_TESTS := cargo test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -95,6 +95,10 @@ test-stalls: build ## test real nodes while one is paused or partitioned, and on
 
 test-large: setup ## test relays, operations and deletions in a simulated cluster of 12 nodes
 	@$(SLOW_TESTS) --package messenger-chaos -- large:: --include-ignored
+
+test-cold: build ## test cold history while leaders die, shards split and an S3 server fails
+	@.ci/servers
+	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos -- cold:: --include-ignored --test-threads=1
 
 lint: setup ## check formatting, lints, types, links, licences and security advisories
 	@.ci/test 'lint-*'

@@ -12,6 +12,7 @@ pub mod caller;
 pub mod chart;
 mod churn;
 pub mod cli;
+pub mod cold;
 pub mod conclusion;
 mod damage;
 pub mod faults;

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod budgets;
+mod cold;
 mod cut;
 mod day;
 mod detour;

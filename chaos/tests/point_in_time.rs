@@ -7,7 +7,7 @@ use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::wait;
 
 /// A time in the middle of the traffic, and the messages that a restore to it must and must not have.
-async fn moment(traffic: &Traffic) -> (String, Cut) {
+pub(crate) async fn moment(traffic: &Traffic) -> (String, Cut) {
     traffic.wait_for(50).await;
     let kept_before = traffic.now();
     let time = Timestamp::now();

@@ -57,6 +57,14 @@ fn a_split_that_loses_idempotency_records_is_detected_and_a_correct_one_passes()
     scene.passes(&logs("sound-split")).expect("correct nodes satisfy every invariant");
 }
 
+#[test]
+fn rows_dropped_before_their_upload_are_detected_and_a_retried_upload_passes() {
+    let _turn = crate::LIGHT.blocking_lock();
+    is_noticed(Bug::DropBeforeUpload);
+    let scene = proof::scene(Bug::DropBeforeUpload).expect("every bug has a scenario");
+    scene.passes(&logs("sound-upload")).expect("correct nodes satisfy every invariant");
+}
+
 /// A sound one once did what is a mistake on purpose above.
 #[test]
 fn a_leader_that_was_replaced_answers_nothing_that_is_out_of_date() {

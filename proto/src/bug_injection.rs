@@ -45,11 +45,13 @@ pub enum Bug {
     LeaseNeverExpires,
     /// A replica does not forward notices to its subscribers.
     NoticeNotForwarded,
+    /// The rows of old messages are dropped although their segment was not stored.
+    DropBeforeUpload,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -67,6 +69,7 @@ impl Bug {
         Self::SplitLosesDedupe,
         Self::LeaseNeverExpires,
         Self::NoticeNotForwarded,
+        Self::DropBeforeUpload,
     ];
 
     /// Its name.
@@ -90,6 +93,7 @@ impl Bug {
             Self::SplitLosesDedupe => "split-loses-dedupe",
             Self::LeaseNeverExpires => "lease-never-expires",
             Self::NoticeNotForwarded => "notice-not-forwarded",
+            Self::DropBeforeUpload => "drop-before-upload",
         }
     }
 

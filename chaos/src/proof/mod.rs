@@ -5,6 +5,7 @@
 //! Must not know: how a mistake is made, or how a promise is checked.
 
 mod clients;
+mod cold;
 mod leaders;
 mod play;
 mod presence;
@@ -198,6 +199,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         within: MINUTE,
         size: Size { nodes: 7, shards: 1 },
         play: |play| Box::pin(presence::users_connect(play)),
+    },
+    Scene {
+        bug: Bug::DropBeforeUpload,
+        mistake: "old messages are dropped from the replicas before their segment is stored",
+        promise: DURABLE,
+        within: MINUTE,
+        size: SMALL,
+        play: |play| Box::pin(cold::upload_fails(play)),
     },
 ];
 

@@ -48,6 +48,7 @@ impl Pass {
     /// # Errors
     /// The error of a shard or of file storage.
     pub async fn clean(&self, mut cursor: CleanupCursor) -> Result<(), Refusal> {
+        self.pause_at("started").await;
         let until = Instant::now() + RUN_FOR;
         while cursor.folder.is_none() {
             if Instant::now() > until {
@@ -77,6 +78,7 @@ impl Pass {
             due.segments.iter().filter(|it| it.referenced_bytes == 0).map(|it| it.segment).collect();
         if !segments.is_empty() {
             self.execute(DropSegments { segments }).await?;
+            self.pause_at("dropped").await;
         }
         due.segments.retain(|it| it.referenced_bytes > 0);
         for SegmentUse { segment, bytes, .. } in due.segments {
@@ -100,12 +102,14 @@ impl Pass {
             tracing::error!(%segment, "a segment of cold history is damaged or missing; see `messenger files restore`");
             metrics::counter!(COLD_SEGMENTS, OUTCOME => "damaged").increment(1);
         }
+        self.pause_at("downloaded").await;
         if recalls { self.recall(&intact).await } else { self.write_segment(&intact).await }
     }
 
     async fn delete_unreferenced(&self, folder: u32) -> Result<(), Refusal> {
         let (mut objects, slots) = (self.media.segments_in(folder).await?, slots_around(&self.router, self.slot())?);
         objects.retain(|object| slots.contains(&object.segment.first_slot().get()));
+        self.pause_at("listed").await;
         for objects in objects.chunks(CHECKED_AT_ONCE) {
             let segments = objects.iter().map(|object| object.segment).collect();
             let known =
@@ -115,6 +119,7 @@ impl Pass {
                 if !known.contains(&object.segment) && referenced_bytes(&self.router, object.segment).await?.is_none() {
                     self.media.delete_segment(object).await?;
                     metrics::counter!(COLD_SEGMENTS, OUTCOME => "deleted").increment(1);
+                    self.pause_at("deleted").await;
                 }
             }
         }

@@ -6,6 +6,7 @@
 
 mod cleanup;
 mod offload;
+mod pause;
 
 pub(crate) use cleanup::referenced_bytes;
 

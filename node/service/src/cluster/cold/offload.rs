@@ -7,6 +7,7 @@
 
 use super::{Pass, RUN_FOR, deadline, header};
 use messenger_machine::cold::codec::{self, SEGMENT_BLOCKS_MAX, SEGMENT_BYTES_MAX};
+use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::cold::{
     BlockContent, COLD_OFFLOAD, ColdBlock, ColdCandidatesQuery, CommitBlocks, OffloadCursor, OpenSegment, RecallBlocks,
 };
@@ -85,6 +86,7 @@ impl Pass {
             let (batch, rest) = blocks.split_at(self.batch(blocks));
             self.execute(RecallBlocks { blocks: batch.to_vec(), is_awaited: false }).await?;
             blocks = rest;
+            self.pause_at("recalled").await;
         }
         Ok(())
     }
@@ -96,7 +98,12 @@ impl Pass {
         let segment =
             self.execute(OpenSegment { first: first.span.thread, last: last.span.thread, bytes }).await?.segment;
         let (object, located) = codec::encode_segment(segment, blocks);
-        self.media.put_segment(segment, object).await?;
+        self.pause_at("opened").await;
+        let stored = self.media.put_segment(segment, object).await;
+        if !bug_injection::is(Bug::DropBeforeUpload) {
+            stored?;
+        }
+        self.pause_at("stored").await;
         metrics::counter!(COLD_SEGMENTS, OUTCOME => "written").increment(1);
         let mut start = 0;
         while start < blocks.len() {
@@ -104,6 +111,7 @@ impl Pass {
             self.execute(CommitBlocks { segment, blocks: located[start..end].to_vec(), is_last: end == blocks.len() })
                 .await?;
             start = end;
+            self.pause_at(if end == blocks.len() { "committed" } else { "partly-committed" }).await;
         }
         Ok(())
     }

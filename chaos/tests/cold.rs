@@ -1,0 +1,196 @@
+//! Tests of cold history under the full workload and faults. `make test-cold` includes the slow ones.
+
+use crate::point_in_time::moment;
+use messenger_chaos::actors::Stage;
+use messenger_chaos::cold::{self, Bucket, Health, PausedJob, Pauses};
+use messenger_chaos::history::Thread;
+use messenger_chaos::restored::Traffic;
+use messenger_chaos::workload::{Seed, Shape};
+use messenger_chaos::{conclusion, run};
+use messenger_tests::cluster::{Cluster, Size};
+use messenger_tests::device::{Device, text, text_of};
+use messenger_tests::wait;
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+
+const SIZE: Size = Size { nodes: 3, shards: 1 };
+const REST: Duration = Duration::from_millis(500);
+const LOAD: Shape = Shape { threads: 4, users: 3, readers: 1, crowd: 1, least: 30, rest: REST, ..Shape::DEFAULT };
+/// The steps of offloading, and then those of cleanup.
+const STEPS: [&str; 9] =
+    ["opened", "stored", "partly-committed", "committed", "recalled", "downloaded", "dropped", "listed", "deleted"];
+
+/// Threads whose first messages share a segment, and are too large to be committed by one command.
+struct IdleThreads {
+    device: Device,
+    /// Each thread with its first message.
+    threads: Vec<(String, String)>,
+    deleted: usize,
+}
+
+impl IdleThreads {
+    fn content(thread: &str) -> String {
+        thread.repeat(1_000)
+    }
+
+    async fn create(cluster: &Cluster) -> Self {
+        let (device, mut threads) = (cluster.device(1, "idle", "phone"), Vec::new());
+        for _ in 0..STEPS.len() + 3 {
+            let thread = device.group("idle", &["absent"]).await;
+            let message = text(&device.send(&thread, &Self::content(&thread)).await, "id");
+            device.send(&thread, "the newest message stays local").await;
+            threads.push((thread, message));
+        }
+        // The first pass must find all of them old enough.
+        tokio::time::sleep(cold::AGE).await;
+        Self { device, threads, deleted: 0 }
+    }
+
+    /// Deletes a message, so that cleanup rewrites its segment.
+    async fn delete_one(&mut self) {
+        let path = format!("/v1/messages/{}", self.threads[self.deleted].1);
+        wait::eventually("the message is deleted", async || {
+            (self.device.delete(&path).await.status == 204).then_some(())
+        })
+        .await;
+        self.deleted += 1;
+    }
+
+    async fn check(&self) {
+        for (index, (thread, message)) in self.threads.iter().enumerate() {
+            let history = self.device.history(thread).await;
+            let first = history.iter().find(|it| it["id"] == *message && it["ciphertext"].is_string());
+            let expected = (index >= self.deleted).then(|| Self::content(thread));
+            let is_correct = first.map(text_of) == expected;
+            assert!(is_correct, "message {index} is wrong after {} deletions", self.deleted);
+        }
+    }
+}
+
+fn kill_leader(cluster: &Cluster, job: PausedJob) {
+    let node = job.node;
+    cluster.kill(node);
+    drop(job);
+    cluster.restart(node);
+}
+
+async fn wait_until_offloaded(cluster: &Cluster) {
+    cold::wait_for(cluster, "messages are offloaded", |status| status["messages"] != 0).await;
+}
+
+async fn wait_until_off(cluster: &Cluster) {
+    cold::wait_for(cluster, "no segment or object remains", |status| status["state"] == "off").await;
+}
+
+/// Checks the workload with the oracle while its history is offloaded. Then recalls it, during which the leader is killed.
+async fn survives(cluster: &Cluster, pauses: &Pauses, seed: Seed, faults: impl AsyncFnOnce(&mut IdleThreads)) {
+    let mut idle = IdleThreads::create(cluster).await;
+    let meanwhile = async |_: &Stage, _: &Arc<[Thread]>| {
+        faults(&mut idle).await;
+        wait_until_offloaded(cluster).await;
+    };
+    let record = Box::pin(run::record_while(cluster.endpoints(), LOAD, seed, meanwhile)).await;
+    conclusion::conclude(&record);
+    idle.check().await;
+
+    kill_leader(cluster, pauses.after(cluster, "recalled", cold::turn_off(cluster)).await);
+    wait_until_off(cluster).await;
+    let threads: Vec<Thread> = record.told.keys().cloned().collect();
+    assert_eq!(run::told(cluster, "user-0", &threads).await, record.told);
+    idle.check().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_dies_with_a_partly_committed_segment() {
+    let _turn = crate::LOADED.lock().await;
+    let pauses = Pauses::default();
+    let cluster = Cluster::start_with(SIZE, |_| pauses.environment());
+    let faults = async |idle: &mut IdleThreads| {
+        kill_leader(&cluster, pauses.after(&cluster, "partly-committed", cold::turn_on(&cluster)).await);
+        idle.delete_one().await;
+    };
+    Box::pin(survives(&cluster, &pauses, Seed::choose("cold"), faults)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "installs an S3 server; run by `make test-cold`"]
+async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
+    let _turn = crate::LOADED.lock().await;
+    let (pauses, seed) = (Pauses::default(), Seed::choose("cold"));
+    let Some(bucket) = Bucket::start(seed.0) else { return };
+    let environment = [pauses.environment(), bucket.environment.clone()].concat();
+    let cluster = Cluster::keeping_files_in(SIZE, &bucket.place, environment);
+    let faults = async |idle: &mut IdleThreads| {
+        drop(pauses.after(&cluster, "committed", cold::turn_on(&cluster)).await);
+        bucket.set(Health::Flaky);
+        for step in STEPS {
+            kill_leader(&cluster, pauses.after(&cluster, step, idle.delete_one()).await);
+        }
+
+        let upload = pauses.after(&cluster, "opened", ready(())).await;
+        bucket.set(Health::Down);
+        drop(upload);
+        wait::until("a request fails", wait::PATIENCE, || bucket.faults().remove("down"));
+        // This also empties the caches.
+        cluster.restart_all();
+        let (thread, message) = idle.threads.last().expect("there are threads");
+        idle.device.send(thread, "sends need no bucket").await;
+        idle.device.delete(&format!("/v1/messages/{message}")).await.expect_problem(503, "storage_unavailable");
+        bucket.set(Health::Up);
+        drop(pauses.after(&cluster, "committed", ready(())).await);
+        println!("faults of the bucket: {:?}", bucket.faults());
+        assert!(bucket.faults().len() > 1, "the outage was the only fault");
+    };
+    Box::pin(survives(&cluster, &pauses, seed, faults)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow; run by `make test-cold`"]
+async fn a_job_continues_after_its_segment_was_deleted_or_its_shard_was_split() {
+    let _turn = crate::LOADED.lock().await;
+    let pauses = Pauses::default();
+    let cluster = Cluster::start_with(SIZE, |_| pauses.environment());
+    // A change of leader would cancel the paused job.
+    cluster.wait_for_each_preferred_leader();
+    let faults = async |idle: &mut IdleThreads| {
+        let stale = pauses.after(&cluster, "stored", cold::turn_on(&cluster)).await;
+        cold::turn_off(&cluster).await;
+        wait_until_off(&cluster).await;
+        cold::turn_on(&cluster).await;
+        drop(pauses.after(&cluster, "started", ready(())).await);
+        drop(pauses.after(&cluster, "committed", async move { drop(stale) }).await);
+
+        for step in ["partly-committed", "downloaded", "stored", "listed"] {
+            let job = pauses.after(&cluster, step, idle.delete_one()).await;
+            cluster.split(job.shard).await;
+        }
+    };
+    Box::pin(survives(&cluster, &pauses, Seed::choose("cold"), faults)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow; run by `make test-cold`"]
+async fn a_backup_restores_times_whose_segments_were_deleted() {
+    let _turn = crate::LOADED.lock().await;
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let place = directory.path().to_str().expect("a UTF-8 path");
+    let cluster = Cluster::start(SIZE);
+    cluster.back_up_continuously(place, "");
+    let traffic = Traffic::start(cluster.endpoints(), Seed::choose("cold")).await;
+    cold::turn_on(&cluster).await;
+    wait_until_offloaded(&cluster).await;
+    let before = moment(&traffic).await;
+    cluster.split(0).await;
+    let after = moment(&traffic).await;
+    let sent = traffic.stop().await;
+    cold::turn_off(&cluster).await;
+    wait_until_off(&cluster).await;
+    cluster.wait_shipped(place);
+    drop(cluster);
+
+    for ((time, cut), shards) in [(before, 1), (after, 2)] {
+        let restored = Cluster::restored_at(Size { nodes: 1, shards }, place, &time);
+        sent.check(restored.endpoints(), cut).await;
+    }
+}
