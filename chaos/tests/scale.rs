@@ -44,7 +44,7 @@ fn a_silent_node_delays_no_send_through_another_by_three_seconds() {
 }
 
 #[test]
-fn a_large_cluster_keeps_events_within_zones_and_sends_few_keep_alives() {
+fn seven_nodes_keep_events_within_zones_and_send_few_keep_alives() {
     crate::use_idle_time();
     let version = Versions::SPOKEN.newest.0;
     let setup = Setup { users: 2, seconds: 5, version, every_shard: true, faults: false, seed: 1 };
@@ -52,8 +52,8 @@ fn a_large_cluster_keeps_events_within_zones_and_sends_few_keep_alives() {
     let Figures { idle, loaded, per_message, .. } = figures.expect("the simulation completes");
     let links = &loaded.link_bytes;
     assert!(links.contains_key("streams_same_zone") && !links.contains_key("streams_other_zone"), "{links:?}");
-    // Only the event streams to and from the up to two other nodes of a zone have HTTP/2 pings, up to three each in the window.
-    assert!(idle.resources["http2_ping_writes"].busiest <= 2.4, "{idle:?}");
+    // Only the event streams to the up to two other nodes of a zone have heartbeats, up to two each in the window.
+    assert!(idle.resources["keep_alive_writes"].busiest <= 0.8, "{idle:?}");
 
     // The nodes' metric agrees with the simulated network.
     let ratio = links["calls_other_zone"].mean / loaded.resources["cross_zone_bytes_written"].mean;

@@ -1,4 +1,4 @@
-//! The nearest replica of a shard, at which a node of a large cluster subscribes.
+//! The nearest replica of a shard, at which a node subscribes in a cluster of more than six nodes.
 //!
 //! Events then cross zones only in the Raft log, and a node receives them over fewer, fuller streams.
 //!

@@ -183,7 +183,7 @@ impl Sources {
         Current { source: Source::new(&self.service, node, stream, reopened), since, nearer }
     }
 
-    /// Chooses the next source after `node`. After a sound one, that is the local replica, or in a large cluster the nearest other one.
+    /// Chooses the next source after `node`. After a sound one, that is the local replica, or above six nodes the nearest other one.
     fn left(&mut self, node: Option<NodeId>, sound: bool) {
         let shared = &self.service.shared;
         self.failures = if sound { 0 } else { self.failures.saturating_add(1) };
@@ -221,7 +221,7 @@ impl Service {
 
 impl Shared {
     /// The nodes to hear the shard from: this one if it can, then the others, in an order that differs from node to node
-    /// and from shard to shard, so that sources share the load. In a large cluster, those in this node's zone precede the rest.
+    /// and from shard to shard, so that sources share the load. Above six nodes, those in this node's zone precede the rest.
     pub(crate) fn sources(&self, shard: ShardId) -> Vec<NodeId> {
         let local = self.transport.local();
         let mut sources = self.directory.replicas(shard);

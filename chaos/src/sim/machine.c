@@ -63,7 +63,7 @@ struct page {
     } allocations[PARTS];          /* set here: each part's calls to the system's allocator */
     volatile int64_t zones;        /* nodes are assigned to this many zones in turn; with 0, `link_io` is not counted */
     struct {
-        volatile int64_t pings, cross_zone_writes, cross_zone_bytes;
+        volatile int64_t keep_alives, cross_zone_writes, cross_zone_bytes;
     } link_io[PARTS];              /* set here: the shares of `peer_io` */
 };
 
@@ -325,9 +325,9 @@ static void say(int file) {
 
 /* A connection through a proxy has no node at its other end, and counts as staying within a zone. */
 static void count_link_write(int file, ssize_t bytes) {
-    enum { PING_FRAME_BYTES = 17 };
+    enum { PING_FRAME_BYTES = 17, HEARTBEAT_BYTES = 14 };
     int from = peer_owner[file], to = hearer[file];
-    page->link_io[from].pings += bytes == PING_FRAME_BYTES;
+    page->link_io[from].keep_alives += bytes == PING_FRAME_BYTES || bytes == HEARTBEAT_BYTES;
     if (to && (from - to) % page->zones) {
         page->link_io[from].cross_zone_writes++;
         page->link_io[from].cross_zone_bytes += bytes;

@@ -55,8 +55,8 @@ pub struct PeerIo {
 /// The shares of a node's [`PeerIo`].
 #[derive(Debug, Clone, Copy)]
 pub struct LinkIo {
-    /// Writes that have the size of an HTTP/2 ping or its response.
-    pub pings: u64,
+    /// Writes that have the size of an HTTP/2 ping, its response, or an event stream's heartbeat.
+    pub keep_alives: u64,
     /// Writes to nodes in other zones.
     pub cross_zone_writes: u64,
     /// Bytes of those writes.
@@ -146,7 +146,7 @@ impl Page {
     pub fn link_io(&self, node: u16) -> io::Result<LinkIo> {
         let start = LINK_IO + u64::from(node) * LINK_IO_BYTES as u64;
         let field = |index: u64| self.field(start + index * FIELD as u64).map(i64::unsigned_abs);
-        Ok(LinkIo { pings: field(0)?, cross_zone_writes: field(1)?, cross_zone_bytes: field(2)? })
+        Ok(LinkIo { keep_alives: field(0)?, cross_zone_writes: field(1)?, cross_zone_bytes: field(2)? })
     }
 
     /// A node's allocations.

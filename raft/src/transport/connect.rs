@@ -286,7 +286,7 @@ impl Keeper {
         let Agreed { store, version, heard, found } = self.handshake(&mut client).await?;
         let events = (version.has(Feature::SparseTraffic)).then(SharedStream::default);
         let window = if events.is_some() { config.lane_window } else { config.subscription_window };
-        let streams = self.endpoint(&peer.addr, window, config.scaled(config.keepalive_interval, nodes))?;
+        let streams = self.endpoint(&peer.addr, window, config.stream_ping_interval(nodes, version))?;
         let streams = streams.connect_with_connector_lazy(self.dialer(peer, Purpose::Streams));
         let streams =
             PeerClient::new(streams).max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX);

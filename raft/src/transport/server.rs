@@ -19,7 +19,7 @@ use super::port::{Groups, LinkHandler};
 use super::refusals::Refusals;
 use super::runs::{Heard, Runs};
 use super::snapshot_in;
-use super::subscribe;
+use super::subscribe::{self, heartbeats};
 use super::tls::Caller;
 use super::traffic::Kind;
 use crate::clock::HybridClock;
@@ -27,7 +27,7 @@ use crate::types::Identity;
 use futures_util::future::try_join;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
-use messenger_erased::{BoxFuture, boxed};
+use messenger_erased::boxed;
 use messenger_proto::ids::{Millis, NodeId, ShardId};
 use messenger_proto::rpc::pb;
 use std::future::ready;
@@ -67,6 +67,7 @@ pub struct PeerServer<G: Groups, H: LinkHandler> {
     refused: Arc<Refusals>,
     supplanted: watch::Sender<Option<String>>,
     links: Option<Links>,
+    watchdog: Watchdog,
     stop: CancellationToken,
 }
 
@@ -95,6 +96,7 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
             groups,
             handler,
             runs,
+            watchdog: Watchdog::new(&config),
             config,
             snapshots: Semaphore::new(1),
             refused: Arc::new(Refusals::new("peer")),
@@ -190,12 +192,13 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
         may.then_some(node).ok_or(Mismatch::Certificate(node))
     }
 
-    /// Resolves if the caller of a stream fails a check, which never happens on a connection with regular keep-alives.
-    fn until_dead<T>(&self, request: &Request<T>, from: NodeId, lane: Option<Answers>) -> BoxFuture<'static, ()> {
-        let reads = request.extensions().get::<Caller>().and_then(|caller| caller.reads.clone());
-        let (Some(reads), Some(links)) = (reads, &self.links) else { return boxed(std::future::pending()) };
-        let timeout = self.config.keepalive_interval + self.config.keepalive_timeout;
-        boxed(Watchdog { checks: links.shared().checks.subscribe(from), reads, timeout }.until_dead(lane))
+    /// Sets `closed` if the caller's lanes are found dead.
+    fn close_with_lanes(&self, from: NodeId, closed: CancellationToken) {
+        let dead = self.watchdog.watch_stream(from);
+        messenger_erased::spawn(async move {
+            closed.run_until_cancelled(dead).await;
+            closed.cancel();
+        });
     }
 
     fn refuse(&self, mismatch: &Mismatch) -> Status {
@@ -256,7 +259,8 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let (from, heard) = self.meet(caller).await?;
         let (answers, messages) = Answers::new(&self.config, self.clock.clone(), self.runs.clone());
         let (messages, closed) = self.tie(messages.map(Ok));
-        let dead = self.until_dead(&request, from, Some(answers.clone()));
+        let checks = self.links.as_ref().map(|links| &links.shared().checks);
+        let dead = self.watchdog.watch_lane(from, request.extensions().get::<Caller>(), checks, answers.clone());
         let inbound = Inbound::new(
             (from, heard),
             self.groups.clone(),
@@ -285,7 +289,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let (from, _heard) = self.meet(caller).await?;
         let busy = |_| Status::resource_exhausted("another snapshot transfer is in progress");
         let _turn = self.snapshots.try_acquire().map_err(busy)?;
-        let dead = self.until_dead(&request, from, None);
+        let dead = self.watchdog.watch_stream(from);
         let received = snapshot_in::receive(&*self.groups, request.into_inner(), self.config.snapshot_stall);
         tokio::select! {
             biased;
@@ -302,7 +306,12 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let caller = self.admit(&request)?;
         let (from, _) = self.meet(caller).await?;
         let (multiplexer, outgoing) = Multiplexer::new(&self.config);
+        let mut outgoing = outgoing.boxed();
+        if request.metadata().contains_key(heartbeats::REQUEST_KEY) {
+            outgoing = heartbeats::insert(outgoing, &self.config);
+        }
         let (outgoing, closed) = self.tie(outgoing.map(Ok));
+        self.close_with_lanes(from, closed.clone());
         let incoming = subscribe::until_error(request.into_inner()).take_until(closed.cancelled_owned());
         messenger_erased::spawn(subscribe::serve(multiplexer, incoming, self.handler.clone(), from));
         Ok(Response::new(outgoing))
@@ -322,6 +331,7 @@ impl<G: Groups, H: LinkHandler> pb::peer_server::Peer for PeerServer<G, H> {
         let (changes, wanted) = mpsc::channel(subscribe::CHANGES);
         let items = self.handler.subscribe(from, ShardId(first.shard), wanted).map_err(Status::failed_precondition)?;
         let (messages, closed) = self.tie(subscribe::messages(items, &self.config));
+        self.close_with_lanes(from, closed.clone());
         let requests = stream::once(ready(first)).chain(subscribe::until_error(requests));
         let encoded = requests.map(|request| request.interest).filter(|change| ready(!change.is_empty()));
         messenger_erased::spawn(closed.run_until_cancelled_owned(subscribe::take_changes(encoded.boxed(), changes)));

@@ -5,6 +5,8 @@
 //! Invariants: both ends hold a bounded number of items, and a slow reader holds the source back; when either end goes,
 //! the other hears of it.
 
+pub(super) mod heartbeats;
+
 use super::config::TransportConfig;
 use super::connect::Connection;
 use super::lane::LinkError;
@@ -24,6 +26,7 @@ use std::sync::{Arc, Weak};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::metadata::MetadataValue;
 use tonic::{Status, Streaming};
 
 /// Changes of interest that wait to be sent or taken.
@@ -76,9 +79,16 @@ impl Source<'_> {
             return Ok(existing);
         }
         let (multiplexer, outgoing) = Multiplexer::new(self.links.config());
-        let response = self.connection.streams.clone().events(self.request(outgoing)).await;
+        let mut request = self.request(outgoing);
+        if self.connection.has_heartbeats() {
+            request.metadata_mut().insert(heartbeats::REQUEST_KEY, MetadataValue::from_static("1"));
+        }
+        let response = self.connection.streams.clone().events(request).await;
         let incoming = until_error(response.map_err(|status| status.message().to_owned())?.into_inner());
         let mut incoming = incoming.take_until(self.connection.ended.clone().cancelled_owned()).boxed();
+        if self.connection.has_heartbeats() {
+            incoming = heartbeats::require(incoming, self.links.config(), self.connection.ended.clone());
+        }
         *shared = Arc::downgrade(&multiplexer);
         let weak = shared.clone();
         messenger_erased::spawn(async move {

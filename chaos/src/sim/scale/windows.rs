@@ -52,7 +52,7 @@ impl NodeRecorder {
             ("timer_wakeups", wakeups.collect()),
             ("peer_socket_writes", sockets.iter().map(|io| io.writes).collect()),
             ("peer_socket_bytes_written", sockets.iter().map(|io| io.bytes).collect()),
-            ("http2_ping_writes", links.iter().map(|io| io.pings).collect()),
+            ("keep_alive_writes", links.iter().map(|io| io.keep_alives).collect()),
             ("cross_zone_writes", links.iter().map(|io| io.cross_zone_writes).collect()),
             ("cross_zone_bytes_written", links.iter().map(|io| io.cross_zone_bytes).collect()),
         ];

@@ -1,4 +1,4 @@
-//! Keep-alives of a large cluster, which are sent when there is a reason to doubt a connection.
+//! Keep-alives above six nodes, which are sent when there is a reason to doubt a connection.
 //!
 //! A ping every two seconds on every connection would be most of a node's writes. For example, node 7 loses power. The nodes that
 //! share a shard with it still ping it regularly. Node 9 shares none, and pings it when a call gets no response or gossip suspects it.
@@ -17,6 +17,7 @@ use bytes::Bytes;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::NodeId;
 use messenger_proto::limits::SMALL_CLUSTER_NODES_MAX;
+use messenger_proto::version::Version;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -39,6 +40,15 @@ impl TransportConfig {
         nodes > SMALL_CLUSTER_NODES_MAX && self.versions.newest.has(Feature::SparseKeepAlives)
     }
 
+    /// The interval of HTTP/2 pings on the connection for streams. Where heartbeats replace them, it is longer than their period.
+    pub(super) fn stream_ping_interval(&self, nodes: usize, agreed: Version) -> Duration {
+        if self.has_sparse_keep_alives(nodes) && agreed.has(Feature::SparseKeepAlives) {
+            self.scaled(self.keepalive_interval, nodes).max(self.keepalive_timeout)
+        } else {
+            self.keepalive_interval
+        }
+    }
+
     /// Lengthens the period of some work per link in proportion to the cluster, so that a node's total stays constant.
     pub(crate) fn scaled(&self, period: Duration, nodes: usize) -> Duration {
         if !self.has_sparse_keep_alives(nodes) {
@@ -49,6 +59,11 @@ impl TransportConfig {
 }
 
 impl Connection {
+    /// Whether the event stream has heartbeats.
+    pub(crate) fn has_heartbeats(&self) -> bool {
+        self.keep_alive.is_some() && self.version.has(Feature::SparseKeepAlives)
+    }
+
     /// Sends a ping without waiting for it. If the lane is full, the responses to its calls serve the same purpose.
     pub(crate) fn ping(&self, timeout: Duration) {
         let deadline = Instant::now() + timeout;
@@ -61,22 +76,22 @@ impl Connection {
     }
 }
 
-/// Requests to check all connections to and from a peer.
+/// Notifications about the checks of each peer's connections. Each carries the time at which its check was requested.
 #[derive(Debug, Default)]
-pub(crate) struct Checks(Mutex<BTreeMap<NodeId, watch::Sender<()>>>);
+pub(crate) struct Checks(Mutex<BTreeMap<NodeId, watch::Sender<Instant>>>);
 
 impl Checks {
-    pub(crate) fn request(&self, node: NodeId) {
-        if let Some(requests) = lock(&self.0).get(&node) {
-            requests.send_replace(());
+    pub(crate) fn publish(&self, node: NodeId, requested_at: Instant) {
+        if let Some(checks) = lock(&self.0).get(&node) {
+            checks.send_replace(requested_at);
         }
     }
 
-    /// The requests from now on.
-    pub(crate) fn subscribe(&self, node: NodeId) -> watch::Receiver<()> {
+    /// The notifications from now on.
+    pub(crate) fn subscribe(&self, node: NodeId) -> watch::Receiver<Instant> {
         let mut peers = lock(&self.0);
-        peers.retain(|_, requests| !requests.is_closed());
-        peers.entry(node).or_default().subscribe()
+        peers.retain(|_, checks| !checks.is_closed());
+        peers.entry(node).or_insert_with(|| watch::Sender::new(Instant::now())).subscribe()
     }
 }
 
@@ -93,7 +108,7 @@ pub(crate) enum Action {
 
 #[derive(Debug)]
 struct State {
-    checks: watch::Receiver<()>,
+    checks: watch::Receiver<Instant>,
     sweeps_since_response: u32,
     /// `None` unless a ping is unanswered.
     sweeps_since_ping: Option<u32>,
@@ -107,7 +122,7 @@ pub(crate) struct KeepAlive {
 }
 
 impl KeepAlive {
-    pub(crate) fn new(config: &TransportConfig, checks: watch::Receiver<()>) -> Self {
+    pub(crate) fn new(config: &TransportConfig, checks: watch::Receiver<Instant>) -> Self {
         let sweep = config.keepalive_interval / SWEEPS_PER_INTERVAL;
         Self {
             timeout_sweeps: config.keepalive_timeout.as_micros().div_ceil(sweep.as_micros()) as u32,
@@ -150,10 +165,10 @@ mod tests {
         let checks = Checks::default();
         let keep_alive = KeepAlive::new(&TransportConfig::default(), checks.subscribe(NodeId(2)));
         let next = |expects_traffic| (1..1_000).find_map(|sweeps| Some((sweeps, keep_alive.sweep(expects_traffic)?)));
-        checks.request(NodeId(3));
+        checks.publish(NodeId(3), Instant::now());
         assert_eq!(next(false), None);
         assert!(!keep_alive.is_fresh());
-        checks.request(NodeId(2));
+        checks.publish(NodeId(2), Instant::now());
         assert_eq!(next(false), Some((1, Action::Ping)));
         keep_alive.note_response();
         assert!(keep_alive.is_fresh());
@@ -164,8 +179,9 @@ mod tests {
     #[test]
     fn periods_grow_with_the_cluster_up_to_a_limit() {
         let config = TransportConfig::default();
-        let seconds = |nodes| config.scaled(config.keepalive_interval, nodes).as_secs();
-        assert_eq!([3, 12, 48, 1_000].map(seconds), [2, 2, 8, 30]);
+        let seconds = |nodes| config.stream_ping_interval(nodes, config.versions.newest).as_secs();
+        assert_eq!([3, 12, 48, 1_000].map(seconds), [2, 4, 8, 30]);
+        assert_eq!(config.stream_ping_interval(48, Version(9)).as_secs(), 2, "an earlier release sends no heartbeats");
         assert_eq!([6, 7].map(|nodes| config.has_sparse_keep_alives(nodes)), [false, true]);
     }
 }

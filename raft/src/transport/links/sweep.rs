@@ -1,8 +1,8 @@
-//! The one timer that drives the keep-alives of all outbound connections in a large cluster.
+//! The one timer that drives the keep-alives of all outbound connections in a cluster of more than six nodes.
 //!
 //! Owns: on which links silence is a reason for a ping, and which peers are fit to relay a call.
 //! Must not know: how a connection is replaced.
-//! Invariants: the timer does not run until the cluster has become large.
+//! Invariants: the timer does not run until the cluster has reached that size.
 
 use super::Links;
 use crate::transport::connect::Connection;
@@ -10,7 +10,7 @@ use crate::transport::connect::keep_alive::{Action, KeepAlive, SWEEPS_PER_INTERV
 use crate::transport::demand::Link;
 use messenger_proto::ids::NodeId;
 use std::sync::Arc;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 struct OpenLink {
     node: NodeId,
@@ -27,7 +27,7 @@ impl OpenLink {
 impl Links {
     /// Pings a peer on the connections that have no regular keep-alive, and closes those on which it does not respond.
     pub fn check(&self, node: NodeId) {
-        self.shared().checks.request(node);
+        self.shared().checks.publish(node, Instant::now());
     }
 
     /// The [responsive](Self::responsive) peers, except those whose links have been silent and could have failed unnoticed.
