@@ -64,6 +64,12 @@ type Fetched = Result<LoadedBlock, Refusal>;
 #[derive(Clone, Default)]
 pub struct BlockCache(Option<Arc<Inner>>);
 
+impl std::fmt::Debug for BlockCache {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("BlockCache").finish_non_exhaustive()
+    }
+}
+
 struct Inner {
     store: Arc<dyn SegmentStore>,
     runtime: Handle,
