@@ -347,13 +347,14 @@ groups:
       - alert: MessengerColdHistoryFails
         expr: >-
           sum(rate(messenger_cold_reads_total{job="messenger",outcome="failed"}[5m])) > 0
+          or sum(rate(messenger_cold_segments_total{job="messenger",outcome="failed"}[5m])) > 0
           or sum(increase(messenger_cold_reads_total{job="messenger",outcome="damaged"}[2h])) > 0
           or sum(increase(messenger_cold_segments_total{job="messenger",outcome="damaged"}[2h])) > 0
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: "Old messages cannot be read from file storage"
+          summary: "Old messages cannot be read, written or erased in file storage"
           description: "File storage does not respond, or a segment is damaged. The nodes log the id of a damaged segment."
           runbook: docs/operating/storage/cold-history.md
       - alert: MessengerPushFails

@@ -97,7 +97,7 @@ pub const COLD_READS: &str = "messenger_cold_reads_total";
 pub const COLD_CACHE_BYTES: &str = "messenger_cold_cache_bytes";
 /// Blocks of cold history that were recalled for a change.
 pub const COLD_RECALLS: &str = "messenger_cold_recalls_total";
-/// Segments of cold history that were written, deleted or damaged.
+/// Segments of cold history that were processed, by outcome.
 pub const COLD_SEGMENTS: &str = "messenger_cold_segments_total";
 
 /// Describes the metrics to the recorder; once per process.
@@ -140,6 +140,6 @@ pub fn describe() {
     describe_counter!(COLD_READS, Unit::Count, "Requests to file storage for a block of cold history, by outcome");
     describe_gauge!(COLD_CACHE_BYTES, Unit::Bytes, "Memory of the cached blocks of cold history");
     describe_counter!(COLD_RECALLS, Unit::Count, "Blocks of cold history that were recalled for a change");
-    describe_counter!(COLD_SEGMENTS, Unit::Count, "Segments of cold history that were written, deleted or damaged");
+    describe_counter!(COLD_SEGMENTS, Unit::Count, "Segments of cold history that were processed, by outcome");
     describe_histogram!(APPLY_SECONDS, Unit::Seconds, "Time to apply a batch of entries");
 }

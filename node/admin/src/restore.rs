@@ -31,6 +31,7 @@ use messenger_proto::restore::{LoadRows, Loaded, Whole};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Versions;
 use messenger_router::placement;
+use messenger_service::cluster::cold;
 use messenger_service::files::assets;
 use messenger_service::integrations::webhooks;
 
@@ -217,6 +218,9 @@ pub(super) async fn end(State(context): State<Opaque<AdminContext>>, _: Named, u
         }
         if record.version.has(Feature::Webhooks) {
             webhooks::reconcile(&context.router, AdminContext::deadline()).await?;
+        }
+        if let Some(media) = &context.media {
+            cold::resume_after_restore(&context.router, media, AdminContext::deadline()).await?;
         }
         context.meta.decide(MetaCommand::EndRestore(EndRestore { backup }), AdminContext::deadline()).await?;
     }

@@ -10,6 +10,7 @@ use messenger_proto::wire::Wire;
 use messenger_raft::background::Background;
 use messenger_raft::cold::BlockCache;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
+use messenger_raft::metric_names::{COLD_SEGMENTS, OUTCOME};
 use messenger_service::cluster::cold::{self, Pass};
 use messenger_service::files::media::Media;
 use messenger_service::notifications::account_mail::Mails;
@@ -59,7 +60,10 @@ impl Runner {
             pass.clean(CleanupCursor::decode_from(task.payload).map_err(Failure::for_good)?).await
         };
         result
-            .inspect_err(|refusal| tracing::warn!(%kind, %refusal, "a pass over cold history failed; retrying"))
+            .inspect_err(|refusal| {
+                tracing::warn!(%kind, %refusal, "a pass over cold history failed; retrying");
+                metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
+            })
             .map_err(Failure::new)
     }
 }

@@ -123,6 +123,14 @@ async fn retention_and_user_deletion_erase_segments_and_a_hold_keeps_them() {
     let _set = admin.put("/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect(204);
     wait_erased(&media, "expiring");
     assert_eq!(ann.history(&held).await, history);
+
+    // A store without the marker may be an unmounted directory.
+    fs::remove_dir_all(media.join("history-clusters")).expect("the marker exists");
+    let _unset = admin.put("/v1/admin/retention", &json!({"max_age_seconds": null})).await.expect(204);
+    let _later = conversation(&ann, "unmounted").await;
+    wait::until("a pass fails", wait::PATIENCE, || cluster.log(1).contains("is not the store of").then_some(()));
+    assert!(segments_with(&media, "unmounted").is_empty());
+    assert!(!run(&cluster, &["cluster", "cold-history", "on", "--after", "1s"]).status.success());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -58,7 +58,7 @@ async fn turn_on(
     if !(1..=AFTER_SECONDS_MAX).contains(&after_s) {
         return Err(ApiError::field("after_seconds", "must be 1 to 315,360,000 (10 years)").into());
     }
-    super::media(&context)?.check_mounted().await?;
+    cold::prepare_store(&context.router, super::media(&context)?, AdminContext::deadline()).await?;
     Ok(with_detail(change(&context, Some(after_s)).await?, format!("after_seconds={after_s}")))
 }
 

@@ -7,8 +7,8 @@
 
 use crate::actor::Actor;
 use crate::threads;
-use futures_util::future::try_join_all;
-use messenger_proto::error::Refusal;
+use futures_util::future::join_all;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::preserved::{ErasePreserved, PreservedVersions, PreservedVersionsQuery};
@@ -178,8 +178,14 @@ async fn erase(router: &Router, mut threads: VecDeque<ThreadId>, until: Instant)
         let cluster_max_age_s = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds;
         let round: Vec<ThreadId> = threads.drain(..threads.len().min(CONCURRENT_BATCHES)).collect();
         let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
-        let replies = try_join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await?;
-        threads.extend(round.into_iter().zip(replies).filter(|(_, reply)| reply.body.more).map(|(thread, _)| thread));
+        let replies = join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await;
+        for (thread, reply) in round.into_iter().zip(replies) {
+            match reply {
+                // A damaged block of cold history must not delay other threads. The next pass finds this one again.
+                Err(Refusal { code: ErrorCode::StorageUnavailable, .. }) => {}
+                reply => threads.extend(reply?.body.more.then_some(thread)),
+            }
+        }
     }
     Ok(threads.is_empty())
 }

@@ -9,8 +9,8 @@ use crate::accounts::credentials;
 use crate::actor::idempotency::Origin;
 use messenger_proto::accounts::ReleaseName;
 use messenger_proto::command::Bearer;
-use messenger_proto::error::Refusal;
-use messenger_proto::ids::UserId;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::leaving::{DeleteUser, EraseMember, EraseUser, LeftMessages, LeftToErase};
 use messenger_proto::request::{CommandHeader, Operation, Routed};
 use messenger_router::Router;
@@ -58,11 +58,34 @@ pub async fn erase(router: &Router, user: &UserId) -> Result<(), Refusal> {
         for name in &names {
             run(router, ReleaseName { name: *name, user: user.clone() }).await?;
         }
-        for thread in &threads {
-            while run(router, EraseMember { thread: *thread, user: user.clone(), messages }).await?.more {}
-        }
-        (released, left) = (names, threads);
+        (released, left) = (names, leave_threads(router, user, threads, messages).await?);
     }
+}
+
+/// Returns the threads that are done. A thread whose cold history is unavailable fails the run only after all others.
+async fn leave_threads(
+    router: &Router,
+    user: &UserId,
+    threads: Vec<ThreadId>,
+    messages: LeftMessages,
+) -> Result<Vec<ThreadId>, Refusal> {
+    let (mut left, mut failure) = (Vec::new(), None);
+    for thread in threads {
+        match leave(router, user, thread, messages).await {
+            Ok(()) => left.push(thread),
+            Err(refusal) if refusal.code == ErrorCode::StorageUnavailable => failure = Some(refusal),
+            Err(refusal) => return Err(refusal),
+        }
+    }
+    match failure {
+        Some(refusal) if left.is_empty() => Err(refusal),
+        _ => Ok(left),
+    }
+}
+
+async fn leave(router: &Router, user: &UserId, thread: ThreadId, messages: LeftMessages) -> Result<(), Refusal> {
+    while run(router, EraseMember { thread, user: user.clone(), messages }).await?.more {}
+    Ok(())
 }
 
 /// Every step may come twice.

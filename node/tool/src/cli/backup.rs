@@ -256,8 +256,9 @@ pub(super) async fn copy_segments_back(
     store: &BackupStore,
     manifest: &Manifest,
     admin: &AdminArgs,
+    with_later: bool,
 ) -> Result<Option<RestoredFiles>, CliError> {
-    restore_segments(store, manifest, &ClusterFiles::new(admin)).await
+    restore_segments(store, manifest, &ClusterFiles::new(admin), with_later).await
 }
 
 /// A backup that was named, or else the newest.

@@ -161,7 +161,7 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let manifest = chosen(&store, args.backup).await?;
     let backup_id = manifest.backup_id.to_string();
-    let segments = copy_segments_back(&store, &manifest, &args.admin).await?;
+    let segments = copy_segments_back(&store, &manifest, &args.admin, true).await?;
     if manifest.files().is_none() && segments.is_none() {
         return Err(CliError::Usage(format!(
             "backup {backup_id} does not include files: see `messenger backup list`, and select another with --backup"

@@ -190,7 +190,8 @@ impl Making {
         for entry in &manifest.shards {
             let absent_segments = files::segments::absent(&self.store, entry).await?.len() as u64;
             if files::count_absent(&self.store, entry).await? > 0 || absent_segments > entry.missing_segments {
-                let why = "copies of files were deleted during the backup: run the backup again to rewrite them";
+                let why =
+                    "copies of files or segments were deleted during the backup: run the backup again to rewrite them";
                 return Err(BackupStoreError::Damaged(format!("{}: {why}", self.store)));
             }
         }

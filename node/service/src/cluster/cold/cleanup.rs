@@ -95,7 +95,15 @@ impl Pass {
 
     /// Recalls this shard's blocks of a segment, or moves them to a new one. Damaged blocks stay, so that a backup can repair them.
     async fn vacate(&self, segment: SegmentId, recalls: bool) -> Result<(), Refusal> {
-        let object = self.media.segment(segment).await?.unwrap_or_default();
+        let read = self.media.segment(segment).await;
+        if !matches!(read, Ok(Some(_))) {
+            self.media.check_history_store().await?;
+        }
+        // The store works, so one unreadable object must not delay the erasure of others.
+        let Ok(object) = read.map(Option::unwrap_or_default) else {
+            metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
+            return Ok(());
+        };
         let blocks = self.query(SegmentBlocksQuery { segment }).await?.blocks;
         let intact: Vec<_> = blocks.iter().filter_map(|block| codec::extract(&object, block)).collect();
         if intact.len() < blocks.len() {

@@ -86,6 +86,30 @@ pub async fn set(router: &Router, after_s: Option<u32>, deadline: Instant) -> Re
     router.run(header, SetColdPolicy { after_s }, deadline).await.map(drop)
 }
 
+/// Designates file storage for cold history, unless the cluster already has messages in another store.
+///
+/// # Errors
+/// The error of a shard or of file storage.
+pub async fn prepare_store(router: &Router, media: &Media, deadline: Instant) -> Result<(), Refusal> {
+    router.require(Feature::ColdHistory)?;
+    let Err(refusal) = media.check_history_store().await else { return Ok(()) };
+    if status(router, None, deadline).await?.messages > 0 {
+        return Err(refusal);
+    }
+    media.claim_history_store().await
+}
+
+/// Designates the file storage of a restored cluster, if the feature was on. Its backup may have had no segment yet.
+///
+/// # Errors
+/// The error of the shard or of file storage.
+pub async fn resume_after_restore(router: &Router, media: &Media, deadline: Instant) -> Result<(), Refusal> {
+    if router.has(Feature::ColdHistory) && router.ask(ColdPolicyQuery {}, deadline).await?.after_s.is_some() {
+        media.claim_history_store().await?;
+    }
+    Ok(())
+}
+
 /// Queries all shards.
 ///
 /// # Errors

@@ -75,9 +75,12 @@ impl Pass {
 
     /// Returns false if the block is damaged, which must not stop the pass.
     async fn recall_to_merge(&self, block: ColdBlock) -> Result<bool, Refusal> {
-        let Ok(loaded) = self.blocks.fetch(&block).await else {
-            return self.media.check_mounted().await.map(|()| false);
-        };
+        let mut fetched = self.blocks.fetch(&block).await;
+        if fetched.is_err() {
+            self.media.check_history_store().await?;
+            fetched = self.blocks.fetch(&block).await;
+        }
+        let Ok(loaded) = fetched else { return Ok(false) };
         self.recall(&[BlockContent { span: block.span, content: loaded.content }]).await.map(|()| true)
     }
 

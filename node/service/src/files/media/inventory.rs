@@ -183,7 +183,7 @@ impl Media {
     /// [`ErrorCode::StorageFull`], [`ErrorCode::StorageUnavailable`].
     pub async fn import_part(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), Refusal> {
         if let Some(segment) = SegmentId::of_part(file, part) {
-            return self.put_segment(segment, bytes).await;
+            return self.import_segment(segment, bytes).await;
         }
         let written = self.0.store.put(&Self::place(file, part), bytes.into()).await;
         written.map(drop).map_err(|error| refused(&error))

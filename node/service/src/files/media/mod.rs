@@ -10,6 +10,7 @@
 //! | `clusters/NAME` | records that a cluster uses this store |
 //! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
 //! | `history/NAME/NNNN/ID` | a segment of the cold history of the cluster `NAME` |
+//! | `history-clusters/NAME` | records that this store holds that history |
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
@@ -170,7 +171,9 @@ impl Media {
         for family in [MEDIA_ERRORS, MEDIA_WRITTEN, MEDIA_READ, MEDIA_DELETED] {
             metrics::counter!(family).increment(0);
         }
-        for (family, outcome) in [(COLD_READS, "failed"), (COLD_READS, "damaged"), (COLD_SEGMENTS, "damaged")] {
+        for (family, outcome) in
+            [(COLD_READS, "failed"), (COLD_READS, "damaged"), (COLD_SEGMENTS, "failed"), (COLD_SEGMENTS, "damaged")]
+        {
             metrics::counter!(family, OUTCOME => outcome).increment(0);
         }
     }

@@ -24,6 +24,7 @@ use std::sync::{Arc, OnceLock};
 use tokio::sync::watch;
 
 const HISTORY: &str = "history";
+const MARKERS: &str = "history-clusters";
 /// The memory for cached blocks per core, for 2 to 32 cores.
 const CACHE_BYTES_PER_CORE: usize = 32 << 20;
 
@@ -53,7 +54,7 @@ impl SegmentStore for Media {
                 Err(error) => error,
             };
             let is_lost = if matches!(error, Error::NotFound { .. }) {
-                mark::is_there(&*self.0.store).await.unwrap_or(false)
+                self.check_history_store().await.is_ok()
             } else {
                 self.0.store.head(&place).await.is_ok_and(|object| object.size < end)
             };
@@ -94,15 +95,53 @@ impl Media {
         Ok(listed.map_err(|error| refused(&error))?.common_prefixes)
     }
 
-    /// Checks that the store responds and is the cluster's. An unmounted directory would accept writes, but on one node's disk.
+    /// Checks that the store responds, and that no recovery has replaced this cluster.
     ///
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`].
-    pub async fn check_mounted(&self) -> Result<(), Refusal> {
+    async fn check_mounted(&self) -> Result<(), Refusal> {
         if !mark::is_there(&*self.0.store).await.map_err(|error| refused(&error))? {
             return Err(unavailable("media.place has no store-id object"));
         }
         self.check_fence().await
+    }
+
+    fn history_marker(&self) -> Result<Place, Refusal> {
+        Ok(Place::from(self.history_root()?.replacen(HISTORY, MARKERS, 1)))
+    }
+
+    /// Records that this store holds the cluster's history. Only an operator's command may do that.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn claim_history_store(&self) -> Result<(), Refusal> {
+        self.check_mounted().await?;
+        let marker = self.history_marker()?;
+        if self.read_object(&marker).await?.is_none() {
+            self.0.store.put(&marker, Bytes::from_static(b"\n").into()).await.map_err(|error| refused(&error))?;
+        }
+        Ok(())
+    }
+
+    /// Checks for that record. A node that starts with an unmounted directory creates a new store there, which would accept segments
+    /// and lose them at the next mount.
+    ///
+    /// # Errors
+    /// [`ErrorCode::StorageUnavailable`].
+    pub async fn check_history_store(&self) -> Result<(), Refusal> {
+        let marker = self.history_marker()?;
+        if self.read_object(&marker).await?.is_none() {
+            return Err(unavailable(format!(
+                "media.place has no object {marker}, so it is not the store of this cluster's history"
+            )));
+        }
+        self.check_fence().await
+    }
+
+    /// Stores a segment that an operator restores.
+    pub(super) async fn import_segment(&self, segment: SegmentId, object: Bytes) -> Result<(), Refusal> {
+        self.claim_history_store().await?;
+        self.put_segment(segment, object).await
     }
 
     /// Stores a segment, and verifies it by reading it back.
@@ -113,13 +152,13 @@ impl Media {
         if !codec::is_intact(segment, &object) {
             return Err(Refusal::new(ErrorCode::InvalidRequest, "The segment does not match its checksum."));
         }
-        self.check_mounted().await?;
+        self.check_history_store().await?;
         let place = place(&self.history_root()?, segment);
         self.0.store.put(&place, object.clone().into()).await.map_err(|error| refused(&error))?;
         if self.read_object(&place).await? != Some(object) {
             return Err(unavailable("a segment differs from what was written"));
         }
-        self.check_mounted().await
+        self.check_history_store().await
     }
 
     /// Reads a segment without verifying it; `None` if it does not exist.
@@ -155,7 +194,7 @@ impl Media {
             return Ok(true);
         }
         let Some(object) = self.find_segment(segment).await? else { return Ok(false) };
-        self.put_segment(segment, object).await.map(|()| true)
+        self.import_segment(segment, object).await.map(|()| true)
     }
 
     /// The numbers of this cluster's subfolders, in order; see [`SegmentId::folder`].

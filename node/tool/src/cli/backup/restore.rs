@@ -118,7 +118,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
 }
 
 async fn restore_cold_history(store: &BackupStore, manifest: &Manifest, args: &RestoreArgs) -> Result<(), CliError> {
-    let damaged = copy_segments_back(store, manifest, &args.admin).await?.unwrap_or_default().damaged;
+    let damaged = copy_segments_back(store, manifest, &args.admin, false).await?.unwrap_or_default().damaged;
     for damage in &damaged {
         eprintln!("warning: {damage}");
     }

@@ -36,7 +36,7 @@ pub(super) struct ColdHistoryArgs {
 
 #[derive(Debug, Subcommand)]
 enum ColdHistoryCommand {
-    /// Start moving old messages to file storage, or change their age
+    /// Start moving old messages to file storage, or change the age threshold
     #[command(after_help = EXAMPLES)]
     On {
         /// Age at which a message is moved, such as 90d

@@ -5,6 +5,7 @@
 //! Invariants: the rows are the only index of the copies. A segment is verified whenever it is copied.
 
 use super::super::lease::Lease;
+use super::super::log;
 use super::super::manifest::{Manifest, ShardEntry};
 use super::super::store::{BackupStore, BackupStoreError, HISTORY};
 use super::{BackupFile, CONCURRENCY, FileSource, FileStorage, RestoredFiles, chunks_of_family, rows_in};
@@ -70,7 +71,11 @@ pub(in super::super) async fn absent(
 
 /// Reads a copy; `None` if it is absent or damaged.
 pub(super) async fn read(store: &BackupStore, segment: SegmentId) -> Result<Option<Bytes>, BackupStoreError> {
-    match store.get(&place(segment)).await {
+    read_at(store, segment, &place(segment)).await
+}
+
+async fn read_at(store: &BackupStore, segment: SegmentId, copy: &Place) -> Result<Option<Bytes>, BackupStoreError> {
+    match store.get(copy).await {
         Ok(object) => Ok(codec::is_intact(segment, &object).then_some(object)),
         Err(BackupStoreError::Damaged(_)) => Ok(None),
         Err(error) => Err(error),
@@ -142,19 +147,21 @@ pub(in super::super) async fn prune(
 async fn restore_one<S: FileStorage>(
     store: &BackupStore,
     segment: SegmentId,
+    copy: &Place,
     storage: &S,
 ) -> Result<Option<u64>, S::Error> {
     let (id, part) = segment.as_part();
     if storage.missing(&[BackupFile { id, parts: vec![part], size: 0, sha256: None }]).await?.is_empty() {
         return Ok(Some(0));
     }
-    let Some(object) = read(store, segment).await? else { return Ok(None) };
+    let Some(object) = read_at(store, segment, copy).await? else { return Ok(None) };
     let bytes = object.len() as u64;
     storage.write(id, part, object).await?;
     Ok(Some(bytes))
 }
 
 /// Copies the segments of a backup that are missing or damaged in a cluster's storage. Returns `None` if it references none.
+/// `with_later` adds those that only a continuous backup has.
 ///
 /// # Errors
 /// The error of either store; calling it again resumes.
@@ -162,25 +169,26 @@ pub async fn restore_segments<S: FileStorage>(
     store: &BackupStore,
     manifest: &Manifest,
     storage: &S,
+    with_later: bool,
 ) -> Result<Option<RestoredFiles>, S::Error> {
     if !Version(manifest.store_format).has(Feature::ColdHistory) {
         return Ok(None);
     }
-    let mut restored: Option<RestoredFiles> = None;
+    let mut sources = if with_later { log::cold_segments(store, manifest.origin()).await? } else { BTreeMap::new() };
     for entry in &manifest.shards {
         let segments = referenced_if_readable(store, entry).await?;
-        for batch in segments.chunks(CONCURRENCY) {
-            let copies: Vec<_> = batch.iter().map(|segment| restore_one(store, *segment, storage)).collect();
-            let (results, total) = (try_join_all(copies).await?, restored.get_or_insert_default());
-            for (segment, bytes) in batch.iter().zip(results) {
-                match bytes {
-                    Some(bytes) => {
-                        (total.count, total.bytes) = (total.count + u64::from(bytes > 0), total.bytes + bytes)
-                    }
-                    None => total.damaged.push(damage(store, *segment)),
-                }
+        sources.extend(segments.into_iter().map(|segment| (segment, place(segment))));
+    }
+    let (sources, mut total) = (Vec::from_iter(sources), RestoredFiles::default());
+    for batch in sources.chunks(CONCURRENCY) {
+        let copies: Vec<_> = batch.iter().map(|(segment, copy)| restore_one(store, *segment, copy, storage)).collect();
+        let results = try_join_all(copies).await?;
+        for ((segment, _), bytes) in batch.iter().zip(results) {
+            match bytes {
+                Some(bytes) => (total.count, total.bytes) = (total.count + u64::from(bytes > 0), total.bytes + bytes),
+                None => total.damaged.push(damage(store, *segment)),
             }
         }
     }
-    Ok(restored)
+    Ok((!sources.is_empty()).then_some(total))
 }

@@ -33,6 +33,7 @@ use super::manifest::Origin;
 use super::store::{BackupStore, BackupStoreError};
 use futures_util::future::try_join_all;
 use messenger_proto::asset::AssetId;
+use messenger_proto::cold::SegmentId;
 use messenger_proto::ids::Millis;
 use object_store::ObjectMeta;
 use object_store::path::Path as Place;
@@ -60,6 +61,19 @@ fn folder(origin: Origin, kind: &str) -> String {
 
 fn part_place(origin: Origin, file: AssetId, part: u64) -> Place {
     Place::from(format!("{}/{file}.{part:016x}", folder(origin, FILES)))
+}
+
+/// The segments of cold history that were shipped with a cluster's log.
+pub(super) async fn cold_segments(
+    store: &BackupStore,
+    origin: Origin,
+) -> Result<BTreeMap<SegmentId, Place>, BackupStoreError> {
+    let shipped = store.list(&folder(origin, FILES)).await?.into_iter().filter_map(|object| {
+        let (file, part) = object.location.filename()?.split_once('.')?;
+        let segment = SegmentId::of_part(file.parse().ok()?, u64::from_str_radix(part, 16).ok()?)?;
+        Some((segment, object.location))
+    });
+    Ok(shipped.collect())
 }
 
 /// Deletes the segments and files that precede each cluster's oldest backup, and returns their bytes. A cluster without a backup

@@ -14,6 +14,7 @@ use super::{CONCURRENCY, part_place};
 use crate::files::media::Media;
 use bytes::Bytes;
 use futures_util::future::join_all;
+use messenger_machine::cold::codec;
 use messenger_proto::asset::AssetId;
 use messenger_proto::cold::SegmentId;
 use messenger_proto::command::{CommandBatch, Op};
@@ -298,6 +299,15 @@ impl Shipper {
     ) -> Result<(), BackupStoreError> {
         // A part that does not exist has been deleted or replaced since.
         let content = media.export_part(file, part).await.map_err(|error| BackupStoreError::Unusable(error.detail))?;
+        match (SegmentId::of_part(file, part), &content) {
+            (Some(segment), Some(object)) if !codec::is_intact(segment, object) => {
+                return Err(BackupStoreError::Unusable(format!("segment {segment} of cold history is damaged")));
+            }
+            (Some(segment), None) => {
+                tracing::warn!(%segment, "a segment of cold history was deleted before it was backed up")
+            }
+            _ => {}
+        }
         if let Some(content) = content {
             store.put(&part_place(origin, file, part), content).await?;
         }
