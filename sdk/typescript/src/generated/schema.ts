@@ -2596,6 +2596,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/slack-apps": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the Slack apps that you can use
+         * @description Returns the shortcuts of each app, and whether it has a Home tab and an assistant. The list can be 2 seconds old. A guest receives only the apps whose bots are in the guest's threads.
+         */
+        get: operations["listInstalledApps"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/tasks/{task_id}": {
         parameters: {
             query?: never;
@@ -2682,6 +2702,46 @@ export interface paths {
         patch: operations["updateThread"];
         trace?: never;
     };
+    "/v1/threads/{thread_id}/app-events": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Open an app or start an assistant thread
+         * @description Notifies the Slack app of a server-readable 1:1, and waits up to 3 seconds for the acknowledgement. It also requires `chat.read`. Do not retry `assistant_started` automatically, because each request creates a root message.
+         */
+        post: operations["reportAppEvent"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/app-home": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get an app's Home tab
+         * @description Returns the view that a Slack app has published for you. The thread is your server-readable 1:1 with its bot.
+         */
+        get: operations["getAppHome"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/threads/{thread_id}/bans": {
         parameters: {
             query?: never;
@@ -2739,7 +2799,11 @@ export interface paths {
          */
         get: operations["listThreadCommands"];
         put?: never;
-        post?: never;
+        /**
+         * Run a private slash command
+         * @description Sends a command that is listed as `private` to its bot, and waits up to 3 seconds for the acknowledgement. No message is stored. A request that repeats an `Idempotency-Key` fails, so the command never runs twice.
+         */
+        post: operations["runCommand"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2779,7 +2843,7 @@ export interface paths {
         };
         /**
          * List the devices of a thread
-         * @description Returns every participant's devices, and the `device_list_version` to name when you encrypt a message once for all of them. The version changes when a participant or device is added or removed, when a device publishes another identity or attestation, and when a block between you and a participant begins or ends. Until version 8 of the cluster is active, this request returns 404; send `envelopes` instead.
+         * @description Returns every participant's devices, and the `device_list_version` to name when you encrypt a message once for all of them. The version changes when a participant or device is added or removed, when a device publishes another identity or attestation, when the membership log grows, and when a block between you and a participant begins or ends. Until version 8 of the cluster is active, this request returns 404; send `envelopes` instead.
          */
         get: operations["listThreadDevices"];
         put?: never;
@@ -2997,6 +3061,30 @@ export interface paths {
          * @description The settings apply to all your devices and are not visible to other users. Omitted fields are unchanged. A new message unarchives a thread, unless the thread is muted. Hiding a one-to-one thread removes it from your list until the next message, and permanently hides its existing messages from you. Set `state` to accept or decline a message request; sending a message also accepts it. Declining a group request leaves the group.
          */
         patch: operations["updateThreadSettings"];
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/membership-log": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read the membership log
+         * @description In a signed group, clients share keys only with the participants whom this log adds. The SDKs read and verify it automatically. The log of any other thread is empty.
+         */
+        get: operations["getMembershipLog"];
+        put?: never;
+        /**
+         * Append to the membership log
+         * @description The server does not verify the entry, and does not change the participants. Repeating a request also returns 204. A log holds up to 10,000 entries and 4 MiB. A participant who is not an admin can append up to 256 entries and 64 KiB.
+         */
+        post: operations["appendToMembershipLog"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/threads/{thread_id}/messages": {
@@ -3368,6 +3456,26 @@ export interface paths {
          * @description Server-readable threads only. Your rights are checked again when the message is due. If it is rejected then, it stays in your list as `failed`. You can have up to 100 scheduled messages.
          */
         post: operations["scheduleMessage"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/shortcuts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Run an app's shortcut
+         * @description Delivers a shortcut from a server-readable thread, and waits up to 3 seconds for the acknowledgement. A message shortcut sends the message to the app, even if its bot is not a member. It also requires `chat.read`. Do not retry automatically.
+         */
+        post: operations["runShortcut"];
         delete?: never;
         options?: never;
         head?: never;
@@ -4661,9 +4769,41 @@ export interface components {
             /** @description Stop generating text unless this is `open`. */
             state: components["schemas"]["StreamState"];
         };
+        /** @description The result of an event. */
+        AppEventResult: {
+            /** @description False if the app subscribes to the event, but did not acknowledge it. The event is not retried. */
+            acknowledged: boolean;
+            /** @description The root of the assistant thread. */
+            root_id: components["schemas"]["MessageId"] | null;
+        };
+        /** @description The Home tab of an app. */
+        AppHome: {
+            /** @description The blocks of a form. */
+            blocks: components["schemas"]["CardBlock"][];
+            state: string | null;
+        };
+        /** @description An app has published a new Home tab for you. If you display it, read it again. This frame is not replayed. */
+        AppHomeFrame: {
+            bot_id: components["schemas"]["UserId"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            /** @enum {string} */
+            t: "app_home";
+        };
         /** @description The apps that you have authorized. */
         Apps: {
             apps: components["schemas"]["App"][];
+        };
+        /** @description An action of an app. Offer a `message` shortcut in the menu of a message, and a `global` one in the composer. */
+        AppShortcut: {
+            callback_id: string;
+            description: string | null;
+            name: string;
+            /** @enum {string} */
+            type: "global" | "message";
         };
         /** @description An uploaded file that can be attached to messages. */
         Asset: {
@@ -4737,6 +4877,26 @@ export interface components {
             thumbnail_url: string | null;
             /** @description The download URL. */
             url: string;
+        };
+        /** @description An app has set the status, title or suggested prompts of a reply thread. A null member is unchanged. This frame is not replayed. */
+        AssistantFrame: {
+            at: components["schemas"]["Time"];
+            bot_id: components["schemas"]["UserId"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            /** @description With `status`, texts to display in turn instead of it. */
+            loading_messages: string[];
+            prompts: components["schemas"]["SuggestedPrompt"][] | null;
+            prompts_title: string | null;
+            root_id: components["schemas"]["MessageId"];
+            status: string | null;
+            /** @enum {string} */
+            t: "assistant";
+            thread_id: components["schemas"]["ThreadId"];
+            title: string | null;
         };
         /** @description An attachment, as provided by the sender. Up to 1,024 bytes of JSON. */
         Attachment: {
@@ -4857,6 +5017,8 @@ export interface components {
             encryption: ("e2e" | "server")[];
             /** @description Whether readable threads can contain polls. Absent if they cannot. */
             polls?: boolean;
+            /** @description Whether a new encrypted group can have a membership log. Absent if it cannot. */
+            signed_groups?: boolean;
             /** @description The values of `type` that are accepted for a new thread. Channels require `server` encryption. */
             thread_types: ("1_TO_1" | "GROUP" | "CHANNEL")[];
         };
@@ -4874,7 +5036,7 @@ export interface components {
             /** @enum {string} */
             type: "header";
         } | {
-            /** @description A button or a menu. */
+            /** @description A button, a menu, a picker, a date or a time. */
             accessory?: components["schemas"]["CardElement"] | null;
             /** @description Displayed in two columns below the text. */
             fields?: components["schemas"]["CardField"][];
@@ -4906,7 +5068,7 @@ export interface components {
             /** @enum {string} */
             type: "divider";
         } | {
-            /** @description Buttons and menus. */
+            /** @description Buttons, menus, pickers, dates and times. */
             elements: components["schemas"]["CardElement"][];
             /** @description Unique within the card or form. */
             id?: string;
@@ -4949,7 +5111,7 @@ export interface components {
             picture?: components["schemas"]["CardPictureSource"] | null;
             text?: string | null;
         };
-        /** @description A control. Cards have buttons and menus; the other types are for the inputs of forms. */
+        /** @description A control. Numbers, and texts other than times, are only for the inputs of forms. Skip a type that you do not know. */
         CardElement: {
             /** @description A question that the user must confirm first. */
             confirm?: components["schemas"]["CardConfirmation"] | null;
@@ -4971,7 +5133,7 @@ export interface components {
             /** @description The values that are chosen at first. */
             initial?: string[];
             max_selected?: number | null;
-            /** @description Several options can be chosen. Implied by `checkboxes`, and not allowed with `radio` and `overflow`. */
+            /** @description Several options can be chosen. Implied by `checkboxes`, and not allowed with the other styles. */
             multiple?: boolean;
             /** @description Their values must be distinct. */
             options: components["schemas"]["CardOption"][];
@@ -5011,6 +5173,30 @@ export interface components {
             placeholder?: string | null;
             /** @enum {string} */
             type: "date";
+        } | {
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            initial?: string | null;
+            placeholder?: string | null;
+            /** @enum {string} */
+            type: "date_time";
+        } | {
+            /** @description A question that the user must confirm first. */
+            confirm?: components["schemas"]["CardConfirmation"] | null;
+            /** @description In an input without `initial`, the form's thread is chosen at first if the source includes it. */
+            default_to_current?: boolean;
+            /** @description Unique within the block. The server assigns one if it is omitted. */
+            id?: string;
+            /** @description The ids that are chosen at first. */
+            initial?: string[];
+            max_selected?: number | null;
+            /** @description Several values can be chosen. */
+            multiple?: boolean;
+            placeholder?: string | null;
+            /** @description What the user chooses from. */
+            source: components["schemas"]["CardPickerKind"];
+            /** @enum {string} */
+            type: "picker";
         };
         /**
          * @description The emphasis of a button.
@@ -5026,10 +5212,10 @@ export interface components {
             wide?: boolean;
         };
         /**
-         * @description How the options of a menu are displayed.
+         * @description How the options of a menu are displayed. `feedback` has two options: a thumb up, then a thumb down.
          * @enum {string}
          */
-        CardMenuLayout: "overflow" | "checkboxes" | "radio";
+        CardMenuLayout: "overflow" | "checkboxes" | "radio" | "feedback";
         /** @description An option of a menu. */
         CardOption: {
             description?: string | null;
@@ -5039,6 +5225,11 @@ export interface components {
             /** @description Sent to the bot if the option is chosen. */
             value: string;
         };
+        /**
+         * @description `channels` are the public channels. `conversations` adds the user's private channels and server-readable groups.
+         * @enum {string}
+         */
+        CardPickerKind: "users" | "channels" | "conversations";
         /** @description The server's copy of a picture that a card references by URL. */
         CardPicture: {
             /** Format: int32 */
@@ -5249,6 +5440,8 @@ export interface components {
         /** @description A conflict error. With the code `duplicate_client_seq`, it includes the fields of the existing message. With `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         ConflictProblem: {
             attachments?: components["schemas"]["Attachment"][];
+            /** @description Present and true if the reply also belongs to the main timeline. */
+            broadcast?: boolean;
             card?: components["schemas"]["Card"];
             /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
             card_pictures?: components["schemas"]["CardPicture"][];
@@ -5296,6 +5489,7 @@ export interface components {
              * @enum {string}
              */
             notify?: "silent" | "normal" | "urgent";
+            persona?: components["schemas"]["Persona"];
             poll?: components["schemas"]["Poll"];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -5627,6 +5821,8 @@ export interface components {
         /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
+            /** @description Present and true if the reply also belongs to the main timeline. */
+            broadcast?: boolean;
             card?: components["schemas"]["Card"];
             /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
             card_pictures?: components["schemas"]["CardPicture"][];
@@ -5679,6 +5875,7 @@ export interface components {
              * @enum {string}
              */
             notify?: "silent" | "normal" | "urgent";
+            persona?: components["schemas"]["Persona"];
             poll?: components["schemas"]["Poll"];
             reactions?: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -5991,6 +6188,22 @@ export interface components {
         /** @description The incoming webhooks of a thread. */
         IncomingWebhooks: {
             incoming_webhooks: components["schemas"]["IncomingWebhook"][];
+        };
+        /** @description What a Slack app offers to users. */
+        InstalledApp: {
+            bot_id: components["schemas"]["UserId"];
+            description: string | null;
+            has_home: boolean;
+            /** @description Whether the app responds to each direct message in a reply thread. */
+            is_assistant: boolean;
+            name: string;
+            /** @description The prompts of a new assistant thread, until an `assistant` frame has others. */
+            prompts: components["schemas"]["SuggestedPrompt"][];
+            shortcuts: components["schemas"]["AppShortcut"][];
+        };
+        /** @description The Slack apps that a user can use. */
+        InstalledApps: {
+            apps: components["schemas"]["InstalledApp"][];
         };
         /** @description An element of a card or form, and its values. */
         InteractionAction: {
@@ -6504,9 +6717,25 @@ export interface components {
             devices_version: number;
             user_id: components["schemas"]["UserId"];
         };
+        /** @description An entry, and the user who appended it. */
+        MembershipEntry: {
+            entry: string;
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A part of a membership log. */
+        MembershipLog: {
+            entries: components["schemas"]["MembershipEntry"][];
+            /**
+             * Format: int32
+             * @description The number of entries in the whole log.
+             */
+            length: number;
+        };
         /** @description A message. */
         Message: {
             attachments: components["schemas"]["Attachment"][];
+            /** @description Present and true if the reply also belongs to the main timeline. */
+            broadcast?: boolean;
             card?: components["schemas"]["Card"];
             /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
             card_pictures?: components["schemas"]["CardPicture"][];
@@ -6544,6 +6773,7 @@ export interface components {
              * @enum {string}
              */
             notify?: "silent" | "normal" | "urgent";
+            persona?: components["schemas"]["Persona"];
             poll?: components["schemas"]["Poll"];
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -6682,6 +6912,8 @@ export interface components {
         /** @description A message. Your own messages are delivered to all your devices, including the sending device. There, `msg` may arrive before `sent`; match the two by `id`. */
         MsgFrame: {
             attachments: components["schemas"]["Attachment"][];
+            /** @description Present and true if the reply also belongs to the main timeline. */
+            broadcast?: boolean;
             card?: components["schemas"]["Card"];
             /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
             card_pictures?: components["schemas"]["CardPicture"][];
@@ -6724,6 +6956,7 @@ export interface components {
              * @enum {string}
              */
             notify?: "silent" | "normal" | "urgent";
+            persona?: components["schemas"]["Persona"];
             poll?: components["schemas"]["Poll"];
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -6766,6 +6999,15 @@ export interface components {
             scopes: ("chat.read" | "chat.write" | "webhooks" | "scim")[];
             /** @description The owner. */
             user_id: components["schemas"]["UserId"];
+        };
+        /** @description What the user did in the 1:1 with an app. */
+        NewAppEvent: {
+            /** @description For `assistant_started` and `context_changed`: the channel or group to discuss. The app receives its id. */
+            context_thread_id?: components["schemas"]["ThreadId"] | null;
+            /** @description Required for `context_changed`: the root of the assistant thread. */
+            root_id?: components["schemas"]["MessageId"] | null;
+            /** @enum {string} */
+            type: "home_opened" | "messages_opened" | "assistant_started" | "context_changed";
         };
         /** @description The names of a new bot. */
         NewBot: {
@@ -6856,6 +7098,13 @@ export interface components {
             type: "click" | "submit" | "cancel";
             values?: string[] | null;
         };
+        /** @description A slash command to run. */
+        NewInvocation: {
+            /** @description The command's `invocation`, and its arguments. */
+            content: string;
+            /** @description The root of the reply thread in which the responses appear. */
+            root_id?: components["schemas"]["MessageId"] | null;
+        };
         /** @description The keys of a device. Opaque to the cluster. */
         NewKeys: {
             attestation?: string | null;
@@ -6875,6 +7124,15 @@ export interface components {
         /** @description A legal hold. */
         NewLegalHold: {
             reason?: string | null;
+        };
+        /** @description The entry to append. */
+        NewMembershipEntry: {
+            entry: string;
+            /**
+             * Format: int32
+             * @description The current length of the log.
+             */
+            position: number;
         };
         /** @description The message to send. */
         NewMessage: {
@@ -7025,6 +7283,7 @@ export interface components {
             default?: boolean | null;
             description?: string | null;
             encryption?: ("e2e" | "server") | null;
+            membership_entry?: string | null;
             metadata?: {
                 [key: string]: unknown;
             } | null;
@@ -7306,6 +7565,12 @@ export interface components {
             effective_at: components["schemas"]["Time"];
             /** Format: int32 */
             max_age_seconds: number;
+        };
+        /** @description The name and icon that a bot chose for one message. Display them only together with a label that marks the sender as a bot. */
+        Persona: {
+            icon_emoji: string | null;
+            icon_url: string | null;
+            name: string | null;
         };
         /** @description A pinned message. */
         Pin: {
@@ -8113,6 +8378,8 @@ export interface components {
         /** @description The message from a `send` frame was stored. Its `msg` frame may already have arrived. */
         SentFrame: {
             attachments: components["schemas"]["Attachment"][];
+            /** @description Present and true if the reply also belongs to the main timeline. */
+            broadcast?: boolean;
             card?: components["schemas"]["Card"];
             /** @description The server's copies of the pictures that the card references by URL. Absent if there are none. */
             card_pictures?: components["schemas"]["CardPicture"][];
@@ -8155,6 +8422,7 @@ export interface components {
              * @enum {string}
              */
             notify?: "silent" | "normal" | "urgent";
+            persona?: components["schemas"]["Persona"];
             poll?: components["schemas"]["Poll"];
             reactions: components["schemas"]["Reaction"][];
             receipts?: components["schemas"]["Receipts"];
@@ -8183,7 +8451,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -8215,6 +8483,14 @@ export interface components {
             muted_until?: string | null;
             notification_level?: ("all" | "mentions" | "none") | null;
             state?: ("accepted" | "declined") | null;
+        };
+        /** @description A shortcut to run. */
+        ShortcutRun: {
+            bot_id: components["schemas"]["UserId"];
+            /** @description Up to 1024 bytes of UTF-8. */
+            callback_id: string;
+            /** @description Required for a message shortcut, and omitted for a global one. */
+            message_id?: components["schemas"]["MessageId"] | null;
         };
         /** @description The sections into which you have sorted threads. */
         Sidebar: {
@@ -8388,6 +8664,11 @@ export interface components {
             /** @enum {string} */
             t: "subscribe";
             thread_ids: components["schemas"]["ThreadId"][];
+        };
+        /** @description A message that an assistant suggests. Display `title`, and send `message` if the user selects it. */
+        SuggestedPrompt: {
+            message: string;
+            title: string;
         };
         /** @description A background task that the cluster runs for a user. */
         Task: {
@@ -8565,8 +8846,9 @@ export interface components {
         };
         /** @description The code of an invite link. */
         ThreadInviteCode: {
-            /** @description Up to 128 bytes of UTF-8. */
+            /** @description If the code in a link contains a dot, send only the part before it. The rest is a secret that the server must not receive. */
             code: string;
+            membership_entry?: string | null;
         };
         /** @description An invite id (a ULID). */
         ThreadInviteId: string;
@@ -9262,9 +9544,14 @@ export type App = components['schemas']['App'];
 export type AppendedFrame = components['schemas']['AppendedFrame'];
 export type AppendFrame = components['schemas']['AppendFrame'];
 export type AppendResult = components['schemas']['AppendResult'];
+export type AppEventResult = components['schemas']['AppEventResult'];
+export type AppHome = components['schemas']['AppHome'];
+export type AppHomeFrame = components['schemas']['AppHomeFrame'];
 export type Apps = components['schemas']['Apps'];
+export type AppShortcut = components['schemas']['AppShortcut'];
 export type Asset = components['schemas']['Asset'];
 export type AssetFrame = components['schemas']['AssetFrame'];
+export type AssistantFrame = components['schemas']['AssistantFrame'];
 export type Attachment = components['schemas']['Attachment'];
 export type AuthenticatedFrame = components['schemas']['AuthenticatedFrame'];
 export type AuthFrame = components['schemas']['AuthFrame'];
@@ -9288,6 +9575,7 @@ export type CardEmphasis = components['schemas']['CardEmphasis'];
 export type CardField = components['schemas']['CardField'];
 export type CardMenuLayout = components['schemas']['CardMenuLayout'];
 export type CardOption = components['schemas']['CardOption'];
+export type CardPickerKind = components['schemas']['CardPickerKind'];
 export type CardPicture = components['schemas']['CardPicture'];
 export type CardPictureSource = components['schemas']['CardPictureSource'];
 export type CardTextKind = components['schemas']['CardTextKind'];
@@ -9383,6 +9671,8 @@ export type InboxKind = components['schemas']['InboxKind'];
 export type InboxPage = components['schemas']['InboxPage'];
 export type IncomingWebhook = components['schemas']['IncomingWebhook'];
 export type IncomingWebhooks = components['schemas']['IncomingWebhooks'];
+export type InstalledApp = components['schemas']['InstalledApp'];
+export type InstalledApps = components['schemas']['InstalledApps'];
 export type InteractionAction = components['schemas']['InteractionAction'];
 export type InteractionFrame = components['schemas']['InteractionFrame'];
 export type InteractionReceipt = components['schemas']['InteractionReceipt'];
@@ -9427,6 +9717,8 @@ export type ManagedApiKey = components['schemas']['ManagedApiKey'];
 export type ManagedApiKeyPage = components['schemas']['ManagedApiKeyPage'];
 export type MeFrame = components['schemas']['MeFrame'];
 export type MemberDevices = components['schemas']['MemberDevices'];
+export type MembershipEntry = components['schemas']['MembershipEntry'];
+export type MembershipLog = components['schemas']['MembershipLog'];
 export type Message = components['schemas']['Message'];
 export type MessageBatch = components['schemas']['MessageBatch'];
 export type MessageChange = components['schemas']['MessageChange'];
@@ -9441,6 +9733,7 @@ export type MismatchProblem = components['schemas']['MismatchProblem'];
 export type MsgFrame = components['schemas']['MsgFrame'];
 export type NewAccountInvite = components['schemas']['NewAccountInvite'];
 export type NewApiKey = components['schemas']['NewApiKey'];
+export type NewAppEvent = components['schemas']['NewAppEvent'];
 export type NewBot = components['schemas']['NewBot'];
 export type NewBotCommand = components['schemas']['NewBotCommand'];
 export type NewBotCommands = components['schemas']['NewBotCommands'];
@@ -9453,9 +9746,11 @@ export type NewGuestInvite = components['schemas']['NewGuestInvite'];
 export type NewImport = components['schemas']['NewImport'];
 export type NewIncomingWebhook = components['schemas']['NewIncomingWebhook'];
 export type NewInteraction = components['schemas']['NewInteraction'];
+export type NewInvocation = components['schemas']['NewInvocation'];
 export type NewKeys = components['schemas']['NewKeys'];
 export type NewLdapRun = components['schemas']['NewLdapRun'];
 export type NewLegalHold = components['schemas']['NewLegalHold'];
+export type NewMembershipEntry = components['schemas']['NewMembershipEntry'];
 export type NewMessage = components['schemas']['NewMessage'];
 export type NewNotificationPreferences = components['schemas']['NewNotificationPreferences'];
 export type NewParticipants = components['schemas']['NewParticipants'];
@@ -9501,6 +9796,7 @@ export type PasskeySignIn = components['schemas']['PasskeySignIn'];
 export type PasswordChange = components['schemas']['PasswordChange'];
 export type PasswordResetCode = components['schemas']['PasswordResetCode'];
 export type PendingRetention = components['schemas']['PendingRetention'];
+export type Persona = components['schemas']['Persona'];
 export type Pin = components['schemas']['Pin'];
 export type PingFrame = components['schemas']['PingFrame'];
 export type Pins = components['schemas']['Pins'];
@@ -9585,6 +9881,7 @@ export type Session = components['schemas']['Session'];
 export type SessionKind = components['schemas']['SessionKind'];
 export type Sessions = components['schemas']['Sessions'];
 export type SettingsChange = components['schemas']['SettingsChange'];
+export type ShortcutRun = components['schemas']['ShortcutRun'];
 export type Sidebar = components['schemas']['Sidebar'];
 export type SidebarSection = components['schemas']['SidebarSection'];
 export type SignedIn = components['schemas']['SignedIn'];
@@ -9603,6 +9900,7 @@ export type StreamState = components['schemas']['StreamState'];
 export type StreamText = components['schemas']['StreamText'];
 export type SubscribedFrame = components['schemas']['SubscribedFrame'];
 export type SubscribeFrame = components['schemas']['SubscribeFrame'];
+export type SuggestedPrompt = components['schemas']['SuggestedPrompt'];
 export type Task = components['schemas']['Task'];
 export type TaskError = components['schemas']['TaskError'];
 export type TaskId = components['schemas']['TaskId'];
@@ -13766,6 +14064,26 @@ export interface operations {
             };
         };
     };
+    listInstalledApps: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The apps, oldest first. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InstalledApps"];
+                };
+            };
+        };
+    };
     getTask: {
         parameters: {
             query?: never;
@@ -13974,6 +14292,61 @@ export interface operations {
             };
         };
     };
+    reportAppEvent: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "type": "home_opened"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewAppEvent"];
+            };
+        };
+        responses: {
+            /** @description The result. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AppEventResult"];
+                };
+            };
+        };
+    };
+    getAppHome: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The view. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AppHome"];
+                };
+            };
+        };
+    };
     listBans: {
         parameters: {
             query?: {
@@ -14068,6 +14441,39 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ThreadCommands"];
                 };
+            };
+        };
+    };
+    runCommand: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "content": "/deploy web"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewInvocation"];
+            };
+        };
+        responses: {
+            /** @description The bot acknowledged the command. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
@@ -14501,6 +14907,63 @@ export interface operations {
             };
         };
     };
+    getMembershipLog: {
+        parameters: {
+            query?: {
+                /** @description The position of the first entry to return. By default, 0. */
+                start?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Up to 100 consecutive entries. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["MembershipLog"];
+                };
+            };
+        };
+    };
+    appendToMembershipLog: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "entry": "c2lnbmVk",
+                 *       "position": 1
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewMembershipEntry"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     listMessages: {
         parameters: {
             query?: {
@@ -14514,7 +14977,7 @@ export interface operations {
                 media?: boolean;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description `exclude` leaves out messages that have a `root_id`. The default is `include`. */
+                /** @description `exclude` leaves out messages that have a `root_id`, unless they have `broadcast`. The default is `include`. */
                 replies?: "include" | "exclude";
                 /** @description Return only the replies under this message. */
                 root_id?: components["schemas"]["MessageId"];
@@ -15252,6 +15715,37 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ScheduledMessage"];
                 };
+            };
+        };
+    };
+    runShortcut: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "bot_id": "tickets",
+                 *       "callback_id": "new_ticket"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ShortcutRun"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
