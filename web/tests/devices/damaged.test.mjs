@@ -1,8 +1,9 @@
 // A key store that is damaged or missing blocks only the encrypted chats, and can be replaced.
 
+import assert from "node:assert/strict";
 import { composer, link, message, PASSWORD, send, signInAnew, stage, test, writeTo } from "../harness.mjs";
 import { create, eventually, look, member, open, sent } from "../support/messaging.mjs";
-import { absent, button } from "../support/team.mjs";
+import { absent, button, closeDialogs } from "../support/team.mjs";
 
 const all = stage();
 
@@ -66,10 +67,14 @@ test("channels work without the key store, which can recover or be restored", as
   await message(page, "welcome").waitFor();
 });
 
-test("the password can be changed without the key store", async () => {
-  const { page } = await member(all, "Cleo Hart");
+test("a device can be removed and the password changed without the key store", async () => {
+  const { page, api } = await member(all, "Cleo Hart");
   await damage(page, false);
   await button(page, "Restore encrypted chats").waitFor();
+  for (const name of ["Settings", "Devices", "Sign out this device"]) await button(page, name).click();
+  await button(page, "Sign out this device").waitFor({ state: "detached" });
+  await assert.rejects(api("GET", "/v1/users/me/sessions"), /401/);
+  await closeDialogs(page);
   for (const name of ["Settings", "Account", "Change password"]) await button(page, name).click();
   await page.getByLabel("Current password", { exact: true }).fill(PASSWORD);
   await page.getByLabel("New password", { exact: true }).fill("staple battery horse");

@@ -1,6 +1,5 @@
 // Handles the calls that verify devices and keys, and that move message history between devices. Loaded on demand.
 
-import { MessengerError } from "../../errors.js";
 import type { Engine } from "../engine.js";
 import type { Handlers } from "../tabs/calls.js";
 import type { DeviceCall } from "../tabs/handlers.js";
@@ -8,25 +7,11 @@ import { backupOf } from "./backup.js";
 
 const verifiedKey = (other: string): string => `verified.${other}`;
 
-/** Returns `false` for a `not_found` error, and rethrows any other. */
-function unlessNotFound(error: unknown): false {
-  if (error instanceof MessengerError && error.code === "not_found") return false;
-  throw error;
-}
-
 export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
-  const { api, database } = engine;
+  const { database } = engine;
   const { encryption, ownDevices } = engine.requireEncryption();
   const backup = backupOf(engine);
   return {
-    async removeDevice({ device: other }) {
-      const path = { path: { device_id: other } };
-      // A device with a token of another issuer has no session. If neither exists, the device was already removed.
-      const isDeleted = await api.delete("/v1/users/me/sessions/{device_id}", path).then(() => true, unlessNotFound);
-      if (!isDeleted) await api.delete("/v1/users/me/devices/{device_id}", path).catch(unlessNotFound);
-      ownDevices.check();
-      return null;
-    },
     async approveDevice({ device: other }) {
       await encryption.approveDevice(other);
       ownDevices.check();

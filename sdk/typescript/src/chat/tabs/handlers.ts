@@ -11,12 +11,12 @@ import { withDraft, withSettings } from "../threads/threads.js";
 
 // The handlers of these calls are loaded on first use.
 const DEVICES = [
-  "safety", "verified", "removeDevice", "approveDevice", "hasAccountKey", "resetAccountKey", "sendAgain", "dismissKeys", "backup", "beginBackup",
+  "safety", "verified", "approveDevice", "hasAccountKey", "resetAccountKey", "sendAgain", "dismissKeys", "backup", "beginBackup",
   "endBackup", "restore", "decline", "askForMessages", "asked", "confirmLink", "asking", "offerMessages", "isShown", "giveMessages",
   "keySaved", "cancelLink", "startOver",
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
-const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "reopenKeyStore"] as const;
+const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
 const MESSAGING = ["forward", "moveWaiting", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];

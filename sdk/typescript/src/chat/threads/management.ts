@@ -1,10 +1,11 @@
-// Handles the calls that create and change conversations, and that find, block and report people, and the restart after a failure of the
-// key store. Loaded on demand.
+// Handles the calls that create and change conversations, and that find, block and report people. It also handles the device calls
+// that must work without the key store. Loaded on demand.
 //
 // Owns: what a response to the creation of a thread may decide.
 // Must not know: how messages are sent and received.
 // Invariant: a thread that the user requested as encrypted is encrypted, regardless of the response.
 
+import { MessengerError } from "../../errors.js";
 import type { UserPage } from "../../index.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
 import type { FoundPerson } from "../model.js";
@@ -17,6 +18,12 @@ import { threadOf, withoutMember } from "./threads.js";
 
 /** The field is omitted for an encrypted thread, because a node of an earlier release does not know it. */
 const kindOf = (readable: boolean): { encryption?: "server" } => (readable ? { encryption: "server" } : {});
+
+/** Returns `false` for a `not_found` error, and rethrows any other. */
+function unlessNotFound(error: unknown): false {
+  if (error instanceof MessengerError && error.code === "not_found") return false;
+  throw error;
+}
 
 export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCall> {
   const { api, people, user } = engine;
@@ -100,6 +107,14 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     async rename({ thread, title, about, picture }) {
       const body = { title, description: about, ...(await pictured(picture)) };
       engine.set(threadOf(await api.patch("/v1/threads/{thread_id}", { path: { thread_id: thread }, body }), engine.thread(thread)));
+      return null;
+    },
+    async removeDevice({ device: other }) {
+      const path = { path: { device_id: other } };
+      // A device with a token of another issuer has no session. If neither exists, the device was already removed.
+      const isDeleted = await api.delete("/v1/users/me/sessions/{device_id}", path).then(() => true, unlessNotFound);
+      if (!isDeleted) await api.delete("/v1/users/me/devices/{device_id}", path).catch(unlessNotFound);
+      engine.ownDevices?.check();
       return null;
     },
     async reopenKeyStore({ reset }) {
