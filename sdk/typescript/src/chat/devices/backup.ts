@@ -273,8 +273,9 @@ export class Backup {
 
   startOver(): Promise<void> {
     return this.restores.take(async () => {
-      await this.delete();
+      // The deletion cannot be undone, so it must not happen if the reset fails.
       await this.keep.resetAccountKey();
+      await this.delete();
       await this.remember(undefined);
       await this.postponeSuggestion(0);
       await this.suggest();
