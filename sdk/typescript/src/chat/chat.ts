@@ -141,6 +141,11 @@ export class Chat {
   #signingOut: Promise<void> | undefined;
   #users = 0;
 
+  /** No frame announces a link request, and the engine polls only after a sign-in. The user may have come here to approve a later one. */
+  readonly #findLinkRequests = (): void => {
+    if ([...this.threads.peek().values()].some(({ readable }) => !readable)) this.call("asking", {}).catch(() => undefined);
+  };
+
   /** Use `createChat`. */
   constructor(source: ChatSource) {
     this.#source = source;
@@ -169,11 +174,13 @@ export class Chat {
     opening.start();
     this.#unlisten = onPageActive(() => opening.start());
     globalThis.document?.addEventListener("visibilitychange", this.#reportVisibility);
+    globalThis.addEventListener?.("focus", this.#findLinkRequests);
   }
 
   /** Disconnects and empties the stores. Unsent messages stay on the device, and another open tab takes over the connection. */
   async close(): Promise<void> {
     globalThis.document?.removeEventListener("visibilitychange", this.#reportVisibility);
+    globalThis.removeEventListener?.("focus", this.#findLinkRequests);
     this.#unlisten?.();
     this.#opening?.close();
     this.#closing = this.#link?.close() ?? this.#closing;
