@@ -232,8 +232,8 @@ test("security warnings appear even if the header and the list are replaced", as
   await shows("conflicting information");
   push({ t: "keys", news: [{ kind: "new_keys", user: "ben", device: "d", at: 0 }] });
   await shows("ben’s encryption keys changed");
-  push({ t: "unverified", devices: [{ device: "e", type: null, platform: null, name: null, signedIn: null }] });
-  await shows("Unverified device on your account");
+  push({ t: "unverified", devices: [{ device: "d5b9d1706316aa626", type: null, platform: null, name: null, signedIn: null }] });
+  await shows("Unverified device on your account. Device d5b9d1 ");
 });
 
 test("a new device is offered a restore, which requests a link until it is closed", async () => {

@@ -48,7 +48,7 @@ export const LinkNotice = /* @__PURE__ */ replaceable("LinkNotice", function Lin
   const skipped = [...useStore(dismissed), ...useStore(ui.chat.unverified).map(({ device }) => device)];
   const requester = useStore(ui.chat.asking).find(({ device }) => !skipped.includes(device));
   if (requester === undefined) return null;
-  const name = deviceName(ui, requester) ?? words.otherDevice;
+  const name = deviceName(ui, requester);
   return (
     <Notice text={words.asksForMessages(name)} onDismiss={() => (dismissed.value = [...dismissed.value, requester.device])}>
       <button type="button" className="link" onClick={() => ui.openDialog(<LinkDialog device={requester.device} name={name} />)}>

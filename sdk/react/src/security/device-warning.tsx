@@ -3,6 +3,7 @@
 import type { AskingDevice, UnverifiedDevice } from "messenger-sdk/chat";
 import type { ReactElement } from "react";
 import { LinkDialog } from "../backup/link.js";
+import { wordsIn } from "../backup/shared.js";
 import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
@@ -15,9 +16,10 @@ export interface DeviceWarningProps {
   onLink?: (device: UnverifiedDevice) => void;
 }
 
-export function deviceName(ui: Ui, { type, platform }: AskingDevice): string | null {
-  const words = wordsOf(ui.t);
-  return type !== null && platform ? words.browserOn(type, platform) : (type ?? platform);
+/** A device with a token of another issuer has only an id, which is shortened if it is random. */
+export function deviceName(ui: Ui, { device, type, platform }: AskingDevice): string {
+  if (type !== null && platform) return wordsOf(ui.t).browserOn(type, platform);
+  return type ?? platform ?? wordsIn(ui).unnamedDevice(/^[\da-f-]{16,}$/.test(device) ? device.slice(0, 6) : device);
 }
 
 export const DeviceWarning = /* @__PURE__ */ replaceable("DeviceWarning", function DeviceWarning({ onLink }): ReactElement | null {
@@ -30,7 +32,7 @@ export const DeviceWarning = /* @__PURE__ */ replaceable("DeviceWarning", functi
   const requester = devices.find(({ device }) => asking.some((other) => other.device === device));
   const device = requester ?? devices.at(-1);
   if (device === undefined) return null;
-  const name = device.name ?? deviceName(ui, device) ?? device.device;
+  const name = device.name ?? deviceName(ui, device);
   const strings = words.unverified;
   const link = (): void => (requester && onLink ? onLink(device) : openDialog(<LinkDialog device={device.device} name={name} />));
   return (

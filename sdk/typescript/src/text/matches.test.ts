@@ -58,3 +58,8 @@ test("an excerpt has no formatting, and marks the words that matched", () => {
   const shown = excerpt(4, text.indexOf("menu"), text.lastIndexOf("soup"));
   expect(shown).toBe("<Soup> *for* @Ann • the soup (https://a.example/<menu>) make <soup> now");
 });
+
+test("an excerpt starts with a whole word", () => {
+  const excerpt = (lead: number): string => excerptOf("we talked about the budget", [{ start: 20, end: 26 }], lead).map(({ text }) => text).join("");
+  expect([10, 11, 14, 17].map(excerpt)).toEqual(["…about the budget", "…about the budget", "…about the budget", "…talked about the budget"]);
+});

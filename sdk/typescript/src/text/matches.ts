@@ -86,6 +86,8 @@ export function excerptOf(written: string, matches: readonly Highlight[], lead =
   const whole = (at: number): number => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
   const ranges = highlights.sort((a, b) => a.start - b.start);
   let at = whole(Math.max(0, (ranges[0]?.start ?? 0) - lead));
+  // The excerpt starts with a whole word, unless that would drop most of the context, as in a language without spaces.
+  if (at > 0) at += Math.max(0, text.slice(at - 1, at + lead / 2).search(/\s/));
   const limit = whole(Math.min(text.length, at + length));
   const pieces: Piece[] = at > 0 ? [{ text: "…", isMatch: false }] : [];
   const add = (to: number, isMatch: boolean): void => {

@@ -7,6 +7,7 @@
 import { signal } from "@preact/signals";
 import type { AdminOverview } from "messenger-sdk/team";
 import type { JSX } from "preact";
+import { useEffect, useRef } from "preact/hooks";
 import { failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
@@ -61,9 +62,12 @@ function Sections({ overview, section }: { overview: AdminOverview; section: str
     event.preventDefault();
     go({ page: "admin", section: name });
   };
+  // On a phone, the tabs are in one row that scrolls.
+  const tabs = useRef<HTMLElement>(null);
+  useEffect(() => void tabs.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" }), [current]);
   return (
     <>
-      <nav class="admin-tabs" aria-label={ta().title}>
+      <nav ref={tabs} class="admin-tabs" aria-label={ta().title}>
         {allowed.map((name) => <a key={name} href={`#/admin/${name}`} aria-current={name === current ? "page" : undefined} onClick={(event) => open(event, name)}>{ta().sections[name]}</a>)}
       </nav>
       <div key={current} class="admin-body">

@@ -36,7 +36,7 @@ export function SearchPage(): JSX.Element {
       <header class="bar">
         <IconButton icon="back" className="to-list" label={t().back} onClick={() => go({ page: "list" })} />
         <h2 class="sr">{ts().title}</h2>
-        <label class="search grow">
+        <label class="search">
           <Icon name="search" size={18} />
           <input
             ref={input}

@@ -219,7 +219,7 @@ function Sessions(): JSX.Element {
     <Dialog title={td().sessions}>
       <div role="status">
         {asking.value.map((device) => {
-          const name = deviceName(ui.value, device) ?? td().otherDevice;
+          const name = deviceName(ui.value, device);
           return (
             <div key={device.device} class="offer inside">
               <span class="grow">{td().asksForMessages(name)}</span>
@@ -234,7 +234,7 @@ function Sessions(): JSX.Element {
           <li key={session.device_id} class="entry">
             <Icon name={session.kind === "app" || session.kind === "api_key" ? "apps" : "device"} />
             <span class="lines">
-              <bdi class="clip">{session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform }) ?? session.device_id}</bdi>
+              <bdi class="clip">{session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform })}</bdi>
               <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(Date.parse(session.last_used_at)))}</span>
               {unverified.value.some(({ device }) => device === session.device_id) && <span class="danger small">{td().unverifiedDevice}</span>}
             </span>

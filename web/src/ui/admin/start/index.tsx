@@ -95,7 +95,7 @@ export function Start({ overview }: { overview: AdminOverview }): JSX.Element {
         ) : (
           <>
             {step === "invite" ? <Invites overview={overview} /> : overview.stores_files ? <Import /> : <p>{tg().needsStorage}</p>}
-            <div class="admin-actions">
+            <div class="admin-next">
               <button type="button" class="button" onClick={step === "invite" ? () => setStep("history") : finish}>
                 {step === "invite" ? tg().next : tg().finish}
               </button>
