@@ -4,10 +4,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { idOf, message, send, signUp, stage, writeTo } from "./harness.mjs";
-import { RELEASE, unpackRelease } from "./released/build.mjs";
+import { unpackRelease } from "./released/build.mjs";
 import { fillThread } from "./support/fill.mjs";
 import { DIST, serve } from "./support/serve.mjs";
 
+const RELEASE = "cb330720";
 const MESSAGES = Number(process.env.MESSAGES ?? 10_000);
 const ROUNDS = Number(process.env.ROUNDS ?? 7);
 assert.ok(Number.isInteger(MESSAGES) && MESSAGES >= 1000, "MESSAGES must be an integer of at least 1000");
@@ -119,7 +120,7 @@ function report(clients) {
 }
 
 test("opening and scrolling a long cached conversation", { timeout: 900_000 }, async (t) => {
-  const clients = await Promise.all([await unpackRelease(), DIST].map((dist) => prepare(t, dist)));
+  const clients = await Promise.all([await unpackRelease(RELEASE), DIST].map((dist) => prepare(t, dist)));
   console.log(`The profiles are ready after ${process.uptime().toFixed(0)} s.`);
   for (const client of clients) await sample(client);
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,4 +1,4 @@
-// The built files of the last released web client. tests/released/README.md describes the archive.
+// The built files of the released web clients. tests/released/README.md describes the archives.
 
 import { execFile } from "node:child_process";
 import { mkdtemp } from "node:fs/promises";
@@ -8,11 +8,9 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import "../support/cleanup.mjs";
 
-export const RELEASE = "cb330720";
-
 /** Returns a directory with the build, which is deleted when this process ends. */
-export async function unpackRelease() {
-  const archive = fileURLToPath(new URL(`../../../tests/released/${RELEASE}/web.tar.gz`, import.meta.url));
+export async function unpackRelease(release) {
+  const archive = fileURLToPath(new URL(`../../../tests/released/${release}/web.tar.gz`, import.meta.url));
   const directory = await mkdtemp(join(tmpdir(), "released-"));
   await promisify(execFile)("tar", ["-xzf", archive, "-C", directory]);
   return directory;

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { attach, composer, idOf, message, saved, send, signUpByForm, writeTo } from "../harness.mjs";
 import { choose, create, eventually, post, sent, toList } from "../support/messaging.mjs";
+import { sendOverRest } from "../support/sends.mjs";
 
 const SENDS = /\/v1\/threads\/[^/]+\/messages(\?|$)/;
 
@@ -136,6 +137,7 @@ export async function writeProfile(all, peer) {
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
   // The route applies only to a new document.
   await page.reload();
+  await sendOverRest(page);
 
   await page.getByRole("button", { name: "Settings" }).click();
   await page.getByRole("button", { name: "Appearance", exact: true }).click();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { composer, message, send, stage, test, WAIT_MS } from "../harness.mjs";
 import { member, sent } from "../support/messaging.mjs";
 import { DIST, serve } from "../support/serve.mjs";
-import { RELEASE, unpackRelease } from "./build.mjs";
+import { unpackRelease } from "./build.mjs";
 import { checkFile, open, replyPanel, safetyNumber, writeProfile } from "./profile.mjs";
 
 const all = stage();
@@ -74,8 +74,8 @@ async function checkDelivery(page, peer, id) {
   assert.deepEqual(lifetimes, [3600, 3600, null, null, null, null, null]);
 }
 
-test(`a profile of ${RELEASE} keeps its session, keys, history, settings and unsent messages`, async (t) => {
-  const released = await unpackRelease();
+async function checkProfile(release, t) {
+  const released = await unpackRelease(release);
   const peerSite = await serve(all.cluster.ports);
   t.after(() => peerSite.close());
   for (const site of [all.site, peerSite]) site.deploy(released);
@@ -101,4 +101,8 @@ test(`a profile of ${RELEASE} keeps its session, keys, history, settings and uns
     assert.equal(await safetyNumber(side), digits);
   }
   await page.getByRole("dialog", { name: "Verify encryption" }).getByText("Verified", { exact: true }).waitFor();
-});
+}
+
+for (const release of ["10548a96", "cb330720"]) {
+  test(`a profile of ${release} keeps its session, keys, history, settings and unsent messages`, (t) => checkProfile(release, t));
+}
