@@ -92,8 +92,9 @@ const MICROPHONE = ["--use-fake-device-for-media-stream", "--use-fake-ui-for-med
  * @param {boolean} [options.notifications] Uses the full browser. The headless shell is faster, but has no notifications.
  * @param {boolean} [options.microphone] Provides a fake microphone and camera.
  * @param {string[]} [options.flags] More flags for the browser.
+ * @param {() => Promise<{ url: string, close(): Promise<void> }>} [options.startSite] Starts a server that replaces the cluster and the site.
  */
-export function stage({ nodes = 1, s3, serviceWorker, animations, notifications, microphone, flags = [] } = {}) {
+export function stage({ nodes = 1, s3, serviceWorker, animations, notifications, microphone, flags = [], startSite } = {}) {
   const defaults = { reducedMotion: animations ? "no-preference" : "reduce", serviceWorkers: serviceWorker ? "allow" : "block" };
   const all = { cluster: undefined, site: undefined, browser: undefined, defaults, problems: [], neighbours: [] };
   let store;
@@ -102,8 +103,8 @@ export function stage({ nodes = 1, s3, serviceWorker, animations, notifications,
     const executablePath = process.env.CHROMIUM ?? (await Promise.all(programs.map(found))).find(Boolean);
     assert.ok(executablePath, "Chromium is not installed; CHROMIUM can name it");
     if (s3) store = await startStore();
-    all.cluster = await startCluster({ nodes, store });
-    all.site = await serve(all.cluster.ports);
+    if (!startSite) all.cluster = await startCluster({ nodes, store });
+    all.site = await (startSite ? startSite() : serve(all.cluster.ports));
     const args = [...FLAGS, ...(notifications ? [WITHOUT_ADDRESS_BAR] : []), ...(microphone ? MICROPHONE : []), ...flags];
     // `support/cleanup.mjs` handles the signals.
     all.browser = await chromium.launch({ executablePath, args, handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false });
@@ -242,8 +243,11 @@ export async function leaveEarlier(page) {
 export async function signInAnew(all, { username }, page = undefined) {
   page ??= await (await openBrowser(all)).newPage();
   await page.goto(all.site.url);
-  await page.getByRole("button", { name: "Sign in", exact: true }).click();
-  await page.getByLabel("Username or email address").fill(username);
+  // A server with open registration starts with the registration form.
+  const [field, toSignIn] = [page.getByLabel("Username or email address"), page.locator("button.link", { hasText: /^Sign in$/ })];
+  await field.or(toSignIn).waitFor();
+  if (await toSignIn.isVisible()) await toSignIn.click();
+  await field.fill(username);
   await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await page.getByRole("button", { name: "Sign in", exact: true }).click();
   return page;

@@ -15,6 +15,7 @@ const LONGEST = [
   ...[
     "push",
     "working-day",
+    "first-week",
     "files",
     "upgrade",
     "element",

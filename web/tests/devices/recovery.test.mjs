@@ -1,18 +1,15 @@
-// Encrypted history survives a second browser and a lost one, and the server cannot open the backup.
+// The server cannot open the backup, and a user without a passkey has other choices. `first-week.test.mjs` covers the usual case.
 
 import assert from "node:assert/strict";
 import { createDecipheriv, hkdfSync } from "node:crypto";
-import { link, message, PASSWORD, programOf, send, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
+import { link, message, PASSWORD, programOf, send, signIn, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
+import { clearSiteData, protectWithPasskey } from "../support/backup.mjs";
 import { look } from "../support/look.mjs";
 import { addAuthenticator, atLocalhost } from "../support/passkeys.mjs";
 
 const staged = stage();
 const TEXTS = ["the first secret", "the second secret"];
 const button = (page, name) => page.getByRole("button", { name });
-const delivered = (page, text) =>
-  message(page, text)
-    .getByRole("img", { name: /^(Sent|Delivered|Read)/ })
-    .waitFor();
 
 /** Two users who have exchanged messages while the backup was only suggested. Ben has an authenticator. */
 async function colleagues(authenticator) {
@@ -28,70 +25,8 @@ async function colleagues(authenticator) {
   return { all, ann, ben };
 }
 
-/** Resolves when the page has uploaded a batch of messages to the backup. */
-const uploaded = (page) => page.waitForResponse((response) => response.ok() && /"name":"message\./.test(response.request().postData()));
-
-async function protectWithPasskey(page) {
-  await button(page, "Protect your history").click();
-  await Promise.all([uploaded(page), button(page, "Use a passkey").click()]);
-  await page.getByRole("dialog").waitFor({ state: "detached" });
-  await button(page, "Protect your history").waitFor({ state: "detached" });
-}
-
-/** The page keeps its authenticator. */
-async function clearSiteData(all, { page, context }) {
-  await page.goto("about:blank");
-  const session = await context.newCDPSession(page);
-  await session.send("Storage.clearDataForOrigin", { origin: new URL(all.site.url).origin, storageTypes: "all" });
-  await page.goto(new URL("icon.svg", all.site.url).href);
-  await page.evaluate(() => window.sessionStorage.clear());
-}
-
 /** The query keeps the script of `signUp` from storing the old session again. */
 const signInAgain = (all, user) => signInAnew({ ...all, site: { url: `${all.site.url}?again` } }, user, user.page);
-
-test("one user links a second browser with one approval, another restores a cleared one with a passkey, and no warning stays", async () => {
-  const { all, ann, ben } = await colleagues({ hasPrf: true });
-  await protectWithPasskey(ben.page);
-
-  const second = await signInAnew(all, ann);
-  await link(second, ann.page);
-  await second.getByRole("link", { name: ben.name }).click();
-  await Promise.all([uploaded(ben.page), send(second, "from the second browser")]);
-  await message(ben.page, "from the second browser").waitFor();
-  assert.equal(await ben.page.locator(".warning").count(), 0, "a linked device causes no warning");
-
-  await clearSiteData(all, ben);
-  await send(ann.page, "while the browser was empty");
-  await delivered(ann.page, "while the browser was empty");
-  await signInAgain(all, ben);
-  await button(ben.page, "Use a passkey").waitFor();
-  await look(ben.page, "restore");
-  assert.equal(await ann.page.locator(".warning").count(), 0, "the new device has not requested the missed message yet");
-
-  // This browser is warned because it writes before the restore, and it is closed during the restore.
-  await send(second, "before the restore");
-  await second.getByRole("alert").getByText("Ben Okafor has a new device").waitFor();
-  await delivered(second, "before the restore");
-  const address = second.url();
-  await second.goto("about:blank");
-  await button(ben.page, "Use a passkey").click();
-  await ben.page.getByText("3 messages restored.").waitFor();
-  await button(ben.page, "Go to chats").click();
-  await ben.page.getByRole("link", { name: ann.name }).click();
-  await second.goto(address);
-
-  await send(ben.page, "all here");
-  const texts = [...TEXTS, "from the second browser", "while the browser was empty", "before the restore", "all here"];
-  for (const page of [ben.page, ann.page, second]) {
-    for (const text of texts) await message(page, text).waitFor();
-    await page.locator(".warning").first().waitFor({ state: "detached" });
-    assert.deepEqual(await page.getByRole("alert").allInnerTexts(), []);
-  }
-  // Linking created Ann's backup, but she has not saved its key.
-  await ann.page.reload();
-  await button(ann.page, "Protect your history").waitFor();
-});
 
 test("nothing that the server receives or stores opens the backup", async () => {
   const { all, ben } = await colleagues({ hasPrf: true });
@@ -141,10 +76,22 @@ test("nothing that the server receives or stores opens the backup", async () => 
   wrapped[20] ^= 1;
   const value = Buffer.from(JSON.stringify({ ...passkey, wrappedKey: wrapped.toString("base64") })).toString("base64");
   await api("POST", "/v1/users/me/data", { entries: [{ name: entry.name, value }] });
-  await clearSiteData(all, ben);
+  await clearSiteData(all, page);
   await signInAgain(all, ben);
   await button(page, "Use a passkey").click();
   await page.getByRole("alert").getByText("This passkey doesn’t unlock your backup.").waitFor();
+});
+
+test("a link request that does not follow a sign-in appears when the user returns to the old device", async () => {
+  const { all, ann } = await colleagues();
+  const second = await signIn(all, ann);
+  // After a reload, the old device checks once and does not poll.
+  const isCheck = (response) => response.url().includes("prefix=link-1.");
+  await Promise.all([ann.page.waitForResponse(isCheck), ann.page.reload()]);
+  for (const name of ["Settings", /^Backup$/, "Restore your messages", "From another device"]) await button(second, name).click();
+  await second.getByText("Waiting for your other device").waitFor();
+  await ann.page.evaluate(() => window.dispatchEvent(new window.Event("focus")));
+  await link(second, ann.page);
 });
 
 test("a passkey without PRF leads to the recovery key, and a user who has neither starts over", async () => {
@@ -159,13 +106,23 @@ test("a passkey without PRF leads to the recovery key, and a user who has neithe
   await button(page, "Done").click();
   await button(page, "Protect your history").waitFor({ state: "detached" });
 
-  await clearSiteData(all, ben);
+  await clearSiteData(all, page);
   await signInAgain(all, ben);
   await button(page, "I have neither").click();
   await page.getByText("your earlier encrypted messages and their files are lost").waitFor();
   assert.ok(await button(page, "Start over").isDisabled());
   await page.getByLabel("I understand").check();
+  const api = await programOf(all, ben);
+  const hasBackup = async () => (await api("GET", "/v1/users/me/data?prefix=backup")).entries.length > 0;
+  const json = { status: 403, code: "forbidden", title: "Forbidden", retryable: false };
+  await ben.context.route(/\/v1\/.*(?:devices|keys)/, (route) => route.fulfill({ status: 403, json }));
   await button(page, "Start over").click();
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+  assert.ok(await hasBackup(), "the backup is kept if the new key cannot be published");
+  await ben.context.unrouteAll();
+  await button(page, "Start over").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.ok(!(await hasBackup()));
   await button(page.getByRole("alert"), "Remove device").click();
   await button(page.getByRole("dialog"), "Remove device").click();
   await page.locator(".warning").waitFor({ state: "detached" });

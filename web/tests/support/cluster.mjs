@@ -19,11 +19,11 @@ const isFree = (port) =>
     server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
   });
 
-/** Three nodes take three ports each: for clients, operators and each other. */
-async function freePorts() {
+/** Returns the base port for `nodes` nodes, each of which has a client, a peer and an admin port. */
+export async function freePorts(nodes = 3) {
   for (;;) {
     const base = 20_000 + Math.floor(Math.random() * 10_000);
-    const ports = [0, 100, 200].flatMap((offset) => [0, 1, 2].map((node) => base + offset + node));
+    const ports = [0, 100, 200].flatMap((offset) => Array.from({ length: nodes }, (_, node) => base + offset + node));
     if ((await Promise.all(ports.map(isFree))).every(Boolean)) return base;
   }
 }
