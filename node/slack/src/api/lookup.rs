@@ -152,7 +152,8 @@ async fn addressed_user(call: Call<'_>, text: &str) -> Result<Option<UserId>, Sl
         Err(error) => return Err(error.into()),
     };
     found.retain(|seen| seen.profile.username.as_ref().is_some_and(|username| username.text.to_lowercase() == name));
-    Ok(found.pop().map(|seen| seen.user))
+    // Without this error, a channel with the title `@ann` would receive a direct message for Ann.
+    found.pop().map(|seen| Some(seen.user)).ok_or_else(channel_not_found)
 }
 
 /// The only public channel with a name, or the one whose title is exactly that name. Without any, the bot's private channel.

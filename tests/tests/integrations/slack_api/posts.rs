@@ -107,6 +107,8 @@ impl Scene<'_> {
         for name in ["#release-notes", &format!("C{}", self.thread.replace('-', "").to_uppercase())] {
             assert_eq!(self.poster.ok("chat.postMessage", post(name)).await["channel"], channel_id(&self.thread));
         }
+        self.ann.readable_group("@absent", &[&self.app.user]).await;
+        self.app.fails("chat.postMessage", post("@absent"), "channel_not_found").await;
         // This app is in two groups with the name.
         self.app.fails("chat.postMessage", post("#release-notes"), "channel_not_found").await;
     }
