@@ -127,6 +127,7 @@ impl<'a> PersonaView<'a> {
 /// A message.
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[schemars(rename = "Message", transform = always("ciphertext"))]
+#[allow(clippy::struct_excessive_bools, reason = "each is a member of the JSON")]
 pub struct MessageView<'a> {
     id: MessageId,
     thread_id: ThreadId,

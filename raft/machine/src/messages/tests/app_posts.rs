@@ -21,7 +21,7 @@ fn posting(shard: &Shard, source: &str, name: &str) -> SendMessage {
 }
 
 fn posted(source: &str, name: &str) -> (Shard, MessageId) {
-    let mut shard = readable(ThreadKind::Group);
+    let mut shard = Shard { version: Version::TEN, ..readable(ThreadKind::Group) };
     let id = message(shard.run(posting(&shard, source, name).into())).id;
     (shard, id)
 }
