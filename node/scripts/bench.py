@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import bench_cold
 import bench_counts
 import bench_s3
 import bench_tables
@@ -287,16 +288,20 @@ def fill(run: Run, started: Cluster, messages: int) -> int:
     return stored
 
 
+def compacted_bytes(started: Cluster) -> int:
+    """Splits the only shard, which rewrites all rows into sorted files as a full compaction does."""
+    started.operate("split", str(started.shards()[0]["id"]))
+    # A node measures its shards every five seconds.
+    time.sleep(7)
+    return sum(of["bytes"] for of in started.shards())
+
+
 def storage(run: Run) -> None:
     with run.cluster(3, "--shards", "1") as started:
         started.operate("auto-split", "off")
         stored = fill(run, started, run.size(100_000, 100))
         loaded = sum(path.stat().st_size for path in (started.directory / "node-1").rglob("*.sst") if path.exists())
-        # A split rewrites all rows into sorted files, as a full compaction does.
-        started.operate("split", str(started.shards()[0]["id"]))
-        # A node measures its shards every five seconds.
-        time.sleep(7)
-        run.results["stored"] = {"messages": stored, "bytes": loaded, "compacted": sum(of["bytes"] for of in started.shards()) / stored}
+        run.results["stored"] = {"messages": stored, "bytes": loaded, "compacted": compacted_bytes(started) / stored}
 
 
 def split(run: Run) -> None:
@@ -331,6 +336,59 @@ def split(run: Run) -> None:
         if len(started.shards()) != 2:
             raise BenchError("the shard did not split")
         run.results["split"] = {**result, "rest": rest, "during": during}
+
+
+def sends_while_offloading(run: Run, started: Cluster, messages: int) -> dict[str, list[Any]]:
+    at_rest = run.size(10, 2)
+    windows: list[Any] = []
+    load = ["--pairs", run.size(500, 10), *PAIRS_ONLY, "--rate", run.size(1000, 10), "--connections", run.size(512, 8)]
+    target = ["--server", f"http://127.0.0.1:{started.port}", "--data", started.directory]
+    for report in run.reports("chat", *target, *load, "--warmup", run.seconds(5), "--seconds", "1s", "--rounds", 1000):
+        windows.append(report)
+        # The status is requested at rest too, because that takes processor time.
+        if bench_cold.status(started)["messages"] >= messages:
+            break
+        if len(windows) == at_rest:
+            started.operate("cold-history", "on", "--after", "10d")
+    return {"rest": windows[:at_rest], "during": windows[at_rest:]}
+
+
+def cold(run: Run) -> None:
+    """Uses one shard on five nodes, so that two nodes can be replaced."""
+    count, length = run.size(400, 12), 500
+    old, directory = length * 9 // 10, run.directory / "cold"
+    with ThreadPoolExecutor(32) as pool, contextlib.ExitStack() as servers:
+        servers.callback(shutil.rmtree, directory, ignore_errors=True)
+        bucket = servers.enter_context(bench_s3.bucket(run.directory / "cold-s3", run.options.port + 300))
+
+        def start(environment: dict[str, str]) -> contextlib.AbstractContextManager[Cluster]:
+            return cluster(run.options.binary, directory, run.options.port, 5, "--shards", "1", "--media", bucket.place, environment=environment)
+
+        def send(each: int) -> None:
+            list(pool.map(lambda thread: thread.extend(each), threads))
+
+        last_month = bucket.environment | bench_cold.days_ago(run.directory, 30)
+        with start(last_month) as started:
+            threads = [bench_cold.Conversation(started, number, last_month) for number in range(count)]
+            send(old)
+        # The first erasure after a restart discards the log, so that new replicas need a snapshot.
+        for path in directory.glob("node-*/node.toml"):
+            path.write_text(path.read_text().replace("[limits]\n", "[limits]\nerase_every_seconds = 1\n"))
+        # Later commands delete the expired idempotency records.
+        with start(bucket.environment | bench_cold.days_ago(run.directory, 3)):
+            send(length * 9 // 100)
+        started = servers.enter_context(start(bucket.environment))
+        send(length // 100)
+
+        result: dict[str, Any] = {"threads": count, "messages": count * length, "copied_before": bench_cold.replace_node(started)}
+        bench_cold.offload(started, "10d", count * old)
+        result["requests"] = [thread.requests_for_page(started, end) for thread, end in zip(threads, range(bench_cold.PAGE, old, 29), strict=False)]
+        result["copied_after"] = bench_cold.replace_node(started)
+        bench_cold.offload(started, "1s", count * (length - 1))
+        result |= {"offloaded": bench_cold.status(started), "local_bytes": compacted_bytes(started)}
+        run.results["cold"] = result
+        started.operate("cold-history", "off", "--wait")
+        result |= sends_while_offloading(run, started, count * old)
 
 
 def scale(run: Run) -> None:
@@ -429,6 +487,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "streams": (streams, 90),
     "storage": (storage, 180),
     "split": (split, 600),
+    "cold": (cold, 900),
     "scale": (scale, 150),
     "planner": (planner, 90),
     "sockets": (sockets, 410),

@@ -1,4 +1,4 @@
-"""Runs SeaweedFS, from conda-forge, as the S3 server of the backup benchmark. It listens on loopback."""
+"""Runs SeaweedFS, from conda-forge, as the S3 server of benchmarks and fault tests. It listens on loopback."""
 
 import contextlib
 import dataclasses

@@ -170,6 +170,22 @@ def split(results: Any) -> str:
     )
 
 
+def cold(results: Any) -> str:
+    of = results["cold"]
+    offloaded, before, after = of["offloaded"], of["copied_before"], of["copied_after"]
+    rows = [
+        ["Bytes per offloaded message on each replica, after compaction", of["local_bytes"] / offloaded["messages"]],
+        ["Bytes per offloaded message in file storage", offloaded["bytes"] / offloaded["messages"]],
+        ["Requests to the bucket for an uncached page of 100 messages, maximum", max(of["requests"])],
+        ["Copied to replace a node, with nothing offloaded", size(before)],
+        ["The same with 90% offloaded", f"{size(after)} ({after / before:.0%})"],
+    ]
+    if "during" in of:
+        rest, during = (p99(of[phase], "send", statistics.median) for phase in ("rest", "during"))
+        rows += [["Send p99 at rest, median window", ms(rest)], ["The same while offloading", f"{ms(during)} ({during / rest:.2f} times)"]]
+    return table([f"{of['messages']:,} messages in {of['threads']:,} threads", "Result"], rows)
+
+
 def scale(results: Any) -> str:
     rows = [
         [of["nodes"], of["shards"], of["delivered_per_s"], micros(of["server_cpu_us"]), ms(of["delivery"]["p95_ms"])]
@@ -268,7 +284,7 @@ def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
     chat = (ratio, backup, closed_loop, open_loop, light_load, counts, scale_ratio)
-    for make in (*chat, channel, inbox, streams, split, scale, sockets, stored, planner, logs, features, search, sizing):
+    for make in (*chat, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):
