@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const SIZE: Size = Size { nodes: 3, shards: 1 };
-const REST: Duration = Duration::from_millis(500);
+const REST: Duration = Duration::from_secs(1);
 const LOAD: Shape = Shape { threads: 4, users: 3, readers: 1, crowd: 1, least: 30, rest: REST, ..Shape::DEFAULT };
 /// The steps of offloading, and then those of cleanup.
 const STEPS: [&str; 9] =
@@ -84,13 +84,19 @@ async fn wait_until_off(cluster: &Cluster) {
 }
 
 /// Checks the workload with the oracle while its history is offloaded. Then recalls it, during which the leader is killed.
-async fn survives(cluster: &Cluster, pauses: &Pauses, seed: Seed, faults: impl AsyncFnOnce(&mut IdleThreads)) {
+async fn survives(
+    cluster: &Cluster,
+    pauses: &Pauses,
+    load: Shape,
+    seed: Seed,
+    faults: impl AsyncFnOnce(&mut IdleThreads),
+) {
     let mut idle = IdleThreads::create(cluster).await;
     let meanwhile = async |_: &Stage, _: &Arc<[Thread]>| {
         faults(&mut idle).await;
         wait_until_offloaded(cluster).await;
     };
-    let record = Box::pin(run::record_while(cluster.endpoints(), LOAD, seed, meanwhile)).await;
+    let record = Box::pin(run::record_while(cluster.endpoints(), load, seed, meanwhile)).await;
     conclusion::conclude(&record);
     idle.check().await;
 
@@ -110,7 +116,9 @@ async fn a_leader_dies_with_a_partly_committed_segment() {
         kill_leader(&cluster, pauses.after(&cluster, "partly-committed", cold::turn_on(&cluster)).await);
         idle.delete_one().await;
     };
-    Box::pin(survives(&cluster, &pauses, Seed::choose("cold"), faults)).await;
+    // The searches of the slow tests take long to set up.
+    let load = Shape { readable: false, ..LOAD };
+    Box::pin(survives(&cluster, &pauses, load, Seed::choose("cold"), faults)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -142,7 +150,7 @@ async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
         println!("faults of the bucket: {:?}", bucket.faults());
         assert!(bucket.faults().len() > 1, "the outage was the only fault");
     };
-    Box::pin(survives(&cluster, &pauses, seed, faults)).await;
+    Box::pin(survives(&cluster, &pauses, LOAD, seed, faults)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -166,7 +174,7 @@ async fn a_job_continues_after_its_segment_was_deleted_or_its_shard_was_split() 
             cluster.split(job.shard).await;
         }
     };
-    Box::pin(survives(&cluster, &pauses, Seed::choose("cold"), faults)).await;
+    Box::pin(survives(&cluster, &pauses, LOAD, Seed::choose("cold"), faults)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
