@@ -3,7 +3,7 @@
 // Invariant: one click is in flight at a time, and it is never repeated without the user.
 
 import type { CardConfirmation } from "messenger-sdk";
-import { failureOf, type ClickSource, type FormValues } from "messenger-sdk/chat";
+import { failureOf, type Args, type ClickSource, type FormValues } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useRef, useState, type ReactElement } from "react";
 import { isClosed, useUi, type Ui } from "../shared/context.js";
@@ -26,6 +26,15 @@ export interface Clicks {
 export function explainInteraction(ui: Ui, error: unknown): string {
   const sentences: Record<string, string> = stringsOf(ui.t, cards).errors;
   return isClosed(error) ? "" : (sentences[failureOf(error).code] ?? ui.explain(error));
+}
+
+/** Displays the failure of a request to an app as a notice. */
+export function notifyFailure(ui: Ui, error: unknown): undefined {
+  if (!isClosed(error)) ui.notify(explainInteraction(ui, error));
+}
+
+export function runShortcut(ui: Ui, args: Args<"runShortcut">): void {
+  ui.chat.call("runShortcut", args).catch((error: unknown) => notifyFailure(ui, error));
 }
 
 /** Without a `source`, the controls are disabled. `inputs` returns the values of a form. */

@@ -1,4 +1,4 @@
-// The buttons and menus of a card.
+// The buttons, menus and pickers of a card.
 //
 // Invariant: a bot chooses the label of a link, so the link's real host is always displayed.
 
@@ -16,6 +16,9 @@ import { Choices, isMultiple } from "./choices.js";
 import { confirmed, type Clicks } from "./clicks.js";
 import { useFocusReturn } from "./focus-return.js";
 import { linkOf } from "./link.js";
+import { formatTime } from "./native-input.js";
+import { usePickedNames } from "./picker-options.js";
+import { ValueDialog } from "./value-dialog.js";
 
 interface ControlProps<E> {
   element: E;
@@ -83,23 +86,71 @@ function MultipleChoice({ menu, chosen, onApply }: { menu: CardMenu; chosen: str
   );
 }
 
+type Valued = Exclude<CardElement, { type: "button" | "number" }>;
+
+/** The server does not store a choice. It is displayed until the bot sets another. */
+function useChoice({ element, block, clicks }: ControlProps<Valued>): [string[], (values: string[]) => void] {
+  const ui = useUi();
+  const initial = JSON.stringify([element.type, element.initial]);
+  const [own, setOwn] = useState<{ values: string[]; initial: string }>();
+  if (own && own.initial !== initial) setOwn(undefined);
+  const choose = (values: string[]): void => {
+    if (clicks.pending) return;
+    confirmed(ui, "confirm" in element ? element.confirm : undefined, () => {
+      setOwn({ values, initial });
+      void clicks.send(block, element.id ?? "", values).then((isAccepted) => isAccepted || setOwn(own));
+    });
+  };
+  return [inputValues(element, own?.values), choose];
+}
+
+function Feedback(props: ControlProps<CardMenu>): ReactElement {
+  const [chosen, choose] = useChoice(props);
+  return (
+    <div className="bot-feedback">
+      {props.element.options.map(({ label, value }) => (
+        <button
+          key={value}
+          type="button"
+          className="chip"
+          title={printable(label)}
+          aria-pressed={chosen.includes(value)}
+          {...stateOf(props)}
+          onClick={() => choose([value])}
+        >
+          <Icon name="thumb" size={18} filled={chosen.includes(value)} label={printable(label)} />
+        </button>
+      ))}
+    </div>
+  );
+}
+
+/** A picker, a date or a time. It is set in a dialog, so that the bot receives only the final value. */
+function ValueButton(props: ControlProps<Valued>): ReactElement {
+  const { t, locale, openDialog } = useUi();
+  const { element, clicks } = props;
+  const [chosen, choose] = useChoice(props);
+  const source = element.type === "picker" ? element.source : undefined;
+  const names = usePickedNames(source ?? "channels", source ? chosen : []);
+  const labels = (source ? names : chosen.map((value) => printable(formatTime(element, value, locale)))).join(", ");
+  const name = printable(element.placeholder ?? stringsOf(t, cards).choose);
+  const open = (): void =>
+    void (clicks.pending ?? openDialog(<ValueDialog title={name} element={element} chosen={chosen} onApply={choose} />));
+  return (
+    <button type="button" className="button" aria-haspopup="dialog" {...stateOf(props)} onClick={open}>
+      <Icon name={source === "users" ? "person" : source ? "hash" : "clock"} size={16} />
+      {labels && <span className="sr">{name}: </span>}
+      <bdi>{labels || name}</bdi>
+    </button>
+  );
+}
+
 function Menu(props: ControlProps<CardMenu>): ReactElement {
   const ui = useUi();
   const words = stringsOf(ui.t, cards);
   const { element: menu, block, clicks } = props;
   const { id = "", options, style, confirm } = menu;
-  // The server does not store a choice. It is displayed until the bot sets another.
-  const initial = JSON.stringify(menu.initial ?? []);
-  const [own, setOwn] = useState<{ values: string[]; initial: string }>();
-  if (own && own.initial !== initial) setOwn(undefined);
-  const chosen = inputValues(menu, own?.values);
-  const choose = (values: string[]): void => {
-    if (clicks.pending) return;
-    confirmed(ui, confirm, () => {
-      setOwn({ values, initial });
-      void clicks.send(block, id, values).then((isAccepted) => isAccepted || setOwn(own));
-    });
-  };
+  const [chosen, choose] = useChoice(props);
   const name = printable(menu.placeholder ?? words.choose);
   const state = stateOf(props);
   if (style === "checkboxes" || style === "radio")
@@ -142,7 +193,11 @@ export function Control({ element, ...props }: ControlProps<CardElement>): React
   return (
     <div ref={useFocusReturn<HTMLDivElement>()} className="bot-control">
       {element.type === "button" && <Button element={element} {...props} />}
-      {element.type === "menu" && <Menu element={element} {...props} />}
+      {element.type === "menu" &&
+        (element.style === "feedback" ? <Feedback element={element} {...props} /> : <Menu element={element} {...props} />)}
+      {(element.type === "picker" || element.type === "date" || element.type === "date_time" || element.type === "text") && (
+        <ValueButton element={element} {...props} />
+      )}
     </div>
   );
 }

@@ -1,12 +1,16 @@
-// One field of a bot's form.
+// The fields of a bot's form, and their values.
 
-import type { CardElement, CardInput } from "messenger-sdk";
+import type { CardBlock, CardElement, CardInput } from "messenger-sdk";
+import { inputValues, type FormValues } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
-import { useId, type ReactElement } from "react";
+import { useId, useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
 import { Choices, isMultiple } from "./choices.js";
+import { attributesOf, fromInput, toInput } from "./native-input.js";
+import { offers } from "./picker-options.js";
+import { Picker } from "./picker.js";
 
 interface FieldProps {
   input: CardInput;
@@ -16,10 +20,28 @@ interface FieldProps {
   onChange(values: string[]): void;
 }
 
-function attributesOf(element: CardElement): object {
-  if (element.type === "date") return { type: "date", max: "9999-12-31" };
-  if (element.type === "number") return { type: "number", step: element.decimal ? "any" : 1, min: element.min, max: element.max };
-  return element.type === "text" && element.format ? { type: element.format, dir: "ltr" } : { type: "text", dir: "auto" };
+/** A field keeps its value while its block id and its kind stay the same. */
+const keyOf = ({ id, element }: CardInput): string =>
+  JSON.stringify([id, element.id, element.type, element.type === "picker" && [element.source, element.multiple]]);
+
+/** Holds what the user has entered in a form or a Home tab. It survives the bot's updates. */
+export function useEntries(blocks: readonly CardBlock[], thread: string) {
+  const current = useUi().chat.threads.peek().get(thread);
+  const [entered, setEntered] = useState<Record<string, string[]>>({});
+  const inputs = blocks.filter((block) => block.type === "input");
+  const defaultOf = (element: CardElement): string[] | undefined =>
+    element.type === "picker" && element.default_to_current && !element.initial && current && offers(element.source, current)
+      ? [thread]
+      : undefined;
+  const valuesOf = (input: CardInput): string[] => inputValues(input.element, entered[keyOf(input)] ?? defaultOf(input.element));
+  return {
+    inputs,
+    valuesOf,
+    values: (): FormValues => Object.fromEntries(inputs.map((input) => [input.id ?? "", valuesOf(input)])),
+    /** A text of only spaces is not submitted, but must stay in its field. */
+    displayed: (input: CardInput): string[] => (input.element.type !== "menu" && entered[keyOf(input)]) || valuesOf(input),
+    enter: (input: CardInput, next: string[]): void => setEntered((before) => ({ ...before, [keyOf(input)]: next })),
+  };
 }
 
 export function Field({ input, values, problem, onChange }: FieldProps): ReactElement | null {
@@ -37,18 +59,25 @@ export function Field({ input, values, problem, onChange }: FieldProps): ReactEl
   const common = {
     id,
     className: "input",
-    value: values[0] ?? "",
+    value: toInput(element, values[0]),
     required: !optional,
     "aria-invalid": problem !== undefined,
     ...described,
   };
-  const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void => onChange([currentTarget.value]);
+  const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void => onChange([fromInput(element, currentTarget.value)]);
   const isGroup = element.type === "menu" && (isMultiple(element) || element.style === "radio");
   const placeholder = printable(element.placeholder ?? "");
   return (
     <div className="field" data-block={input.id} data-invalid={problem && ""}>
       <span id={`${id}-label`}>{isGroup ? label : <label htmlFor={id}>{label}</label>}</span>
-      {element.type !== "menu" ? (
+      {element.type === "picker" ? (
+        <Picker
+          picker={element}
+          chosen={values}
+          attributes={{ id, "aria-required": !optional, "aria-invalid": problem !== undefined, ...described }}
+          onChange={onChange}
+        />
+      ) : element.type !== "menu" ? (
         element.type === "text" && element.multiline ? (
           <textarea {...common} dir="auto" rows={4} placeholder={placeholder} onInput={onInput} />
         ) : (

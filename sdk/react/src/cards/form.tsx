@@ -4,7 +4,7 @@
 // Invariant: the sender's name and unique username are displayed, so a form cannot pose as the application or as another bot.
 
 import type { CardInput } from "messenger-sdk";
-import { inputProblem, inputValues, type FormValues, type InputProblem, type OpenForm } from "messenger-sdk/chat";
+import { inputProblem, type InputProblem, type OpenForm } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useEffect, useId, useRef, useState } from "react";
 import { AccountLabels } from "../people/name.js";
@@ -17,16 +17,13 @@ import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
 import { Blocks } from "./blocks.js";
 import { ClickStatus, explainInteraction, useClicks } from "./clicks.js";
-import { Field } from "./field.js";
+import { Field, useEntries } from "./field.js";
 
 export interface BotFormProps {
   form: OpenForm;
 }
 
 const CONTROL = "input:not([disabled]), textarea, select";
-
-/** A field keeps its value while its block id and its kind stay the same. */
-const keyOf = ({ id, element }: CardInput): string => JSON.stringify([id, element.id, element.type]);
 
 function sentenceOf({ problems }: typeof cards.en, problem: InputProblem): string {
   return "limit" in problem ? problems[problem.code](problem.limit as never) : problems[problem.code];
@@ -39,16 +36,13 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
   const { title, blocks, submit_label: submitLabel, close_label: closeLabel } = open.form;
   const id = useId();
   const element = useRef<HTMLFormElement>(null);
-  const [entered, setEntered] = useState<Record<string, string[]>>({});
   /** By block id. */
   const [problems, setProblems] = useState<ReadonlyMap<string, string>>(new Map());
   const [failure, setFailure] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [rejections, setRejections] = useState(0);
 
-  const inputs = blocks.filter((block) => block.type === "input");
-  const valuesOf = (input: CardInput): string[] => inputValues(input.element, entered[keyOf(input)]);
-  const values = (): FormValues => Object.fromEntries(inputs.map((input) => [input.id ?? "", valuesOf(input)]));
+  const { inputs, valuesOf, values, displayed, enter } = useEntries(blocks, open.thread);
   const clicks = useClicks({ state: open.state }, values);
 
   useEffect(() => {
@@ -64,7 +58,7 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
     );
     // A browser reports an incomplete date or number as an empty value.
     if (!field?.querySelector("input")?.validity.badInput) return inputProblem(input, valuesOf(input));
-    return { code: control.type === "text" ? "time" : control.type === "date" ? "date" : "number" };
+    return { code: control.type === "text" ? "time" : control.type === "number" ? "number" : "date" };
   };
   const reject = (errors: [string, string][]): void => {
     const others = errors.filter(([block]) => !inputs.some((input) => input.id === block));
@@ -86,7 +80,7 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
   };
   const change = (input: CardInput, next: string[]): void => {
     const others = [...problems].filter(([block]) => block !== input.id);
-    setEntered((before) => ({ ...before, [keyOf(input)]: next }));
+    enter(input, next);
     setProblems(new Map(others));
     if (others.length === 0) setFailure("");
   };
@@ -135,8 +129,7 @@ export const BotForm = /* @__PURE__ */ replaceable("BotForm", function BotForm({
           renderInput={(input) => (
             <Field
               input={input}
-              // A text of only spaces is not submitted, but must stay in its field.
-              values={(input.element.type !== "menu" && entered[keyOf(input)]) || valuesOf(input)}
+              values={displayed(input)}
               problem={problems.get(input.id ?? "")}
               onChange={(next) => change(input, next)}
             />

@@ -1,10 +1,11 @@
-// Suggests the slash commands of a chat while the user types one. Loaded on demand.
+// Suggests the slash commands of a chat, and the global shortcuts of apps, while the user types one. Loaded on demand.
 //
 // The focus stays in the message field, which points to the selected option with `aria-activedescendant`.
 
 import type { Command } from "messenger-sdk/chat";
 import { useEffect, useId, useState, type ReactElement } from "react";
 import { extensionsOf } from "../attention/extensions.js";
+import { shortcutItems } from "../conversation/apps.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";
@@ -23,10 +24,14 @@ export interface CommandsProps {
   onPick(text: string): void;
 }
 
+/** A shortcut has `run`, and is not inserted into the draft. */
+type Suggestion = Command & { run?(): void };
+
 export const Commands = /* @__PURE__ */ replaceable(
   "Commands",
   function Commands({ thread, text, field, onPick }: CommandsProps): ReactElement {
-    const { chat, t, nameOf } = useUi();
+    const ui = useUi();
+    const { chat, t, nameOf } = ui;
     const words = wordsOf(t);
     const id = useId();
     const [registered, setRegistered] = useState<readonly Command[]>([]);
@@ -39,9 +44,18 @@ export const Commands = /* @__PURE__ */ replaceable(
     const commands = canRemind ? [...registered, { invocation: "/remind", description, usage, bot: "" }] : registered;
 
     const typed = text.toLowerCase();
-    const matches = dismissed === text ? [] : commands.filter(({ invocation }) => invocation.toLowerCase().startsWith(typed));
-    const pick = ({ invocation }: Command): void => {
-      onPick(`${invocation} `);
+    const current = chat.threads.peek().get(thread);
+    const shortcuts = (current ? shortcutItems(ui, current) : [])
+      .filter(
+        ({ label }) =>
+          `/${label}`.toLowerCase().startsWith(typed) && !commands.some(({ invocation }) => typed.startsWith(`${invocation} `)),
+      )
+      .map(({ label, run }) => ({ invocation: label, description: null, usage: null, bot: "", run }));
+    const named = commands.filter(({ invocation }) => invocation.toLowerCase().startsWith(typed));
+    const matches: Suggestion[] = dismissed === text ? [] : [...named, ...shortcuts];
+    const pick = ({ invocation, run }: Suggestion): void => {
+      onPick(run ? "" : `${invocation} `);
+      run?.();
       focus(field.current);
     };
 

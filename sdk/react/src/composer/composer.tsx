@@ -7,6 +7,7 @@ import type * as React from "react";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
 import { extensionsOf } from "../attention/extensions.js";
 import { extrasChunk, filesChunk } from "../chunks.js";
+import { shortcutItems, useApp } from "../conversation/apps.js";
 import { guardUnload, paneOf, panesOf, stepFocus, useComposerMode } from "../conversation/pane.js";
 import { pickEmoji } from "../emoji/pick-emoji.js";
 import { useStore } from "../hooks/store.js";
@@ -112,11 +113,12 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   };
   const isDropping = useDrop(pane, choose);
 
+  useApp(thread);
   const pollItems = usePollItems(thread, root);
   /** The menu is positioned from a click event, so the click is repeated once its code is loaded. */
   const attach = (event: MenuEvent): void => {
     const button = event.currentTarget as HTMLElement;
-    if (filesChunk.loaded) filesChunk.loaded.openAttachMenu(ui, event, pane, pollItems);
+    if (filesChunk.loaded) filesChunk.loaded.openAttachMenu(ui, event, pane, [...pollItems, ...shortcutItems(ui, thread)]);
     else withLazy(filesChunk, () => button.click(), fail);
   };
 

@@ -1,7 +1,7 @@
 // The public components that display a thread.
 
 import { useEffect, useRef, useState, type ReactElement, type ReactNode } from "react";
-import { extrasChunk } from "../chunks.js";
+import { cardsChunk, extrasChunk } from "../chunks.js";
 import type { ComposerOptions } from "../composer/composer.js";
 import { Footer } from "../composer/footer.js";
 import { handlersIn } from "../message/actions.js";
@@ -12,6 +12,7 @@ import { focus, focused, hasMouse } from "../shared/dom.js";
 import { useLazy } from "../shared/lazy.js";
 import { ConnectionNotice, Placeholder } from "../shared/notice.js";
 import type { PartProps, ThreadProps } from "../shared/parts.js";
+import { useApp } from "./apps.js";
 import { ThreadGate, type ThreadIdProps } from "./gate.js";
 import { Header, Pins, UnreadReplies } from "./header.js";
 import { Messages, type MessageListOptions } from "./message-list.js";
@@ -47,6 +48,11 @@ function Panes({ isWhole, children, ...props }: Omit<ConversationProps, "thread"
   const [ownRoot, setOwnRoot] = useState<string | null>(null);
   const { thread, root = ownRoot, selection, autoFocus } = props;
   const isCompact = useIsCompact(thread);
+  const app = useApp(thread);
+  const cards = useLazy(cardsChunk, app !== undefined);
+  const [wantsHome, setHome] = useState(!thread.last);
+  useEffect(() => void ((props.jumpTo ?? selection) && setHome(false)), [props.jumpTo, selection]);
+  const isHome = Boolean(isWhole && cards && app?.has_home && wantsHome);
   const setRoot = (next: string | null): void => {
     setOwnRoot(next);
     props.onRootChange?.(next);
@@ -69,14 +75,15 @@ function Panes({ isWhole, children, ...props }: Omit<ConversationProps, "thread"
             <Header thread={thread} onBack={props.onBack} onTitleClick={props.onTitleClick}>
               {props.headerActions}
             </Header>
-            <Pins thread={thread} />
+            {app && cards && <cards.AppTabs thread={thread} app={app} isHome={isHome} onHome={setHome} onRoot={setRoot} />}
+            {!isHome && <Pins thread={thread} />}
           </>
         )}
-        {roots.length > 0 && <UnreadReplies thread={thread} roots={roots} onOpen={() => setRoot(roots[0] ?? null)} />}
+        {!isHome && roots.length > 0 && <UnreadReplies thread={thread} roots={roots} onOpen={() => setRoot(roots[0] ?? null)} />}
         <Warnings thread={thread} />
-        <Messages {...props} root={root} onRootChange={setRoot} />
+        {!isHome && <Messages {...props} root={root} onRootChange={setRoot} />}
         <ConnectionNotice />
-        {isWhole && <Footer thread={thread} hidden={Boolean(selection)} autoFocus={autoFocus} onDeclined={props.onDeclined} />}
+        {isWhole && <Footer thread={thread} hidden={isHome || Boolean(selection)} autoFocus={autoFocus} onDeclined={props.onDeclined} />}
         {children}
       </section>
       {root !== null && (

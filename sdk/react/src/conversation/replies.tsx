@@ -4,7 +4,9 @@
 // Must not know: how unread replies are counted.
 
 import { isPending, isSaid, place, withPrivate, type Row } from "messenger-sdk/chat";
+import { printable } from "messenger-sdk/text";
 import { useEffect, useMemo, useRef, useState } from "react";
+import { cardsChunk } from "../chunks.js";
 import { Footer } from "../composer/footer.js";
 import { useReplies } from "../hooks/replies.js";
 import { useStore } from "../hooks/store.js";
@@ -17,10 +19,12 @@ import { isClosed, useUi } from "../shared/context.js";
 import { focus, focused } from "../shared/dom.js";
 import { Icon, IconButton } from "../shared/icons.js";
 import { isComposing, nativeOf } from "../shared/keys.js";
+import { useLazy } from "../shared/lazy.js";
 import { ConnectionNotice } from "../shared/notice.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
 import { wordsOf } from "../strings/words.js";
+import { useApp } from "./apps.js";
 import { useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
@@ -49,6 +53,9 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
     const privateMessages = usePrivateMessages(thread.id, root);
     const news = useAnnouncement(timeline, privateMessages);
     const first = useReferenced(thread.id, root);
+    const app = useApp(thread);
+    const assistant = useStore(chat.assistants).findLast((other) => other.root === root);
+    const cards = useLazy(cardsChunk, Boolean(assistant ?? app));
     const followed = thread.followed?.[root];
     const opened = useRef(followed?.unread ? followed.read : null);
 
@@ -97,7 +104,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
       >
         <header className="bar">
           <span className="lines">
-            <h2>{words.thread}</h2>
+            <h2 className="clip">{assistant?.title ? <bdi>{printable(assistant.title)}</bdi> : words.thread}</h2>
             <bdi className="clip quiet small">{titleOf(thread)}</bdi>
           </span>
           {!thread.left && (
@@ -186,6 +193,9 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
           </div>
           <ConnectionNotice />
         </div>
+        {cards && first && (assistant ?? app?.is_assistant) && (
+          <cards.AssistantControls thread={thread} app={app} state={assistant} root={first} replies={replies} />
+        )}
         <Footer thread={thread} root={root} autoFocus={autoFocus} />
       </aside>
     );

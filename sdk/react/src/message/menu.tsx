@@ -5,6 +5,7 @@ import { channelsToTyped, linkTo, toTyped } from "messenger-sdk/text";
 import { extensionsOf } from "../attention/extensions.js";
 import { extrasChunk, filesChunk } from "../chunks.js";
 import { whyClosed } from "../composer/closed.js";
+import { shortcutItems } from "../conversation/apps.js";
 import type { Ui } from "../shared/context.js";
 import { copy } from "../shared/copy.js";
 import { ask } from "../shared/dialog.js";
@@ -105,6 +106,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
       actions.onShowEdits !== undefined && { icon: "clock", label: t.editHistory, run: () => actions.onShowEdits?.(message) },
     select,
     info,
+    ...shortcutItems(ui, thread, message.id),
     (hide !== false || canDelete(ui, thread, message)) && null,
     !thread.left && message.sender !== me && { icon: "flag", label: words.report, danger: true, run: report },
     hide,

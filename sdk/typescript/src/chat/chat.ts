@@ -14,6 +14,7 @@ import { failureOf } from "./failure.js";
 import {
   isQuiet,
   isUnread,
+  type AssistantThread,
   type Change,
   type Message,
   type Millis,
@@ -61,13 +62,14 @@ interface State extends Omit<Snapshot, "me" | "device" | "threads" | "people" | 
   typing: ReadonlyMap<string, ReadonlyMap<string, Millis>>;
   privateMessages: readonly PrivateMessage[];
   forms: readonly OpenForm[];
+  assistants: readonly AssistantThread[];
 }
 
 const NONE = new Map<never, never>();
 const INITIAL: State = {
   ...{ me: null, ready: false, failure: null, signedOut: null, connection: "connecting", durability: "durable", offer: null },
   ...{ threads: NONE, people: NONE, presence: NONE, typing: NONE, blocks: [], asking: [], unverified: [], keyNews: [] },
-  ...{ sections: undefined, privateMessages: [], forms: [], keyStoreError: null },
+  ...{ sections: undefined, privateMessages: [], forms: [], assistants: [], keyStoreError: null },
 };
 const PLAIN_FILE = { width: null, height: null, duration: null, voice: false, waveform: null, preview: null, thumbnail: null };
 
@@ -110,6 +112,8 @@ export class Chat {
   readonly privateMessages = this.#field("privateMessages");
   /** The forms that bots have opened. The last one is on top. */
   readonly forms = this.#field("forms");
+  /** The statuses, titles and suggested prompts that apps have set in reply threads. */
+  readonly assistants = this.#field("assistants");
 
   /** The threads to list, most recently active first. */
   readonly conversations: Store<readonly Thread[]> = computed(() =>
@@ -321,6 +325,7 @@ export class Chat {
       else if (change.t === "sections") state.sections = change.sections;
       else if (change.t === "private_messages") state.privateMessages = change.messages;
       else if (change.t === "forms") state.forms = change.forms;
+      else if (change.t === "assistants") state.assistants = change.assistants;
       else if (change.t === "thread") put("threads", change.thread.id, change.thread);
       else if (change.t === "person") put("people", change.person.id, change.person);
       else if (change.t === "presence") put("presence", change.user, change.presence);

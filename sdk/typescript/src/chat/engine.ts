@@ -281,6 +281,7 @@ export class Engine {
       keyNews: this.keyNews,
       sections: this.sections,
       privateMessages: this.bots?.privateMessages ?? [],
+      assistants: this.bots?.assistants ?? [],
     };
   }
 
@@ -567,6 +568,8 @@ export class Engine {
       case "chunk":
       case "private_message":
       case "form":
+      case "app_home":
+      case "assistant":
         // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
         return this.loadBots().then((bots) => bots.take(frame), () => undefined);
       case "device":

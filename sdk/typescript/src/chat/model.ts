@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, NotificationPreferences, StreamState } from "../index.js";
+import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, NotificationPreferences, StreamState, SuggestedPrompt } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -223,6 +223,18 @@ export interface Note {
   after?: Millis;
 }
 
+/** What an app has set in a reply thread. */
+export interface AssistantThread {
+  thread: string;
+  root: string;
+  bot: string;
+  title?: string;
+  /** It ends with an empty `text`, with the bot's next reply, or after 2 minutes. Display the `loading` texts in turn, if there are any. */
+  status?: { text: string; loading: string[]; at: Millis };
+  /** They are offered until the user's next reply. */
+  prompts?: { title: string | null; items: SuggestedPrompt[]; at: Millis };
+}
+
 export interface Channel {
   /** Whether anyone can find and join it. */
   public: boolean;
@@ -373,6 +385,7 @@ export interface Snapshot {
   keyNews: KeyNews[];
   sections?: OwnSection[] | undefined;
   privateMessages?: readonly PrivateMessage[];
+  assistants?: readonly AssistantThread[];
 }
 
 /** A change of another user's devices or keys. */
@@ -398,6 +411,9 @@ export type Change =
   | { t: "message_gone"; thread: string; id: string }
   | { t: "private_messages"; messages: readonly PrivateMessage[] }
   | { t: "forms"; forms: readonly OpenForm[] }
+  | { t: "assistants"; assistants: readonly AssistantThread[] }
+  /** An app has published a new Home tab. */
+  | { t: "app_home"; bot: string }
   | { t: "person"; person: Person }
   | { t: "presence"; user: string; presence: Presence }
   | { t: "typing"; thread: string; user: string; until: Millis }

@@ -5,3 +5,4 @@ import type { CardBlock, CardElement } from "../generated/schema.js";
 export type CardInput = Extract<CardBlock, { type: "input" }>;
 export type CardButton = Extract<CardElement, { type: "button" }>;
 export type CardMenu = Extract<CardElement, { type: "menu" }>;
+export type CardPicker = Extract<CardElement, { type: "picker" }>;

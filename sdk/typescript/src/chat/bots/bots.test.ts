@@ -205,3 +205,12 @@ test("forms follow the bot's frames and responses", async () => {
   await submit({ result: "close_all" });
   expect(titles()).toEqual([]);
 });
+
+test("an assistant frame changes only the parts that it has, and is ignored in an encrypted thread", async () => {
+  const { engine, take } = await start();
+  const unchanged = { status: null, loading_messages: [], title: null, prompts: null, prompts_title: null };
+  const frame = (more: object) => ({ t: "assistant", thread_id: "town", root_id: ID, bot_id: "bot", at: AT, ...unchanged, ...more });
+  await take(frame({ status: "is busy" }), frame({ title: "Plan" }), frame({ thread_id: "secret", root_id: OTHER, title: "No" }));
+  const status = { text: "is busy", loading: [], at: Date.parse(AT) };
+  expect((await engine.loadBots()).assistants).toEqual([{ thread: "town", root: ID, bot: "bot", title: "Plan", status }]);
+});

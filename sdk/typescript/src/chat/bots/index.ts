@@ -1,22 +1,30 @@
 // What bots send besides stored messages: chunks, private messages and forms. Loaded with the first such frame or call.
 //
-// Owns: the private messages and open forms of the device, which exist only in memory, and the requests that interact with a bot.
+// Owns: the device's private messages, open forms and assistant states, which exist only in memory, and the requests to a bot.
 // Must not know: how they are displayed.
 // Invariants: nothing is accepted for an encrypted thread; an interaction is never retried, because the bot would act on it twice.
 
-import { freshKey, problemOf, type InteractionResult, type LiveFrame, type OpenForm as WireForm } from "../../index.js";
+import {
+  freshKey,
+  problemOf,
+  type AppEventResult,
+  type InteractionResult,
+  type LiveFrame,
+  type OpenForm as WireForm,
+} from "../../index.js";
 import type { Engine } from "../engine.js";
-import type { OpenForm, PrivateMessage } from "../model.js";
+import type { AssistantThread, OpenForm, PrivateMessage } from "../model.js";
 import type { Handlers } from "../tabs/calls.js";
 import type { BotCall } from "../tabs/handlers.js";
 import { Streams } from "./streams.js";
 
 const PRIVATE_MAX = 50;
 const FORMS_MAX = 10;
+const ASSISTANTS_MAX = 50;
 /** The server waits up to three seconds for the bot. */
 const BOT_WAIT_MS = 5000;
 
-export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" }>;
+export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" | "app_home" | "assistant" }>;
 
 function formOf({ id, thread_id, bot_id, form, state, notify_on_cancel }: WireForm, key = freshKey()): OpenForm {
   return { key, id, thread: thread_id, bot: bot_id, form, state, notifyOnCancel: notify_on_cancel };
@@ -25,6 +33,7 @@ function formOf({ id, thread_id, bot_id, form, state, notify_on_cancel }: WireFo
 export class Bots {
   readonly streams: Streams;
   privateMessages: readonly PrivateMessage[] = [];
+  assistants: readonly AssistantThread[] = [];
   #forms: readonly OpenForm[] = [];
 
   constructor(private readonly engine: Engine) {
@@ -32,7 +41,9 @@ export class Bots {
   }
 
   async take(frame: BotFrame): Promise<void> {
+    if (frame.t === "app_home") return this.engine.push({ t: "app_home", bot: frame.bot_id });
     if (!this.engine.isReadable(frame.thread_id)) return;
+    if (frame.t === "assistant") return this.#takeAssistant(frame);
     if (frame.t === "chunk") return this.streams.take(frame.thread_id, frame.id, frame);
     if (frame.t === "private_message") return this.#takePrivate(frame);
     this.engine.people.want([frame.bot_id]);
@@ -70,11 +81,19 @@ export class Bots {
       if (form.notifyOnCancel) this.#interact({ type: "cancel", state: form.state }).catch(() => undefined);
       return null;
     },
+    runShortcut: async ({ thread, bot, callback, message }) => {
+      await this.#post(
+        { bot_id: bot, callback_id: callback, message_id: message },
+        `/v1/threads/${encodeURIComponent(thread)}/shortcuts`,
+      );
+      return null;
+    },
+    reportAppEvent: ({ thread, event }) => this.#interact<AppEventResult>(event, `/v1/threads/${encodeURIComponent(thread)}/app-events`),
     dismissPrivate: ({ id }) => (this.#setPrivate(this.privateMessages.filter((other) => other.id !== id)), null),
   };
 
-  async #interact(body: object, path = "/v1/interactions"): Promise<InteractionResult> {
-    return JSON.parse(await this.#post(body, path)) as InteractionResult;
+  async #interact<R = InteractionResult>(body: object, path = "/v1/interactions"): Promise<R> {
+    return JSON.parse(await this.#post(body, path)) as R;
   }
 
   async #post(body: object, path: string): Promise<string> {
@@ -103,6 +122,19 @@ export class Bots {
     // An update keeps its position, and does not bring back a message that the user has dismissed.
     else if (known) this.#setPrivate(all.map((other) => (other === known ? { ...message, at: known.at } : other)));
     else if (op === "created") this.#setPrivate([...all, message].slice(-PRIVATE_MAX));
+  }
+
+  #takeAssistant(frame: BotFrame & { t: "assistant" }): void {
+    const { thread_id: thread, root_id: root, bot_id: bot, title, status, prompts } = frame;
+    const at = Date.parse(frame.at);
+    const known = this.assistants.find((other) => other.root === root && other.bot === bot);
+    const next: AssistantThread = { ...known, thread, root, bot };
+    if (title !== null) next.title = title;
+    if (status !== null) next.status = { text: status, loading: frame.loading_messages, at };
+    if (prompts !== null) next.prompts = { title: frame.prompts_title, items: prompts, at };
+    this.assistants = [...this.assistants.filter((other) => other !== known), next].slice(-ASSISTANTS_MAX);
+    this.engine.people.want([bot]);
+    this.engine.push({ t: "assistants", assistants: this.assistants });
   }
 
   #setPrivate(messages: readonly PrivateMessage[]): void {

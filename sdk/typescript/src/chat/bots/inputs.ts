@@ -24,6 +24,7 @@ export function inputProblem({ optional, element }: CardInput, values: readonly 
   const [value] = values;
   if (value === undefined) return optional ? undefined : { code: "required" };
   switch (element.type) {
+    case "picker":
     case "menu": {
       const limit = element.max_selected ?? Infinity;
       return values.length > limit ? { code: "tooMany", limit } : undefined;
@@ -44,6 +45,8 @@ export function inputProblem({ optional, element }: CardInput, values: readonly 
     }
     case "date":
       return /^\d{4}-\d\d-\d\d$/.test(value) ? undefined : { code: "date" };
+    case "date_time":
+      return /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.test(value) ? undefined : { code: "date" };
     default:
       return undefined;
   }

@@ -1,7 +1,7 @@
 // The actions of `Chat.call`. Arguments and results are plain data, because they are sent between tabs. A call is repeated if the tab that
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
-import type { Call, KeyRequest, Message as WireMessage, PollOptions, RawAnswer } from "../../index.js";
+import type { AppEventResult, Call, KeyRequest, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
 import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
@@ -178,6 +178,10 @@ export interface Calls {
   closeForm(args: { form: OpenForm }): null;
   /** Removes a private message from this device. */
   dismissPrivate(args: { id: string }): null;
+  /** Runs a Slack app's shortcut: on `message`, or else a global one. It is never retried. */
+  runShortcut(args: { thread: string; bot: string; callback: string; message?: string | undefined }): null;
+  /** Notifies the Slack app of a direct conversation, or starts an assistant thread. It is never retried. */
+  reportAppEvent(args: { thread: string; event: NewAppEvent }): AppEventResult;
   /** Ends a streamed reply with its text so far, for all members. */
   stopStream(args: { thread: string; id: string }): null;
   /** Fetches the text so far of a streamed reply. A timeline does this when it gets a subscriber, and after a reconnect. */

@@ -23,6 +23,8 @@ const ONCE: readonly CallName[] = [
   "runCommand",
   "click",
   "submitForm",
+  "runShortcut",
+  "reportAppEvent",
 ];
 
 /** An engine that runs in this tab. */
