@@ -232,7 +232,6 @@ pub(crate) fn take_away(
     row.reactions = Vec::new();
     row.guarded = Vec::new();
     if let Some(extras) = &mut row.extras {
-        extras.command_arguments = None;
         (extras.forwarded, extras.metadata, extras.previews) = (false, None, None);
         (extras.webhook_name, extras.persona, extras.broadcast) = (None, None, false);
     }
@@ -252,6 +251,9 @@ fn clear(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow) -> Result<(
     row.ciphertext = None;
     cards::set(row, None);
     streams::forget(row);
+    if let Some(extras) = &mut row.extras {
+        extras.command_arguments = None;
+    }
     if std::mem::take(&mut row.enveloped) {
         envelopes::forget(step, key)?;
     }

@@ -15,7 +15,7 @@ def apprise(stage):
 
     def notify(target, *arguments):
         # The default icon is on another site.
-        url = f"slack://{stage.bot_token}/{target}&image=no"
+        url = f"slack://{stage.bot_token}/{target}&image=no&rto={PATIENCE_SECONDS}"
         assert stage.python("apprise", "-v", *arguments, url).wait(PATIENCE_SECONDS) == 0
 
     report = stage.write("report.txt", "42 files")

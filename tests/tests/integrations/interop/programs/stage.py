@@ -41,7 +41,6 @@ class Stage(contextlib.ExitStack):
         }
         created = self.call("POST", "/v1/admin/slack-apps", {"manifest": json.dumps(self.manifest)})
         self.app = f"/v1/admin/slack-apps/{created['app']['id']}"
-        self.callback(self.call, "DELETE", self.app)
         self.bot = created["app"]["bot_user_id"]
         self.bot_token, self.app_token = created["credentials"]["bot_token"], created["credentials"]["app_token"]
         self.channel = self.new_channel(f"ops-{self.name}")
