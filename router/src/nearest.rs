@@ -54,17 +54,17 @@ impl Shared {
 }
 
 /// Waits until a replica that is nearer than `current` accepts a subscription. No timer runs while there is no such replica.
-pub(crate) async fn open_nearer(shared: Opaque<Shared>, shard: ShardId, current: NodeId) -> (NodeId, ShardStream) {
-    let mut record = shared.directory.watch();
+pub(crate) async fn open_nearer(router: Opaque<Shared>, shard: ShardId, current: NodeId) -> (NodeId, ShardStream) {
+    let mut record = router.directory.watch();
     loop {
-        while shared.nearer_than(current, shard).is_empty() {
+        while router.nearer_than(current, shard).is_empty() {
             if record.changed().await.is_err() {
                 std::future::pending::<()>().await;
             }
         }
         sleep(RETURN_AFTER.mul_f64(1.0 + rand::random::<f64>())).await;
-        for node in shared.nearer_than(current, shard) {
-            if let Ok(opened) = shared.open_stream(shard, Some(node)).await {
+        for node in router.nearer_than(current, shard) {
+            if let Ok(opened) = router.open_stream(shard, Some(node)).await {
                 return opened;
             }
         }

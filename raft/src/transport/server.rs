@@ -123,7 +123,7 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
             .max_decoding_message_size(MESSAGE_MAX)
             .max_encoding_message_size(MESSAGE_MAX);
         // The interval of HTTP/2 pings is fixed for a server, and a cluster can grow, so each interval has its own server.
-        let server = |ping_every: Duration| {
+        let start = |ping_every: Duration| {
             let (connections, accepted) = mpsc::channel::<std::io::Result<Accepted>>(1);
             let (service, stopped) = (service.clone(), stop.clone().cancelled_owned());
             let builder = tonic::transport::Server::builder()
@@ -134,8 +134,8 @@ impl<G: Groups, H: LinkHandler> PeerServer<G, H> {
                 .http2_keepalive_timeout(Some(config.keepalive_timeout));
             (connections, boxed(builder.serve_with_incoming_shutdown(service, ReceiverStream::new(accepted), stopped)))
         };
-        let (regular, serving_regular) = server(config.keepalive_interval);
-        let (sparse, serving_sparse) = server(FALLBACK_INTERVAL);
+        let (regular, serving_regular) = start(config.keepalive_interval);
+        let (sparse, serving_sparse) = start(FALLBACK_INTERVAL);
         let mut connections = incoming(listener, &config, refused).boxed();
         let accepting = async {
             while let Some(connection) = connections.next().await {
