@@ -33,7 +33,7 @@ pub(super) fn register(kinds: Kinds, mails: &Mails, media: Option<Media>) -> Kin
     if let Some(media) = &media {
         media.use_record(Arc::clone(&mails.record));
     }
-    let blocks = media.as_ref().map(Media::block_cache).unwrap_or_default();
+    let blocks = media.as_ref().map(|media| media.block_cache(kinds.runtime().clone())).unwrap_or_default();
     let kinds = kinds.with_blocks(blocks.clone());
     let runner = Runner { cross: Arc::clone(&mails.cross), media, blocks, background: kinds.background().clone() };
     [COLD_SCHEDULE, COLD_OFFLOAD, COLD_CLEANUP].into_iter().fold(kinds, |kinds, kind| {

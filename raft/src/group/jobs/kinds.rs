@@ -161,6 +161,12 @@ impl Kinds {
         &self.background
     }
 
+    /// The runtime on which jobs run.
+    #[must_use]
+    pub fn runtime(&self) -> &Handle {
+        &self.runtime
+    }
+
     /// Sets the node's access to offloaded blocks, which its replicas share with its jobs.
     #[must_use]
     pub fn with_blocks(self, blocks: BlockCache) -> Self {

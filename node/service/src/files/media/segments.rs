@@ -21,6 +21,7 @@ use object_store::path::Path as Place;
 use object_store::{Error, ObjectStoreExt};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 const HISTORY: &str = "history";
@@ -69,14 +70,10 @@ impl Media {
         self.0.record.get_or_init(|| record);
     }
 
-    /// A new cache of the blocks in this store.
+    /// A new cache of the blocks in this store. Its reads have a deadline, so they do not use the low-priority threads of files.
     #[must_use]
-    pub fn block_cache(&self) -> BlockCache {
-        BlockCache::new(
-            Arc::new(self.clone()),
-            self.0.threads.clone(),
-            blocking::cores().clamp(2, 32) * CACHE_BYTES_PER_CORE,
-        )
+    pub fn block_cache(&self, runtime: Handle) -> BlockCache {
+        BlockCache::new(Arc::new(self.clone()), runtime, blocking::cores().clamp(2, 32) * CACHE_BYTES_PER_CORE)
     }
 
     /// This cluster's folder.

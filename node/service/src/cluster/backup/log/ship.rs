@@ -304,7 +304,7 @@ impl Shipper {
                 return Err(BackupStoreError::Unusable(format!("segment {segment} of cold history is damaged")));
             }
             (Some(segment), None) => {
-                tracing::warn!(%segment, "a segment of cold history was deleted before it was backed up")
+                tracing::warn!(%segment, "a segment of cold history was deleted before it was backed up");
             }
             _ => {}
         }

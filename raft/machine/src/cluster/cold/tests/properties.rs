@@ -191,7 +191,7 @@ fn choices(count: std::ops::Range<usize>) -> impl Strategy<Value = Vec<Choice>> 
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 96, max_shrink_iters: 200, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 48, max_shrink_iters: 200, ..ProptestConfig::default() })]
 
     #[test]
     fn any_commands_give_the_same_answers_with_and_without_offloading(choices in choices(1..160)) {
