@@ -355,7 +355,7 @@ def sends_while_offloading(run: Run, started: Cluster, messages: int) -> dict[st
 
 def cold(run: Run) -> None:
     """Uses one shard on five nodes, so that two nodes can be replaced."""
-    count, length = run.size(400, 12), 500
+    count, length = run.size(400, 8), 500
     old, directory = length * 9 // 10, run.directory / "cold"
     with ThreadPoolExecutor(32) as pool, contextlib.ExitStack() as servers:
         servers.callback(shutil.rmtree, directory, ignore_errors=True)
@@ -382,7 +382,7 @@ def cold(run: Run) -> None:
 
         result: dict[str, Any] = {"threads": count, "messages": count * length, "copied_before": bench_cold.replace_node(started)}
         bench_cold.offload(started, "10d", count * old)
-        result["requests"] = [thread.requests_for_page(started, end) for thread, end in zip(threads, range(bench_cold.PAGE, old, 29), strict=False)]
+        result["requests"] = [thread.requests_for_page(started, end) for thread, end in zip(threads, range(bench_cold.PAGE, old, 43), strict=False)]
         result["copied_after"] = bench_cold.replace_node(started)
         bench_cold.offload(started, "1s", count * (length - 1))
         result |= {"offloaded": bench_cold.status(started), "local_bytes": compacted_bytes(started)}
