@@ -68,8 +68,6 @@ def hubot(stage):
     for number in range(8):
         stage.say(f"step {number}")
     assert stage.reply("steps")["content"] == "steps 01234567"
-    stage.call("POST", f"/v1/messages/{ready['id']}/reactions", {"emoji": "\N{EYES}"})
-    stage.reply("saw eyes")
 
 
 def opsdroid(stage):

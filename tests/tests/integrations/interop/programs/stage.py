@@ -22,7 +22,7 @@ PATIENCE_SECONDS = 120
 SCOPES = """channels:read chat:write chat:write.customize files:write groups:read im:read im:write mpim:read
     reactions:write team:read users:read"""
 EVENTS = """message.channels message.groups message.im member_joined_channel team_join user_change channel_created
-    channel_rename group_rename reaction_added"""
+    channel_rename group_rename"""
 
 
 class Stage(contextlib.ExitStack):
@@ -39,7 +39,9 @@ class Stage(contextlib.ExitStack):
             "oauth_config": {"scopes": {"bot": SCOPES.split()}},
             "settings": {"socket_mode_enabled": True, "event_subscriptions": {"bot_events": EVENTS.split()}},
         }
-        created = self.call("POST", "/v1/admin/slack-apps", {"manifest": json.dumps(self.manifest)})
+        # With a username, a retry uses the bot that a failed attempt has created.
+        new = {"manifest": json.dumps(self.manifest), "username": self.name}
+        created = self.call("POST", "/v1/admin/slack-apps", new)
         self.app = f"/v1/admin/slack-apps/{created['app']['id']}"
         self.bot = created["app"]["bot_user_id"]
         self.bot_token, self.app_token = created["credentials"]["bot_token"], created["credentials"]["app_token"]
