@@ -96,6 +96,7 @@ request! {
 
 request! {
     /// A shortcut to run.
+    #[allow(clippy::struct_field_names, reason = "these are the names in JSON")]
     struct ShortcutRun {
         bot_id: UserId,
         callback_id: Bounded<BLOCK_ID_MAX>,
