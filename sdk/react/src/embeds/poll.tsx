@@ -29,6 +29,8 @@ function useOwnVote({ thread, id, outgoing }: Message, poll: PollState): void {
   const { chat, isOnline } = useUi();
   const latest = useRef(poll);
   latest.current = poll;
+  // A new device can display a replayed poll before it receives the votes.
+  const isUnknown = poll.voters > 0 && !poll.own_votes;
   useEffect(() => {
     if (!isOnline || outgoing !== null) return undefined;
     const checked = checkedOf(chat);
@@ -42,7 +44,7 @@ function useOwnVote({ thread, id, outgoing }: Message, poll: PollState): void {
     check();
     addEventListener("focus", check);
     return () => removeEventListener("focus", check);
-  }, [id, isOnline]);
+  }, [id, isOnline, isUnknown]);
 }
 
 export const Poll = /* @__PURE__ */ replaceable("Poll", function Poll({ thread, message, poll }) {
