@@ -29,6 +29,7 @@ fn input(id: &str) -> (&'static str, Option<Value>) {
         "createThread" => json!({"type": "1_TO_1", "participants": ["{user_id}"]}),
         "updateThreadSettings" => json!({"favourite": true}),
         "updateParticipant" => json!({"role": "admin"}),
+        "appendToMembershipLog" => json!({"position": 0, "entry": "AA=="}),
         "sendMessage" => json!({"client_seq": 1_001, "content": "text"}),
         "sendMessages" => json!({"items": [{"idempotency_key": "item", "client_seq": 1_002, "content": "text"}]}),
         "scheduleMessage" => json!({"send_at": "{tomorrow}", "content": "text"}),
@@ -61,7 +62,13 @@ fn failure_when_visible(id: &str) -> Option<u16> {
         // A click needs a card, and a submission needs a form; see `integrations/interactions`.
         "createInteraction" => Some(410),
         // The last three need an app; see `integrations/slack_apps/surfaces`.
-        "clickCard" | "runCommand" | "getUserNamedBatch" | "getAppHome" | "reportAppEvent" | "runShortcut" => Some(404),
+        "appendToMembershipLog"
+        | "clickCard"
+        | "runCommand"
+        | "getUserNamedBatch"
+        | "getAppHome"
+        | "reportAppEvent"
+        | "runShortcut" => Some(404),
         // These need an upgrade and the id of an event.
         "connect" => Some(426),
         "acknowledgeEvents" => Some(400),
