@@ -45,6 +45,17 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
+test("the server cannot restart either side of a link until the codes are equal", async () => {
+  const begin = vi.fn(() => Promise.resolve());
+  const [asked, offered] = ["refused", "withdrawn"].map((state) => () => Promise.resolve({ state }));
+  const encryption = { askForKey: begin, offerKey: begin, asked, offered } as unknown as FullEncryption;
+  const [request, offer] = [new LinkRequest("new", server().api, encryption), new LinkOffer(server().api, encryption)];
+  await Promise.all([request.start(true), offer.start("new", true)]);
+  for (let poll = 0; poll < 20; poll++) await Promise.allSettled([request.poll(), offer.isShown()]);
+  expect(begin).toHaveBeenCalledTimes(10);
+  await expect(request.poll()).rejects.toMatchObject({ code: "link_ended" });
+});
+
 test("the receipt is published only for a correct code, and then confirms the link", async () => {
   const { entries, confirmLink, request, offer, showCode } = linking();
   const code = await showCode();

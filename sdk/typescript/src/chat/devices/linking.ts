@@ -10,6 +10,7 @@
 
 import { isRetryable } from "../../errors.js";
 import type { Api, FullEncryption, KeyRequest } from "../../index.js";
+import { CallError } from "../tabs/calls.js";
 import { readEntry, writeEntry } from "./entries.js";
 
 const CODE_DIGITS = 8;
@@ -18,9 +19,15 @@ const RECEIPT_DIGITS = 6;
 const PROMISED = "promised";
 /** How long a receipt may arrive after the key. */
 const RECEIPT_WITHIN_MS = 10_000;
+/** The server can force a restart, and each one gives it another chance that the codes of two separate exchanges are equal. */
+const RESTARTS_MAX = 4;
 const WAITING: KeyRequest = { state: "waiting" };
 
 const entryOf = (device: string): string => `link-receipt.${device}`;
+
+function checkRestarts(count: number): void {
+  if (count > RESTARTS_MAX) throw new CallError("link_ended", "the link was restarted too often; start it again on both devices");
+}
 
 function newReceipt(): string {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
@@ -36,6 +43,7 @@ export class LinkRequest {
   private answeredAt: number | undefined;
   /** It outlasts the request, which the server can restart at any time. */
   private wasReceiptWrong = false;
+  private restarts = 0;
 
   constructor(
     private readonly device: string,
@@ -43,10 +51,12 @@ export class LinkRequest {
     private readonly encryption: FullEncryption,
   ) {}
 
-  async start(wantsReceipt: boolean): Promise<void> {
+  async start(wantsReceipt: boolean, restarts = 0): Promise<void> {
+    checkRestarts(restarts);
     this.wantsReceipt = wantsReceipt;
     await this.reset();
     await this.encryption.askForKey();
+    this.restarts = restarts;
     this.request = WAITING;
   }
 
@@ -66,7 +76,7 @@ export class LinkRequest {
   /** Advances the request. After a wrong code, it starts a new one. */
   async poll(): Promise<KeyRequest> {
     try {
-      if (this.request.state === "refused") await this.start(this.wantsReceipt);
+      if (this.request.state === "refused") await this.start(this.wantsReceipt, this.restarts + 1);
       else this.request = await this.withReceipt(await this.encryption.asked());
     } catch (error) {
       // The code stays on the screen, and the next poll continues.
@@ -103,15 +113,18 @@ export class LinkRequest {
 export class LinkOffer {
   private device = "";
   private hasReceipt = false;
+  private restarts = 0;
 
   constructor(
     private readonly api: Api,
     private readonly encryption: FullEncryption,
   ) {}
 
-  async start(device: string, hasReceipt: boolean): Promise<void> {
+  async start(device: string, hasReceipt: boolean, restarts = 0): Promise<void> {
+    checkRestarts(restarts);
     if (hasReceipt) await writeEntry(this.api, entryOf(device), PROMISED);
     await this.encryption.offerKey(device);
+    this.restarts = restarts;
     this.device = device;
     this.hasReceipt = hasReceipt;
   }
@@ -119,7 +132,7 @@ export class LinkOffer {
   async isShown(): Promise<boolean> {
     try {
       const { state } = await this.encryption.offered();
-      if (state === "withdrawn") await this.start(this.device, this.hasReceipt);
+      if (state === "withdrawn") await this.start(this.device, this.hasReceipt, this.restarts + 1);
       return state === "shown";
     } catch (error) {
       if (isRetryable(error)) return false;
