@@ -6,5 +6,6 @@ export const filesChunk: Lazy<typeof import("./files/index.js")> = { load: () =>
 export const cardsChunk: Lazy<typeof import("./cards/index.js")> = { load: () => import("./cards/index.js") };
 export const embedsChunk: Lazy<typeof import("./embeds/index.js")> = { load: () => import("./embeds/index.js") };
 export const extrasChunk: Lazy<typeof import("./extras.js")> = { load: () => import("./extras.js") };
+export const membershipChunk: Lazy<typeof import("./security/membership.js")> = { load: () => import("./security/membership.js") };
 export const menusChunk: Lazy<typeof import("./menus.js")> = { load: () => import("./menus.js") };
 export const workspaceChunk: Lazy<typeof import("./workspace.js")> = { load: () => import("./workspace.js") };

@@ -104,6 +104,8 @@ export interface ApiOptions {
  */
 export class Api {
   readonly servers: Servers;
+  /** @internal Whether this client signs with the secret of an invite code, instead of sending it. */
+  declare readonly isSigning?: boolean;
   readonly #tokens: TokenSource | undefined;
   readonly #deadline: number;
   readonly #attempt: number;

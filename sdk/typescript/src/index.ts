@@ -12,6 +12,7 @@ export { Conversation } from "./conversation.js";
 export type { EditOptions, HistoryOptions, SendOptions, StreamOptions } from "./conversation.js";
 export { EncryptionError } from "./encryption/types.js";
 export type * from "./encryption/types.js";
+export type { Membership } from "./signed-groups.js";
 export type { EventName, Handler, MessengerEvents } from "./events.js";
 export { attachmentOf } from "./files/attachments.js";
 export { blobOf, downloadFile, fileStream, openStored, safeType, storedBytes } from "./files/download.js";

@@ -22,6 +22,7 @@ import { searchMessages, type SearchMatches, type SearchOptions } from "./messag
 import { Seen } from "./realtime/seen.js";
 import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
+import { membershipOf, signingApi, type Membership } from "./signed-groups.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
 import { tokensOf, type TokenSource } from "./token.js";
@@ -69,7 +70,7 @@ export interface ThreadOptions {
 export class Messenger {
   readonly userId: string;
   readonly deviceId: string;
-  /** A typed client for the full REST API. */
+  /** A typed client for the full REST API. It signs the changes that it makes to a signed group. */
   readonly api: Api;
   /** The session, or `undefined` if the client was created with {@link withTokens}. */
   readonly session: Session | undefined;
@@ -93,7 +94,7 @@ export class Messenger {
 
   private constructor(access: Access, storage: Storage, options: MessengerOptions) {
     const { api, encryption, tokens } = access;
-    this.api = api;
+    this.api = signingApi({ api, user: access.userId, encryption, publish: () => this.#core.upkeep?.published() });
     this.session = tokens instanceof Session ? tokens : undefined;
     this.encryption = encryption as FullEncryption | undefined;
     this.userId = access.userId;
@@ -295,9 +296,27 @@ export class Messenger {
     return this.#make({ type: "1_TO_1", participants: [userId] }, options);
   }
 
-  /** Creates a group with the given users. */
-  async createGroup(title: string, userIds: readonly string[], options: ThreadOptions = {}): Promise<Conversation> {
-    return this.#make({ type: "GROUP", title, participants: [...userIds] }, options);
+  /**
+   * Creates a group with the given users. An encrypted one has signed membership if the cluster supports that and this device has the
+   * account key. Set `signed` to `false` if a program without keys, such as your backend, will add its members.
+   */
+  async createGroup(title: string, userIds: readonly string[], options: ThreadOptions & { readonly signed?: boolean } = {}): Promise<Conversation> {
+    return this.#make({ type: "GROUP", title, participants: [...userIds], ...(options.signed === false && { membership_entry: null }) }, options);
+  }
+
+  /** Checks an encrypted group's members against their signatures. */
+  async membership(threadId: string): Promise<Membership> {
+    const { participants } = await this.thread(threadId).get();
+    return membershipOf(this.encryption, threadId, participants.map(({ user_id, role }) => ({ id: user_id, admin: role === "admin" })), true);
+  }
+
+  /**
+   * Approves unverified members or admins of a signed group. An approval by a user without that right applies only to that user's
+   * messages. Never approve automatically: the server may have added the member.
+   */
+  async approveMembers(threadId: string, userIds: readonly string[], role: "member" | "admin" = "member"): Promise<void> {
+    await this.encryption?.signMembership(threadId, role === "admin" ? "promote" : "add", userIds);
+    this.#core.outbox.wake();
   }
 
   async #make(body: { type: Thread["type"]; title?: string; participants: string[] }, { encryption = "e2e" }: ThreadOptions): Promise<Conversation> {

@@ -43,6 +43,13 @@ export class Upkeep {
     });
   }
 
+  /** Resolves after the first attempt to publish the keys, and starts one if necessary. */
+  async published(): Promise<void> {
+    if (this.#isPublished) return;
+    this.connected();
+    await this.#working;
+  }
+
   /** One-time keys run out. */
   publish(): void {
     this.#do(() => this.#encryption.publish());

@@ -35,6 +35,11 @@ export async function openReleasedEncryption({ userId, deviceId, call, onNews = 
     // `Messenger` would call these methods, which the release does not have. The other newer methods reject.
     pinMembers: undefined,
     pinEncryption: undefined,
+    signedMembers: undefined,
+    signNewGroup: undefined,
+    signMembership: undefined,
+    signInvite: undefined,
+    signJoin: undefined,
     // The tests call this method on every device.
     fetchKeys: () => Promise.resolve({ messages: [], removed: [], recover: false }),
   };

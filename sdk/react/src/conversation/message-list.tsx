@@ -2,6 +2,7 @@
 
 import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
+import { membershipChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { useTimeline } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
@@ -11,6 +12,7 @@ import { DateSeparator, NoteRow } from "../message/notes.js";
 import { ThreadAvatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
+import { useLazy } from "../shared/lazy.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
 import { useJump, useTarget } from "./jump.js";
@@ -34,6 +36,7 @@ export interface MessageListOptions extends MessageHandlers {
 
 export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Beginning({ thread }) {
   const { t, me, titleOf } = useUi();
+  const membership = useLazy(membershipChunk, thread.group && !thread.readable);
   return (
     <>
       <ThreadAvatar thread={thread} size="l" />
@@ -46,6 +49,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
         <Icon name={thread.readable ? "eye" : "lock"} size={15} />
         {thread.readable ? t.readableHere : t.encryptedHere}
       </span>
+      {membership && <membership.MembershipNote thread={thread} />}
     </>
   );
 });

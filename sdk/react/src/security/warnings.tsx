@@ -1,7 +1,7 @@
 // The security warnings of a conversation. If their code fails to load, a general warning takes their place.
 
 import { useLayoutEffect, type ReactElement } from "react";
-import { extrasChunk } from "../chunks.js";
+import { extrasChunk, membershipChunk } from "../chunks.js";
 import { paneOf } from "../conversation/pane.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
@@ -42,6 +42,7 @@ function AllWarnings({ thread }: ThreadProps): ReactElement {
   const isNeeded = hasDevices || news.length > 0;
   const offer = useStore(chat.offer);
   const hasNotices = (useStore(chat.asking).length > 0 || offer !== null) && !thread.readable;
+  const membership = useLazy(membershipChunk, thread.group && !thread.readable);
   const extras = useLazy(extrasChunk, isNeeded || hasNotices);
   return (
     <>
@@ -58,6 +59,7 @@ function AllWarnings({ thread }: ThreadProps): ReactElement {
       )}
       {!thread.readable && (durability === "memory" || durability === "insecure") && <StorageWarning />}
       {extras && hasDevices && <extras.DeviceWarning />}
+      {membership && <membership.MembershipWarning thread={thread} />}
       {extras && news.length > 0 && <extras.KeyWarning news={news} />}
       {extras && hasNotices && <extras.BackupNotices />}
     </>

@@ -157,7 +157,7 @@ export class Chat {
       const response = await this.call("request", { method, path, key, body, headers, extra, isFile });
       return { ...response, headers: new Headers(response.headers) };
     };
-    this.api = Object.assign(new Api(source), { answer });
+    this.api = Object.assign(new Api(source), { answer, isSigning: true });
   }
 
   /** Loads the offline cache and connects. Does nothing if the chat is open. */

@@ -469,7 +469,7 @@ export class Engine {
   heard(news: DeviceNews): void {
     if ("threadId" in news) {
       const thread = this.threads.get(news.threadId);
-      if (thread !== undefined) this.set(withRecipient(thread, news.userId, news.type === "recipient_added"));
+      if (thread !== undefined) this.set(withRecipient(thread, news.userId, news.type !== "recipient_removed"));
       this.save().catch(() => undefined);
       return;
     }

@@ -23,6 +23,11 @@ export function encryptionOf(device: OpenDevice, isPersistent: boolean, store: S
       if (reported === "e2e") await device.call("pinEncrypted", [threadId]);
       return reported === "e2e" || (await device.call("wasEncrypted", [threadId])) ? "e2e" : (reported ?? null);
     },
+    signedMembers: (...args) => call("signedMembers", ...args),
+    signNewGroup: (...args) => call("signNewGroup", ...args),
+    signMembership: (...args) => run("signMembership", ...args),
+    signInvite: (...args) => call("signInvite", ...args),
+    signJoin: (code) => call("signJoin", code),
     queue: (threadId, text, options) => call<number>("queue", threadId, text, options?.replyTo ?? null, options?.files ?? null),
     waiting: () => call<QueuedMessage[]>("waiting"),
     deliver: (clientSeq, memberIds) => call<KeptMessage | null>("deliver", clientSeq, memberIds),

@@ -168,6 +168,11 @@ export type DeviceNews =
    * is reported before the next message is encrypted, even if the server sent no `thread` frame for it, and can be reported twice.
    */
   | { readonly type: "recipient_added" | "recipient_removed"; readonly userId: string; readonly threadId: string }
+  /**
+   * The server lists this user in a signed group, but no authorized member signed the addition, so the user receives no keys. It can be
+   * this device's own user. It is reported whenever the group's recipients are fetched.
+   */
+  | { readonly type: "member_unverified"; readonly userId: string; readonly threadId: string }
   /** A device that was reported as `new_device` or `new_keys` has been linked to the user's known account key. Remove the warning. */
   | { readonly type: "device_signed"; readonly userId: string; readonly deviceId: string }
   /**
@@ -175,6 +180,24 @@ export type DeviceNews =
    * own account. The messages are held until {@link Encryption.agreeToResend} or {@link Encryption.approveDevice} is called.
    */
   | { readonly type: "resend_held"; readonly userId: string; readonly deviceId: string; readonly count: number };
+
+/** A member of a signed group whose addition this device has verified. */
+export interface SignedMember {
+  readonly userId: string;
+  /** Whether the member is an admin, and is not known to have lost the account key with which they were appointed. */
+  readonly isAdmin: boolean;
+  /** Whether a known device of the member runs a release that does not verify members. */
+  readonly isOutdated: boolean;
+}
+
+/** A change to a signed group. `open` and `close` set whether every member may add members, and `revoke` ends an invite link. */
+export type MembershipAction = "add" | "remove" | "promote" | "demote" | "open" | "close" | "revoke";
+
+/** The `membership_entry` of a request, and the group that the response must name. */
+export interface SignedEntry {
+  readonly threadId: string;
+  readonly entry: string;
+}
 
 /** A message in the send queue. */
 export interface QueuedMessage extends MessageExtras {
@@ -246,6 +269,7 @@ export interface EncryptionFailure {
   /**
    * The server's error code if it rejected a request. Otherwise `nobody` (no recipient has a device yet), `changing` (the device list
    * changed on every attempt), `too_long`, `unexpected_recipient` (the server lists a third user in a direct thread), `unreachable`,
+   * `invalid_membership` (the server withholds or has replaced a signed group's log),
    * `in_use` (another tab or process has the store open), `locked` (see `lockEncryption`), `store` or `closed`.
    */
   readonly code: string;
@@ -338,6 +362,21 @@ export interface Encryption {
    * plain text to such a thread, or display `content` in it.
    */
   pinEncryption?(threadId: string, reported?: ThreadEncryption): Promise<ThreadEncryption | null>;
+
+  /** Returns the verified members of a signed group, or `null` for any other thread. `fetchesDevices` first updates their devices. */
+  signedMembers?(threadId: string, fetchesDevices: boolean): Promise<SignedMember[] | null>;
+  /**
+   * Signs the creation of a group, or returns `null` if this device lacks the account key. The `api` of a client or chat calls this and
+   * the next three methods automatically.
+   */
+  signNewGroup?(idempotencyKey: string, memberIds: readonly string[]): Promise<SignedEntry | null>;
+  /** Signs a change to users or invites. If the user is not authorized, it applies only to the user's own messages. */
+  signMembership?(threadId: string, action: MembershipAction, ids: readonly string[]): Promise<void>;
+  /** Signs a new invite, and returns its code with a secret appended. A limit of 0 means none. */
+  signInvite?(threadId: string, inviteId: string, code: string, lifetimeSeconds: number, maxUses: number): Promise<string>;
+  /** Signs this user's join with such a code. */
+  signJoin?(code: string): Promise<SignedEntry>;
+
   /** Queues a message and returns its `clientSeq`. */
   queue(threadId: string, text: string, options?: QueueOptions): Promise<number>;
   /** Returns the queued messages of all threads, in queue order. */

@@ -167,3 +167,8 @@ export class Kinds {
     }
   }
 }
+
+/** Whether a thread is a signed group, which is always encrypted. Its id has the UUID version 5, so the server cannot hide that. */
+export function isSignedGroup(threadId: string): boolean {
+  return /^.{13}-5.{21}$/.test(threadId);
+}

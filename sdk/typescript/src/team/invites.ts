@@ -23,8 +23,11 @@ export function inviteLink(origin: string, code: string): string {
 
 /** The code in an invite link, or the text itself if it is a code. */
 export function inviteCode(linkOrCode: string): string | undefined {
-  return /(?:^|#invite=)(ti_[\w-]{48})$/.exec(linkOrCode.trim())?.[1];
+  return /(?:^|#invite=)(ti_[\w-]{48}(?:\.[\w-]{43})?)$/.exec(linkOrCode.trim())?.[1];
 }
+
+/** The code of a signed group ends with a secret, which the server must not receive. */
+const withoutSecret = (code: string): string => code.replace(/\..*/, "");
 
 export class Invites {
   readonly #api: Api;
@@ -50,12 +53,12 @@ export class Invites {
 
   /** Describes the thread without joining it. Rejects with `invalid_invitation` or `banned`. */
   preview(code: string): Promise<InvitePreview> {
-    return call(this.#api, "POST", "/v1/invites/preview", { code });
+    return call(this.#api, "POST", "/v1/invites/preview", { code: withoutSecret(code) });
   }
 
   /** Joins the thread, or requests to join it if the invite requires approval. */
   accept(code: string): Promise<AcceptedInvite> {
-    return call(this.#api, "POST", "/v1/invites/accept", { code });
+    return call(this.#api, "POST", "/v1/invites/accept", { code: this.#api.isSigning ? code : withoutSecret(code) });
   }
 
   /** The pending requests to join, for an admin. */

@@ -15,6 +15,7 @@ import { fit } from "messenger-sdk/text";
 import { writeTo } from "../chat-list/write-to";
 import { Verify } from "../details/verify";
 import { AuthorName } from "#react/people/name";
+import { MembershipStatus, UnverifiedLabel, useMembership } from "#react/security/membership";
 import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
@@ -51,7 +52,7 @@ function menuOf(thread: Thread, { id: user, admin }: Member, onChange: () => voi
   ];
 }
 
-function MemberRow({ thread, member, onChange }: { thread: Thread; member: Member; onChange(): void }): JSX.Element {
+function MemberRow({ thread, member, isUnverified, onChange }: { thread: Thread; member: Member; isUnverified?: boolean; onChange(): void }): JSX.Element {
   const isOwn = member.id === me.value?.id;
   const name = nameOf(member.id);
   const about = statusOf(people.value.get(member.id))?.text;
@@ -60,6 +61,7 @@ function MemberRow({ thread, member, onChange }: { thread: Thread; member: Membe
       <Avatar id={member.id} name={name} size="m" here={!isOwn && !thread.channel} />
       <span class="lines">
         <span class="named"><span class="named name"><AuthorName user={member.id} /></span>{isOwn && <span class="quiet"> · {t().you}</span>}</span>
+        {isUnverified && <UnverifiedLabel />}
         {about && <bdi class="clip quiet small">{about}</bdi>}
       </span>
       {member.admin && <span class="badge">{td().admin}</span>}
@@ -72,7 +74,14 @@ function GroupMembers({ thread, query }: { thread: Thread; query: string }): JSX
   const rank = ({ id, admin }: Member): number => (id === me.value?.id ? 2 : Number(admin));
   const found = thread.members.map((member) => ({ member, name: nameOf(member.id), fit: fit(nameOf(member.id), query) })).filter(({ fit }) => fit > 0);
   found.sort((a, b) => b.fit - a.fit || rank(b.member) - rank(a.member) || collator.compare(a.name, b.name));
-  return <ul class="people">{found.map(({ member }) => <MemberRow key={member.id} thread={thread} member={member} onChange={() => undefined} />)}</ul>;
+  const membership = useMembership(thread, true);
+  const unverified = membership?.unverified ?? [];
+  return (
+    <>
+      <ul class="people">{found.map(({ member }) => <MemberRow key={member.id} thread={thread} member={member} isUnverified={unverified.includes(member.id)} onChange={() => undefined} />)}</ul>
+      {membership && <MembershipStatus thread={thread} membership={membership} />}
+    </>
+  );
 }
 
 /** The server cannot search a channel's members by name, so this searches all users and keeps the members among them. */

@@ -1,7 +1,7 @@
 // The actions of `Chat.call`. Arguments and results are plain data, because they are sent between tabs. A call is repeated if the tab that
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
-import type { AppEventResult, Call, KeyRequest, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
+import type { AppEventResult, Call, KeyRequest, Membership, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
 import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
@@ -204,10 +204,14 @@ export interface Calls {
   kinds(args: Record<string, never>): Kind[];
   /** With `readable: "auto"`, the thread is encrypted unless the user is a bot that has no keys. */
   direct(args: { user: string; readable: boolean | "auto" }): { thread: string };
-  group(args: { key: string; title: string; members: string[]; readable: boolean }): { thread: string };
+  group(args: { key: string; title: string; members: string[]; readable: boolean; signed?: boolean }): { thread: string };
   /** A `picture` that is null is removed; without it the one that is there stays. */
   rename(args: { thread: string; title: string | null; about: string | null; picture?: Blob | null | undefined }): null;
   addMembers(args: { thread: string; users: string[] }): null;
+  /** Checks an encrypted group's members against their signatures. Without `devices`, only devices that are already known count. */
+  membership(args: { thread: string; devices?: boolean }): Membership;
+  /** Approves an unverified member, or with `admin` an unverified admin. */
+  approveMember(args: { thread: string; user: string; admin?: boolean }): null;
   removeMember(args: { thread: string; user: string }): null;
   leave(args: { thread: string }): null;
   members(args: { thread: string }): Member[];

@@ -16,7 +16,7 @@ const DEVICES = [
   "keySaved", "cancelLink", "startOver",
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
-const MANAGEMENT = ["direct", "group", "addMembers", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
+const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
 const MESSAGING = ["forward", "moveWaiting", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];

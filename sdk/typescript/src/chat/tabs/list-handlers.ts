@@ -15,8 +15,12 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
     async request(call) {
       // The path is appended to a server's origin, and the token must not be sent anywhere else.
       if (!call.path.startsWith("/v1/")) throw new CallError("invalid_request", "the path must start with /v1/");
+      const mayNeedSignature = call.method !== "GET" && /^\/v1\/(threads|invites)/.test(call.path);
+      const client = mayNeedSignature
+        ? (await import("../../signed-groups.js")).signingApi({ api, user: engine.user, encryption: engine.encryption })
+        : api;
       // A feature that awaits `cluster finalize` does not become available within the deadline.
-      const { headers, ...response } = await api.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
+      const { headers, ...response } = await client.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
       return { ...response, headers: [...headers] };
     },
     wantPeople: ({ users }) => (people.want(users), null),

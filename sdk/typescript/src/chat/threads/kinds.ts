@@ -6,13 +6,13 @@
 
 import type { StoredThread } from "../storage/database.js";
 import { UNKNOWN } from "../messages/holes.js";
-import type { KindRules } from "../../messages/kinds.js";
+import { isSignedGroup, type KindRules } from "../../messages/kinds.js";
 import type { Engine } from "../engine.js";
 import type { Kind } from "../model.js";
 
 /** Applies the invariant to a thread that is about to replace `before`. `hasEncrypted` is set if the device holds an encrypted message of it. */
 export function withKind(before: StoredThread | undefined, thread: StoredThread, hasEncrypted: boolean): StoredThread {
-  const isEncrypted = hasEncrypted || !thread.readable || (before !== undefined && !before.readable);
+  const isEncrypted = hasEncrypted || isSignedGroup(thread.id) || !thread.readable || (before !== undefined && !before.readable);
   if (!isEncrypted) return thread;
   // The encrypted store has none of the messages that were displayed until now.
   if (before?.readable) return { ...thread, readable: false, disputed: true, last: null, holes: [...UNKNOWN] };

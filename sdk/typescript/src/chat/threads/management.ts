@@ -8,6 +8,7 @@
 import { MessengerError } from "../../errors.js";
 import type { UserPage } from "../../index.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
+import { membershipOf, signingApi } from "../../signed-groups.js";
 import type { FoundPerson } from "../model.js";
 import { RESET_KEYS } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
@@ -26,7 +27,8 @@ function unlessNotFound(error: unknown): false {
 }
 
 export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCall> {
-  const { api, people, user } = engine;
+  const { encryption, people, user } = engine;
+  const api = signingApi({ api: engine.api, user, encryption, publish: () => engine.core.upkeep?.published() });
 
   /** What to change of a picture. */
   const pictured = async (picture: Blob | null | undefined): Promise<{ picture?: string | null }> => {
@@ -69,9 +71,9 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       engine.flush();
       return { thread: wire.id };
     },
-    async group({ key, title, members, readable }) {
+    async group({ key, title, members, readable, signed }) {
       if (!readable) engine.requireEncryption();
-      const wire = await api.post("/v1/threads", { key, body: { type: "GROUP", participants: members, title, ...kindOf(readable) } });
+      const wire = await api.post("/v1/threads", { key, body: { type: "GROUP", participants: members, title, ...kindOf(readable), ...(signed === false && { membership_entry: null }) } });
       if (!readable) engine.sawEncrypted(wire.id);
       // The invited members come first, so that anyone else in the response is shown as added.
       const participants = wire.participants.filter(({ user_id }) => user_id === user || members.includes(user_id));
@@ -82,6 +84,12 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     async addMembers({ thread, users }) {
       const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body: { user_ids: users } });
       return engine.commit(threadOf(wire, engine.thread(thread)));
+    },
+    membership: ({ thread, devices = false }) => membershipOf(engine.requireEncryption().encryption, thread, engine.thread(thread).members, devices),
+    async approveMember({ thread, user: other, admin }) {
+      await engine.requireEncryption().encryption.signMembership(thread, admin ? "promote" : "add", [other]);
+      engine.pending.run();
+      return null;
     },
     removeMember: ({ thread, user: other }) => remove(thread, other),
     leave: ({ thread }) => remove(thread, user),
