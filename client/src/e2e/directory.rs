@@ -295,12 +295,13 @@ impl<C: Caller> E2e<C> {
     /// Builds a roster on a cluster that provides no device lists.
     async fn pairwise_roster(&self, thread: ThreadId, shown: &[UserId], is_stale: bool) -> Result<Roster, E2eError> {
         let (mut members, mut is_direct) = (shown.to_vec(), false);
-        if is_stale || shown.is_empty() || !self.key_store.is_pinned(thread)? {
+        let is_fetched = is_stale || shown.is_empty() || !self.key_store.is_pinned(thread)?;
+        if is_fetched {
             let fetched = endpoints::members(&self.caller, thread).await?;
             is_direct = fetched.kind == DIRECT;
             members = fetched.users();
         }
-        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, false)).await?;
+        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, is_fetched)).await?;
         let is_direct = self.check_members(thread, (&members, is_direct), shown, &unverified)?;
         let pairwise = self.devices_of(&members).await?;
         Ok(Roster { is_direct, members, unverified, pairwise, ..Roster::default() })

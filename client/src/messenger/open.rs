@@ -212,9 +212,12 @@ async fn find(messenger: &Messenger, target: &Target, wanted: Encryption) -> Res
             Group::OtherKind if members.is_empty() => return Err(other_kind(wanted)),
             Group::Missing if members.is_empty() => return Err(OpenError::NoGroup(title.clone())),
             Group::OtherKind | Group::Missing => {
-                let created = Box::pin(messenger.new_group(title, members, wanted)).await.map_err(|error| {
-                    error.client_error().cloned().map_or(OpenError::Other(error), OpenError::Client)
-                })?;
+                let created =
+                    Box::pin(messenger.new_group(title, members, wanted, messenger.options().opens_signed_groups))
+                        .await
+                        .map_err(|error| {
+                            error.client_error().cloned().map_or(OpenError::Other(error), OpenError::Client)
+                        })?;
                 if wanted == Encryption::E2e {
                     // Any member other than those who were invited is then reported.
                     pin_members(key_store, created.thread.id, members, false)?;

@@ -89,6 +89,8 @@ pub struct Options {
     pub send_over_socket: bool,
     /// Enables [`Event::Activity`](super::Event::Activity). Default: `false`.
     pub reports_activity: bool,
+    /// Whether an encrypted group that `open_thread` creates has signed membership. Default: `false`.
+    pub opens_signed_groups: bool,
 }
 
 impl Options {
@@ -106,6 +108,7 @@ impl Options {
             send_stored: true,
             send_over_socket: true,
             reports_activity: false,
+            opens_signed_groups: false,
         }
     }
 

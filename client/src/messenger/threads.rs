@@ -162,13 +162,13 @@ impl Messenger {
         Ok(ThreadInfo { thread: opened.thread, encryption })
     }
 
-    /// Creates a group. An encrypted one has signed membership if the cluster supports that and this device has the account key.
+    /// Creates a group. See also [`Messenger::create_signed_group`].
     ///
     /// # Errors
     /// As [`Messenger::open_direct`].
     pub async fn create_group(&self, title: &str, members: &[UserId], encryption: Encryption) -> Result<ThreadInfo> {
         self.ensure_usable(encryption)?;
-        let created = Box::pin(self.new_group(title, members, encryption)).await?;
+        let created = Box::pin(self.new_group(title, members, encryption, false)).await?;
         self.accept_created(created.thread, encryption, members).await
     }
 

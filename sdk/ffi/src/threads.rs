@@ -276,6 +276,13 @@ impl Client {
         self.call(move |messenger| async move { Ok(messenger.add_members(thread, &users).await?) }).await
     }
 
+    /// Creates an encrypted group with signed membership, if the cluster supports that and this device has the account key.
+    pub async fn create_signed_group(&self, title: String, members: Vec<String>) -> Result<ThreadInfo> {
+        let members = parse_all(&members)?;
+        self.call(move |messenger| async move { Ok(messenger.create_signed_group(&title, &members).await?.into()) })
+            .await
+    }
+
     /// The participants of a signed group whose addition is not verified, or nothing for any other thread.
     pub async fn unverified_members(&self, thread: String) -> Result<Option<Vec<String>>> {
         let thread = parse(&thread)?;

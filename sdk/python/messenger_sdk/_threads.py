@@ -59,6 +59,11 @@ class ThreadCalls:
         await self._client.add_members(thread_id, strings(user_ids))
 
     @native_call
+    async def create_signed_group(self, title: str, user_ids: Iterable[str]) -> ThreadInfo:
+        """Create an encrypted group with signed membership, if the cluster and this device support it."""
+        return lift(ThreadInfo, await self._client.create_signed_group(title, strings(user_ids)))
+
+    @native_call
     async def unverified_members(self, thread_id: str) -> list[str] | None:
         """Return the members of a signed group who receive no keys, or `None` for any other thread."""
         users = await self._client.unverified_members(thread_id)

@@ -197,6 +197,8 @@ class Messenger:
         """Return a page of a thread's members."""
     def add_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
         """Add users to a group or channel."""
+    def create_signed_group(self, title: str, user_ids: Iterable[str]) -> ThreadInfo:
+        """Create an encrypted group with signed membership, if the cluster and this device support it."""
     def unverified_members(self, thread_id: str) -> list[str] | None:
         """Return the members of a signed group who receive no keys, or `None` for any other thread."""
     def approve_members(self, thread_id: str, user_ids: Iterable[str]) -> None:

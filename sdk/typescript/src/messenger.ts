@@ -22,7 +22,7 @@ import { searchMessages, type SearchMatches, type SearchOptions } from "./messag
 import { Seen } from "./realtime/seen.js";
 import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
-import { membershipOf, signingApi, type Membership } from "./signed-groups.js";
+import { membershipOf, SIGNED, signingApi, type Membership } from "./signed-groups.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
 import { tokensOf, type TokenSource } from "./token.js";
@@ -297,11 +297,11 @@ export class Messenger {
   }
 
   /**
-   * Creates a group with the given users. An encrypted one has signed membership if the cluster supports that and this device has the
-   * account key. Set `signed` to `false` if a program without keys, such as your backend, will add its members.
+   * Creates a group with the given users. With `signed`, an encrypted one has signed membership if the cluster supports that and this
+   * device has the account key. Members whom a program without keys adds, such as your backend, must then be approved.
    */
   async createGroup(title: string, userIds: readonly string[], options: ThreadOptions & { readonly signed?: boolean } = {}): Promise<Conversation> {
-    return this.#make({ type: "GROUP", title, participants: [...userIds], ...(options.signed === false && { membership_entry: null }) }, options);
+    return this.#make({ type: "GROUP", title, participants: [...userIds], ...(options.signed === true && SIGNED) }, options);
   }
 
   /** Checks an encrypted group's members against their signatures. */

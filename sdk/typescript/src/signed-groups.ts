@@ -3,7 +3,7 @@
  *
  * Owns: which requests are signed, and whether before or after they are sent.
  * Must not know: the format of an entry, or who may make a change.
- * Invariants: what is signed comes from the request, never from the server's response. The secret of an invite code is not sent.
+ * Invariants: signed users and limits come from the request, never from the response. The secret of an invite code is not sent.
  */
 import { freshKey, type Api, type Call, type RawAnswer } from "./api.js";
 import { EncryptionError, type Encryption, type MembershipAction, type SignedEntry } from "./encryption/types.js";
@@ -19,6 +19,8 @@ export interface Membership {
   readonly unverifiedAdmins: readonly string[];
   /** The members with a device of an earlier release, which shares its keys with unverified members too. */
   readonly outdated: readonly string[];
+  /** The members whose additions and links other members accept. */
+  readonly signers: readonly string[];
 }
 
 /** Compares the members that the server lists with those that the device has verified. */
@@ -34,9 +36,13 @@ export async function membershipOf(
     signed: Boolean(signed),
     unverified: members.filter(({ found }) => !found).map(({ id }) => id),
     unverifiedAdmins: members.filter(({ admin, found }) => admin && found?.isAdmin === false).map(({ id }) => id),
+    signers: members.filter(({ found }) => found?.canAdd).map(({ id }) => id),
     outdated: members.filter(({ found }) => found?.isOutdated).map(({ id }) => id),
   };
 }
+
+/** Marks the creation of a group as signed. The value is replaced before the request is sent. */
+export const SIGNED = { membership_entry: "" };
 
 export interface Signer {
   readonly api: Api;
@@ -117,10 +123,10 @@ async function sendWith(
 
 async function create({ api, encryption, publish }: Signer, call: Call): Promise<RawAnswer> {
   const body = bodyOf(call);
-  if (body.membership_entry === null) return sendWith(api, call, body, null, "id");
-  const isWanted = body.type === "GROUP" && body.encryption !== "server" && body.membership_entry === undefined;
+  if (body.membership_entry !== SIGNED.membership_entry) return api.answer(call);
+  const isWanted = body.type === "GROUP" && body.encryption !== "server";
   if (!isWanted || !encryption?.signNewGroup || !isUserList(body.participants) || !(await capabilitiesOf(api)).signed_groups) {
-    return api.answer(call);
+    return sendWith(api, call, body, null, "id");
   }
   if (!(await encryption.hasAccountKey?.())) await publish?.();
   return sendWith(api, call, body, await encryption.signNewGroup(call.key ?? freshKey(), body.participants), "id");
@@ -151,12 +157,13 @@ async function send(signer: Signer, call: Call): Promise<RawAnswer> {
   const response = await api.answer(call);
   if (response.status >= 300 || isAdding || isLeaving) return response;
   if (change) await encryption.signMembership(threadId, ...change);
-  if (route !== "POST invites" || body.requires_approval === true || !encryption.signInvite) return response;
+  if (route !== "POST invites" || !encryption.signInvite) return response;
 
   const invite = bodyOf(response);
   const limits = [Number(body.expires_in_seconds ?? 0), Number(body.max_uses ?? 0)] as const;
   const code = await encryption.signInvite(threadId, String(invite.id), String(invite.code), ...limits);
-  return { ...response, body: JSON.stringify({ ...invite, code }) };
+  // An admin signs the joins of a link that requires approval, so its secret is discarded.
+  return body.requires_approval === true ? response : { ...response, body: JSON.stringify({ ...invite, code }) };
 }
 
 /** The request of a user who is not a member is still sent, so that the caller receives the server's error. */

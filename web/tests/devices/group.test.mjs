@@ -53,7 +53,7 @@ test("all clients read each message once while members join and leave and a node
     program("newcomer", openEncryption),
     program("leaver", openEncryption),
   ]);
-  const { id } = await sdk.client.createGroup("Everyone", [await idOf(ann.page), "old", "leaver", "tom"]);
+  const { id } = await sdk.client.createGroup("Everyone", [await idOf(ann.page), "old", "leaver", "tom"], { signed: true });
   const chat = await terminal(all, "tom", "--thread", id);
   await until("the terminal has keys", async () => (await sdk.client.api.get("/v1/users/{user_id}/devices", { path: { user_id: "tom" } })).devices.some(({ has_keys }) => has_keys));
   await ann.page.getByRole("link", { name: "Everyone" }).click();

@@ -33,7 +33,7 @@ messenger_proto::wire_code! {
         8 => Revoke = "revoke",
         /// Adds the author, who signs with the key of an invite link.
         9 => Join = "join",
-        /// Replaces the author's account key.
+        /// Replaces the author's account key. An admin can also record another member's.
         10 => Rekey = "rekey",
     }
 }

@@ -42,6 +42,8 @@ pub struct SignedMember {
     pub user_id: UserId,
     /// Whether the member is an admin, and is not known to have lost the account key with which they were appointed.
     pub is_admin: bool,
+    /// Whether other members accept the additions and links that this member signs.
+    pub can_add: bool,
     /// Whether a known device of the member runs a release that shares its keys with unverified members.
     pub is_outdated: bool,
 }
@@ -165,14 +167,16 @@ impl<C: Caller> E2e<C> {
             self.meet_members(thread).await?;
         }
         let mut found = Vec::new();
-        for member in self.current_group(thread).await?.members {
+        let Group { members, is_open, .. } = self.current_group(thread).await?;
+        for member in members {
             let Some(user_id) = UserId::new(&member.user).ok().filter(|_| member.is_present) else { continue };
             let key = self.key_store.account_key_of(&user_id, true)?;
             let is_unknown = key.is_empty() && user_id != *self.key_store.user();
-            let is_admin = member.is_admin && !member.key.is_empty() && (is_unknown || key == member.key);
+            let has_key = !member.key.is_empty() && (is_unknown || key == member.key);
+            let (is_admin, can_add) = (has_key && member.is_admin, has_key && (member.is_admin || is_open));
             let peers = self.key_store.peers(&user_id)?;
             let is_outdated = peers.iter().any(|(_, peer)| !peer.gone && peer.features & SIGNED_GROUPS == 0);
-            found.push(SignedMember { user_id, is_admin, is_outdated });
+            found.push(SignedMember { user_id, is_admin, can_add, is_outdated });
         }
         Ok(Some(found))
     }

@@ -2,7 +2,7 @@
 //!
 //! Owns: the entries that this device writes, the account keys that they record, and the secret of an invite link.
 //! Must not know: the requests that change the server's list of members.
-//! Invariants: an addition is signed only for users whom the caller names or who are already verified. The secret of a link is
+//! Invariants: an addition is signed only for users whom the caller names. The secret of a link is
 //! neither stored nor sent. A restriction applies on this device even if the server rejects its entry.
 
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
@@ -48,19 +48,19 @@ fn next_change(group: &Group, action: Action, subject: &str, key: Bytes) -> Chan
 }
 
 impl KeyStore {
-    /// The account key of a user's current devices; empty if none is known. With `accepts_suspect`, a key that caused a warning is
-    /// returned if there is no other.
+    /// The account key of a user's current devices; empty if none is known or they differ. A key that caused a warning is returned
+    /// only with `accepts_suspect`.
     pub(super) fn account_key_of(&self, user: &UserId, accepts_suspect: bool) -> Result<Bytes, StoreError> {
         if user == self.user() {
             return self.account_key();
         }
-        let mut key = Bytes::new();
-        for (_, peer) in self.peers(user)? {
-            if !peer.gone && !peer.account_key.is_empty() && (!peer.is_suspect || (accepts_suspect && key.is_empty())) {
-                key = peer.account_key;
-            }
-        }
-        Ok(key)
+        let peers = self.peers(user)?;
+        let mut current = peers.iter().map(|(_, peer)| peer).filter(|peer| !peer.gone && !peer.account_key.is_empty());
+        let key = current.next().map(|peer| peer.account_key.clone()).unwrap_or_default();
+        // Only the first device with a new key causes a warning, and the server may have removed that device since.
+        let is_suspect = peers.iter().any(|(_, peer)| peer.is_suspect && peer.account_key == key);
+        let is_usable = current.all(|peer| peer.account_key == key) && (accepts_suspect || !is_suspect);
+        Ok(if is_usable { key } else { Bytes::new() })
     }
 
     /// Signs the first entry of a group with these members, or returns `None` if this device lacks the account key. `request_key` is
@@ -147,7 +147,9 @@ impl<C: Caller> E2e<C> {
             let Ok(user) = UserId::new(&member.user) else { continue };
             let key = self.key_store.account_key_of(&user, false)?;
             if action == Action::Open {
-                changes.push(next_change(&group, Action::Add, &member.user, key));
+                if !member.is_admin && member.key.is_empty() {
+                    changes.push(next_change(&group, Action::Rekey, &member.user, key));
+                }
             } else if member.is_admin {
                 return Ok(Vec::new());
             } else if changes.is_empty() {
@@ -179,8 +181,11 @@ impl<C: Caller> E2e<C> {
                 && let Ok(user) = UserId::new(subject)
             {
                 // The key is pinned like any other, so a substitute causes a warning and changes the safety number.
+                let before = self.key_store.account_key_of(&user, true)?;
                 Box::pin(self.find_out(&user)).await?;
-                key = self.key_store.account_key_of(&user, action == Action::Promote)?;
+                // A suspect key is signed only if its warning preceded the user's decision.
+                let was_reported = action == Action::Promote && before == self.key_store.account_key_of(&user, true)?;
+                key = self.key_store.account_key_of(&user, was_reported)?;
             }
             if let Err(at) = changes.binary_search_by(|change| change.subject.cmp(subject)) {
                 changes.insert(at, next_change(&group, action, subject, key));

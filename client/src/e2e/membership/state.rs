@@ -62,6 +62,8 @@ messenger_proto::wire_struct! {
         7 => rule_version: u64,
         /// The log is being read again from its start.
         8 => is_rereading: bool,
+        /// The log was read again at least once, so any later entry may be a replay.
+        9 => was_rewound: bool,
     }
 }
 
@@ -95,6 +97,7 @@ impl Group {
     /// Starts reading the log again, because the server no longer has the entries that were read. Their effects are kept.
     pub(super) fn rewind(&mut self) {
         (self.length, self.head, self.is_rereading) = (0, Bytes::new(), true);
+        self.was_rewound = true;
     }
 
     /// Reads the next entry. Returns `false` if it is a first entry that does not belong to this group. `own` is this device's
@@ -111,10 +114,19 @@ impl Group {
                 Some(_) => Authority::Member,
                 None => Authority::None,
             };
+            // A replayed grant must not become valid through a right that its author received afterward.
+            let floor = match self.member(author) {
+                Some(member) if self.was_rewound && entry.author != *own.0 => {
+                    member.version.max(if member.is_admin { 0 } else { self.rule_version })
+                }
+                _ => 0,
+            };
             for change in &body.changes {
                 if change.action == Action::Join {
                     self.join(author, &body.signer, change);
-                } else if is_first || body.previous == self.head {
+                } else if (is_first || body.previous == self.head)
+                    && (change.version > floor || change.action.restricts())
+                {
                     self.apply(author, authority, change);
                 }
             }
@@ -153,6 +165,12 @@ impl Group {
             Action::Invite | Action::Revoke => match self.links.iter().position(|it| it.invite.subject == *subject) {
                 Some(at) if action == Action::Revoke => self.links[at].invite.key.clear(),
                 None if self.links.len() < SUBJECTS_MAX => {
+                    if action == Action::Revoke {
+                        // The id came from the server, which may have falsified it to keep the real link valid.
+                        for link in &mut self.links {
+                            link.invite.key.clear();
+                        }
+                    }
                     self.links.push(Link { invite: change.clone(), creator: author.to_owned(), uses: 0 });
                 }
                 _ => {}
@@ -185,7 +203,10 @@ impl Group {
             member.key = change.key.clone();
         }
         member.user.clone_from(&change.subject);
-        member.version = member.version.max(change.version);
+        // A node can forge a departure, and the highest version would prevent the member's return.
+        if change.action != Action::Remove || authority != Authority::None {
+            member.version = member.version.max(change.version);
+        }
         self.members.insert(known.filter(|_| was_present).unwrap_or(self.members.len()), member);
     }
 

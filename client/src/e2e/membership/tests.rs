@@ -123,6 +123,28 @@ fn a_replayed_log_does_not_undo_a_removal() {
 }
 
 #[test]
+fn a_replayed_addition_gains_nothing_from_its_authors_later_rights() {
+    for grant in [Action::Promote, Action::Open] {
+        let mut log = Log::new();
+        assert!(!log.adds("ben", "eve"));
+        log.by("ann", grant, "ben");
+        log.group.rewind();
+        log.group.is_rereading = false;
+        for entry in log.entries.clone() {
+            log.read(entry);
+        }
+        assert!(!log.has("eve") && log.adds("ben", "cleo"));
+    }
+}
+
+#[test]
+fn a_forged_departure_can_be_undone() {
+    let mut log = Log::new();
+    log.signed("ben", "node", change(Action::Remove, "ben", u64::MAX));
+    assert!(!log.has("ben") && log.adds("ann", "ben"));
+}
+
+#[test]
 fn entries_after_an_omitted_one_are_skipped() {
     let (mut log, mut other) = (Log::new(), Log::new());
     log.by("ann", Action::Remove, "ben");
@@ -133,7 +155,8 @@ fn entries_after_an_omitted_one_are_skipped() {
 
 #[test]
 fn a_link_ends_with_its_limits_its_revocation_and_its_creators_role() {
-    let ends: [fn(&mut Log); 4] = [
+    let ends: [fn(&mut Log); 5] = [
+        |log| log.by("ann", Action::Revoke, "false id"),
         |log| assert!(log.joins("dan", "link")),
         |log| log.group.end_links(4_000_000),
         |log| log.by("ann", Action::Revoke, "link"),

@@ -2,7 +2,7 @@
 //!
 //! Owns: which requests are signed, and whether before or after they are sent.
 //! Must not know: the format of an entry.
-//! Invariants: what is signed comes from the request, never from the server's response. The secret of an invite code is not sent.
+//! Invariants: signed users and limits come from the request, never from the response. The secret of an invite code is not sent.
 
 use crate::e2e::{MembershipAction as Action, SignedEntry, SignedMember};
 use crate::messenger::{Messenger, Result, unblocked};
@@ -44,15 +44,16 @@ impl Messenger {
         Ok(unblocked(Box::pin(self.e2e().sign_membership(thread, action, subjects))).await?)
     }
 
-    /// Creates a group. An encrypted one is signed if the cluster supports that and this device has the account key.
+    /// Creates a group. With `is_signed`, an encrypted one is signed if the cluster supports that and this device has the account key.
     pub(in crate::messenger) async fn new_group(
         &self,
         title: &str,
         members: &[UserId],
         encryption: Encryption,
+        is_signed: bool,
     ) -> Result<ThreadInfo> {
         let new = NewThread::group(Some(title.to_owned()), members);
-        if encryption == Encryption::E2e && self.rest().capabilities().await?.signed_groups {
+        if is_signed && encryption == Encryption::E2e && self.rest().capabilities().await?.signed_groups {
             if !self.key_store().has_account_key()? {
                 // A user's first device creates the account key when it publishes its keys.
                 self.inner.start_upkeep();
@@ -66,6 +67,17 @@ impl Messenger {
             }
         }
         Ok(self.rest().create_thread_as(&new, encryption, &fresh_key()).await?)
+    }
+
+    /// Creates an encrypted group whose members share keys only with users whom an authorized member added. The group is unsigned if
+    /// the cluster does not support that or this device lacks the account key; see [`ThreadId::is_signed_group`].
+    ///
+    /// # Errors
+    /// As [`Messenger::create_group`].
+    pub async fn create_signed_group(&self, title: &str, members: &[UserId]) -> Result<ThreadInfo> {
+        self.ensure_open()?;
+        let created = Box::pin(self.new_group(title, members, Encryption::E2e, true)).await?;
+        self.accept_created(created.thread, Encryption::E2e, members).await
     }
 
     /// Sends a request, and signs the change that it makes to a signed group.
@@ -86,7 +98,7 @@ impl Messenger {
         };
         let send = self.unsigned_request(method, path, body);
         let Some(thread) = thread.filter(|thread| thread.is_signed_group()) else { return send.await };
-        if verb == "POST" && matches!(route, ["invites"]) && given["requires_approval"] != true {
+        if verb == "POST" && matches!(route, ["invites"]) {
             return self.with_secret(thread, given, send.await?).await;
         }
         let Some((action, mut subjects)) = change_of(&verb, route, given) else { return send.await };
@@ -111,7 +123,10 @@ impl Messenger {
         let named = (invite["id"].as_str().unwrap_or_default(), invite["code"].as_str().unwrap_or_default());
         let signing = self.e2e().sign_invite(thread, named, limit("expires_in_seconds"), limit("max_uses"));
         let code = unblocked(Box::pin(signing)).await?;
-        invite["code"] = json!(code);
+        // An admin signs the joins of a link that requires approval, so its secret is discarded.
+        if limits["requires_approval"] != true {
+            invite["code"] = json!(code);
+        }
         Ok(invite)
     }
 

@@ -38,7 +38,8 @@ pub struct InviteCode {
 impl InviteCode {
     fn parse(text: &str) -> Result<Self, Refusal> {
         let parsed = || {
-            let bytes = URL_SAFE_NO_PAD.decode(text.strip_prefix(CODE_PREFIX)?).ok()?;
+            // Earlier clients also send the secret that follows the code of a signed group.
+            let bytes = URL_SAFE_NO_PAD.decode(text.strip_prefix(CODE_PREFIX)?.split('.').next()?).ok()?;
             let (thread, random) = bytes.split_first_chunk::<16>()?;
             Some(Self { thread: ThreadId(*thread), random: random.try_into().ok()? })
         };

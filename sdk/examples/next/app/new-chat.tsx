@@ -11,7 +11,7 @@ export function NewChat({ contacts, onCreated }: { contacts: readonly User[]; on
     const readable = form.get("privacy") === "readable";
     try {
       const { thread } = title
-        ? await chat.call("group", { key: crypto.randomUUID(), title, members: [user], readable })
+        ? await chat.call("group", { key: crypto.randomUUID(), title, members: [user], readable, signed: true })
         : await chat.call("direct", { user, readable });
       dialog.current?.close();
       onCreated(thread);

@@ -73,7 +73,7 @@ function ReviewList({ thread }: ThreadProps): ReactElement {
   return (
     <div className="stack">
       <p>{words.reviewHint}</p>
-      <p className="quiet small">{may(thread, me, "add_members") && !users.includes(me) ? words.forEveryone : words.forYou}</p>
+      <p className="quiet small">{membership.signers.includes(me) ? words.forEveryone : words.forYou}</p>
       {others.map((user) => (
         <div key={user} className="stack" role="group" aria-label={nameOf(user)}>
           <p>
@@ -150,10 +150,11 @@ function summaryOf(ui: Ui, { signed, outdated }: Membership): string {
 /** The state of the protection, for a list of members. */
 export function MembershipStatus({ thread, membership }: ThreadProps & { membership: Membership }): ReactElement {
   const ui = useUi();
-  const { unverified, unverifiedAdmins } = membership;
+  const { signed, signers, unverified, unverifiedAdmins } = membership;
+  const cannotSign = signed && may(thread, ui.me, "add_members") && !signers.includes(ui.me ?? "");
   return (
     <p className="quiet small" role="note">
-      {summaryOf(ui, membership)} {unverifiedAdmins.includes(ui.me ?? "") && stringsOf(ui.t, catalogue).cannotSign}{" "}
+      {summaryOf(ui, membership)} {cannotSign && stringsOf(ui.t, catalogue).cannotSign}{" "}
       {[...unverified, ...unverifiedAdmins].some((user) => user !== ui.me) && <ReviewButton thread={thread} />}
     </p>
   );

@@ -186,6 +186,8 @@ export interface SignedMember {
   readonly userId: string;
   /** Whether the member is an admin, and is not known to have lost the account key with which they were appointed. */
   readonly isAdmin: boolean;
+  /** Whether other members accept the additions and links that this member signs. */
+  readonly canAdd: boolean;
   /** Whether a known device of the member runs a release that does not verify members. */
   readonly isOutdated: boolean;
 }

@@ -194,6 +194,6 @@ for (const hasList of [true, false]) {
 void test("a member whom the node adds to a new unsigned group is reported before the first message", async (context) => {
   const [ann, ben, eve] = await users(context, "ann", "ben", "eve");
   ann.node.intercept = ({ body }, forward) => forward({ ...(body as object), participants: [ben.userId, eve.userId] });
-  const { id: threadId } = await ann.messenger.createGroup("Test", [ben.userId], { signed: false });
+  const { id: threadId } = await ann.messenger.createGroup("Test", [ben.userId]);
   assert.deepEqual(await reportedBeforeSend(ann, threadId), [{ type: "recipient_added", userId: eve.userId, threadId }]);
 });

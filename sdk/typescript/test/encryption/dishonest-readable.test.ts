@@ -90,7 +90,7 @@ void test("a thread of the other kind than requested is an error", async (contex
   const [ann, ben] = await readableUsers(context, "ann", "ben");
   ann.node.intercept = (request, forward) => forward({ ...(request.body as object), ...READABLE });
   await assert.rejects(ann.messenger.open(ben.userId), MISMATCH);
-  await assert.rejects(ann.messenger.createGroup("Secret", [ben.userId], { signed: false }), MISMATCH);
+  await assert.rejects(ann.messenger.createGroup("Secret", [ben.userId]), MISMATCH);
 
   ann.node.intercept = undefined;
   const encrypted = await (await ann.messenger.open(ben.userId)).get();

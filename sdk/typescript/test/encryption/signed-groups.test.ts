@@ -28,7 +28,7 @@ async function reaches(sender: TestDevice, id: string, reader: TestDevice): Prom
 
 void test("a member whom the node adds reads an unsigned group, but no message, edit or resend of a signed one", async (context) => {
   const [ann, ben, eve] = await users(context, "ann", "ben", "eve");
-  const [id, unsigned] = [await ann.group(ben), await ann.messenger.createGroup("Test", [ben.userId], { signed: false })];
+  const [id, unsigned] = [await ann.group(ben), await ann.messenger.createGroup("Test", [ben.userId])];
   await addUnsigned(ann, unsigned.id, eve);
   assert.deepEqual([await reaches(ben, unsigned.id, eve), (await ben.messenger.membership(unsigned.id)).signed], [true, false]);
 
@@ -82,7 +82,7 @@ void test("the node can neither drop the signature of a new group nor extend its
   await assert.rejects(ann.group(ben), INVALID);
   change({ participants: [ben.userId, eve.userId] });
   const create = (): Promise<Thread> =>
-    ann.messenger.api.post("/v1/threads", { key: ann.userId, body: { type: "GROUP", participants: [ben.userId] } });
+    ann.messenger.api.post("/v1/threads", { key: ann.userId, body: { type: "GROUP", participants: [ben.userId], membership_entry: "" } });
   const { id } = await create();
   assert.equal((await create()).id, id, "a retry returns the same group");
   assert.equal(await reaches(ben, id, eve), false);
@@ -136,7 +136,9 @@ void test("roles, the rule for adding, requests to join and a key reset leave no
   await new Invites(fay.messenger.api).accept((await invites.create(id, { requires_approval: true })).code);
   await invites.approve(id, fay.userId);
   await late.encryption.publish();
-  assert.deepEqual(await late.messenger.membership(id), { signed: true, unverified: [], unverifiedAdmins: [], outdated: [] });
+  const { signers, ...state } = await late.messenger.membership(id);
+  assert.ok(signers.includes(dan.userId) && !signers.includes(late.userId));
+  assert.deepEqual(state, { signed: true, unverified: [], unverifiedAdmins: [], outdated: [] });
   assert.equal(await reaches(fay, id, late), true);
 });
 

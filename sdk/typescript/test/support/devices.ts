@@ -127,9 +127,9 @@ export class TestDevice {
     return find() ?? assert.fail();
   }
 
-  /** Creates a group with the users of these devices, and returns its id. */
+  /** Creates a signed group with the users of these devices, and returns its id. */
   async group(...others: readonly TestDevice[]): Promise<string> {
-    return (await this.messenger.createGroup("Test", others.map(({ userId }) => userId))).id;
+    return (await this.messenger.createGroup("Test", others.map(({ userId }) => userId), { signed: true })).id;
   }
 
   send(threadId: string, text: string): Promise<KeptMessage> {

@@ -2,7 +2,6 @@
 
 use super::{World, event, say};
 use messenger_client::messenger::{Event, Messenger};
-use messenger_client::readable::Encryption;
 use serde_json::json;
 
 async fn reads(client: &Messenger, text: &str) {
@@ -13,7 +12,7 @@ async fn reads(client: &Messenger, text: &str) {
 async fn a_link_and_the_next_admin_add_readers_but_a_plain_request_does_not() {
     let world = World::new();
     let ((ann, ben), (cleo, eve)) = (world.pair().await, world.pair().await);
-    let thread = ann.create_group("signed", &[ben.user_id().clone()], Encryption::E2e).await.unwrap().thread.id;
+    let thread = ann.create_signed_group("signed", &[ben.user_id().clone()]).await.unwrap().thread.id;
     let invite = ann.request("POST", &format!("/v1/threads/{thread}/invites"), Some(&json!({}))).await.unwrap();
     cleo.request("POST", "/v1/invites/accept", Some(&json!({"code": invite["code"]}))).await.unwrap();
     let added = [eve.user_id().clone()];

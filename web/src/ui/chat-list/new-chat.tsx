@@ -65,7 +65,7 @@ function NewGroup({ first }: { first: Kind }): JSX.Element {
   const create = async (): Promise<void> => {
     setBusy(true);
     try {
-      const { thread } = await call("group", { key: key.current + kind, title: title.trim(), members: [...chosen], readable: kind === "server" });
+      const { thread } = await call("group", { key: key.current + kind, title: title.trim(), members: [...chosen], signed: true, readable: kind === "server" });
       closeDialogs();
       go({ page: "thread", thread });
     } catch (error) {

@@ -8,7 +8,7 @@
 import { MessengerError } from "../../errors.js";
 import type { UserPage } from "../../index.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
-import { membershipOf, signingApi } from "../../signed-groups.js";
+import { membershipOf, SIGNED, signingApi } from "../../signed-groups.js";
 import type { FoundPerson } from "../model.js";
 import { RESET_KEYS } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
@@ -73,7 +73,7 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     },
     async group({ key, title, members, readable, signed }) {
       if (!readable) engine.requireEncryption();
-      const wire = await api.post("/v1/threads", { key, body: { type: "GROUP", participants: members, title, ...kindOf(readable), ...(signed === false && { membership_entry: null }) } });
+      const wire = await api.post("/v1/threads", { key, body: { type: "GROUP", participants: members, title, ...kindOf(readable), ...(signed === true && SIGNED) } });
       if (!readable) engine.sawEncrypted(wire.id);
       // The invited members come first, so that anyone else in the response is shown as added.
       const participants = wire.participants.filter(({ user_id }) => user_id === user || members.includes(user_id));

@@ -24,6 +24,9 @@ class Threads internal constructor(private val client: Client) {
     /** Adds users to a group or channel. */
     suspend fun addMembers(threadId: String, userIds: List<String>): Unit = native { client.addMembers(threadId, userIds) }
 
+    /** Creates an encrypted group with signed membership, if the cluster and this device support it. */
+    suspend fun createSignedGroup(title: String, members: List<String>): ThreadInfo = native { client.createSignedGroup(title, members) }
+
     /** The members of a signed group who receive no keys, or `null` for any other thread. */
     suspend fun unverifiedMembers(threadId: String): List<String>? = native { client.unverifiedMembers(threadId) }
 
