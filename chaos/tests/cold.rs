@@ -142,6 +142,7 @@ async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
         wait::until("a request fails", wait::PATIENCE, || bucket.faults().remove("down"));
         // This also empties the caches.
         cluster.restart_all();
+        cluster.wait_for_each_preferred_leader();
         let (thread, message) = idle.threads.last().expect("there are threads");
         idle.device.send(thread, "sends need no bucket").await;
         idle.device.delete(&format!("/v1/messages/{message}")).await.expect_problem(503, "storage_unavailable");

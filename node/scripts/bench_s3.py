@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import http.client
 import json
 import os
 import pathlib
@@ -48,6 +49,11 @@ def bucket(directory: pathlib.Path, port: int) -> Iterator[Bucket]:
         wait("starting SeaweedFS", lambda: listens(port), 90)
         shell = [weed, "shell", f"-master=127.0.0.1:{port + 1}"]
         subprocess.run(shell, input=f"s3.bucket.create -name {BUCKET}\n", capture_output=True, text=True, check=True, timeout=60)
+        # The first write allocates volumes, which can take longer than a starting node waits.
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port + 3, timeout=60)) as filer:
+            filer.request("PUT", f"/buckets/{BUCKET}/first-write", b"x")
+            if (status := filer.getresponse().status) != 201:
+                raise BenchError(f"SeaweedFS rejected a write with status {status}")
         environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
         environment |= {"AWS_ACCESS_KEY_ID": "bench", "AWS_SECRET_ACCESS_KEY": secret, "AWS_REGION": "us-east-1"}
         environment |= {"AWS_ENDPOINT": f"http://127.0.0.1:{port}", "AWS_ALLOW_HTTP": "true"}
