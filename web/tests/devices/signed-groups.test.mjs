@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { composer, idOf, message, programOf, signUp, stage, test } from "../harness.mjs";
 import { look, PHONE } from "../support/look.mjs";
-import { absent, button, closeDialogs, createLink, details, dialog, openChat, post } from "../support/team.mjs";
+import { absent, button, closeDialogs, confirm, createLink, details, dialog, memberMenu, openChat, post } from "../support/team.mjs";
 
 const all = stage();
 
@@ -38,10 +38,11 @@ test("a link admits a reader while the admin is offline, and an unsigned additio
   await composer(ann.page).waitFor();
   const asAnn = await programOf(all, ann);
   const [participants, eveId] = [`/v1/threads/${address.split("/t/")[1]}/participants`, await idOf(eve.page)];
-  await asAnn("DELETE", `${participants}/${eveId}`);
-  await post(ben.page, "Without Eve");
-  await message(ann.page, "Without Eve").waitFor();
   await (await details(ann.page)).getByText("Membership is signed").waitFor();
+  await memberMenu(ann.page, eve.name, "Remove");
+  const signed = ann.page.waitForResponse((response) => response.url().endsWith("/membership-log"));
+  await confirm(ann.page, "Remove");
+  await signed;
   await closeDialogs(ann.page);
   await asAnn("POST", participants, { user_ids: [eveId] });
   const warning = ben.page.getByText(/Added without verification: .?Eve Long/);

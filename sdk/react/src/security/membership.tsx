@@ -124,7 +124,7 @@ export function MembershipWarning({ thread }: ThreadProps): ReactElement | null 
   const others = users.filter((user) => user !== ui.me);
   return (
     <div className="warning account" role="alert">
-      <Icon name="shield" />
+      <Icon name="alert" />
       <span className="grow small">
         {membership === null ? words.invalid : others.length < users.length ? words.youAreUnverified : words.warning(namesOf(ui, others))}
       </span>

@@ -61,9 +61,9 @@ function MemberRow({ thread, member, isUnverified, onChange }: { thread: Thread;
       <Avatar id={member.id} name={name} size="m" here={!isOwn && !thread.channel} />
       <span class="lines">
         <span class="named"><span class="named name"><AuthorName user={member.id} /></span>{isOwn && <span class="quiet"> · {t().you}</span>}</span>
-        {isUnverified && <UnverifiedLabel />}
         {about && <bdi class="clip quiet small">{about}</bdi>}
       </span>
+      {isUnverified && <UnverifiedLabel />}
       {member.admin && <span class="badge">{td().admin}</span>}
       {(!isOwn || isAdminOf(thread)) && <IconButton icon="more" label={`${t().more}: ${name}`} onClick={(event) => openMenu(event, menuOf(thread, member, onChange))} />}
     </li>
