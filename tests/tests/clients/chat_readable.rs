@@ -261,11 +261,15 @@ async fn a_server_cannot_make_an_encrypted_chat_send_or_show_plain_text() {
         assert!(!succeeded && shown.contains("this conversation is end-to-end encrypted"), "{shown}");
     }
     // A new device has seen nothing, and does not fall back to plain text.
-    let targets =
-        [&["--with", &ben][..], &["--thread", &direct], &["--group", "team"], &["--group", "new", "--with", &ben]];
-    for target in targets {
+    cluster.device(1, &ann, "curl").group("unsigned", &[&ben]).await;
+    for target in [&["--with", &ben][..], &["--thread", &direct], &["--group", "unsigned"]] {
         let (succeeded, shown) = piped(&cluster, proxy.address, (&ann, "new"), target, &input);
         assert!(!succeeded && !shown.contains(READABLE), "{shown}");
+    }
+    // The id of a signed group proves that it is encrypted.
+    for target in [&["--group", "team"][..], &["--group", "new", "--with", &ben]] {
+        let (succeeded, shown) = piped(&cluster, proxy.address, (&ann, "new"), target, &input);
+        assert!(succeeded && shown.contains(ENCRYPTED) && !shown.contains(READABLE), "{shown}");
     }
     his.sees_at_the_end(&format!("{ann}: {canary} text"));
     his.sees("[1] file.txt");
