@@ -94,11 +94,12 @@ test-stalls: build ## test real nodes while one is paused or partitioned, and on
 	  -- stalls:: --nocapture --test-threads=1
 
 test-large: setup ## test relays, operations and deletions in a simulated cluster of 12 nodes
-	@$(SLOW_TESTS) --package messenger-chaos -- large:: --include-ignored
+	@$(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine -- large::
 
 test-cold: build ## test cold history while leaders die, shards split and an S3 server fails
 	@.ci/servers
-	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos -- cold:: --include-ignored --test-threads=1
+	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
+	  -- cold:: --test-threads=1
 
 lint: setup ## check formatting, lints, types, links, licences and security advisories
 	@.ci/test 'lint-*'

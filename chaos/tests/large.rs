@@ -14,13 +14,13 @@ fn metadata_reaches_every_node_despite_failed_relays_and_a_leader_change() {
 }
 
 #[test]
-#[ignore = "simulates several minutes; run by `make test-large`"]
+#[cfg(feature = "idle-machine")]
 fn an_upgraded_cluster_splits_grows_shrinks_and_replaces_nodes() {
     passes(Scenario::Operations);
 }
 
 #[test]
-#[ignore = "simulates several minutes; run by `make test-large`"]
+#[cfg(feature = "idle-machine")]
 fn a_deletion_notifies_only_the_holders_and_applies_on_every_node() {
     passes(Scenario::Deletions);
 }
