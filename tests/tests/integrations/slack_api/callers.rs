@@ -60,7 +60,15 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
         key("scim"),
     ];
     for token in &others {
-        for method in ["auth.test", "users.lookupByEmail", "usergroups.list", "usergroups.users.list"] {
+        for method in [
+            "auth.test",
+            "users.lookupByEmail",
+            "usergroups.list",
+            "usergroups.users.list",
+            "views.publish",
+            "assistant.threads.setTitle",
+            "assistant.threads.setSuggestedPrompts",
+        ] {
             assert_eq!(app.call_with(token, method, &json!({})).await.expect(200)["error"], "invalid_auth");
         }
     }
