@@ -91,6 +91,8 @@ pub struct Options {
     pub reports_activity: bool,
     /// Whether an encrypted group that `open_thread` creates has signed membership. Default: `false`.
     pub opens_signed_groups: bool,
+    /// Whether linking uses a code of 14 digits and skips the confirmation, if the other device supports that. Default: `false`.
+    pub links_with_receipt: bool,
 }
 
 impl Options {
@@ -109,6 +111,7 @@ impl Options {
             send_over_socket: true,
             reports_activity: false,
             opens_signed_groups: false,
+            links_with_receipt: false,
         }
     }
 

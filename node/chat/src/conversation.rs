@@ -127,6 +127,7 @@ pub(super) async fn converse(config: ChatConfig, console: impl FnOnce(&str) -> C
     options.send_stored = false;
     options.reports_activity = true;
     options.opens_signed_groups = true;
+    options.links_with_receipt = true;
     let messenger = Messenger::open(options, config.token.clone(), config.user.clone(), config.device.clone()).await?;
     let talk = async {
         let opened = messenger.open_thread(&config.target, config.encryption).await?;

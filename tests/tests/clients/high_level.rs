@@ -339,8 +339,7 @@ async fn a_linked_device_receives_the_history_and_keeps_the_safety_number() {
         let (shown, asked) = within(async { tokio::join!(new.next(), old.next()) }).await;
         let (Ok(LinkStep::ShowCode(shown)), Ok(LinkStep::EnterCode)) = (shown, asked) else { panic!("no code") };
         assert_eq!(code(new.confirm(true).await), "invalid_argument");
-        // Without the receipt that follows the first eight digits, the new device asks for confirmation.
-        assert_eq!(old.enter_code(if is_correct { &shown[..9] } else { "1" }).await.unwrap(), is_correct);
+        assert_eq!(old.enter_code(if is_correct { &shown } else { "1" }).await.unwrap(), is_correct);
         let step = within(new.next()).await.unwrap();
         assert_eq!(step, if is_correct { LinkStep::Confirm } else { LinkStep::Refused });
         if is_correct {

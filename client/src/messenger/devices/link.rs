@@ -35,7 +35,7 @@ pub enum LinkStep {
     /// Ask for the code that the other device displays, and call [`Link::enter_code`].
     EnterCode,
     /// Ask whether the other device reported that the code matches, and call [`Link::confirm`]. Never confirm automatically: the
-    /// server could respond in place of the other device. This step is skipped if the other device proves that it accepted the code.
+    /// server could respond in place of the other device. `Options::links_with_receipt` can make this step unnecessary.
     Confirm,
     /// The link is complete. Pass the key to [`Messenger::restore_backup`].
     Received(RecoveryKey),
@@ -89,24 +89,39 @@ async fn waiting_device(e2e: &E2eClient, until: Instant) -> Result<Option<Device
     Ok(device)
 }
 
+async fn offer(messenger: &Messenger, device: DeviceId) -> Result<Offering, E2eError> {
+    let e2e = messenger.e2e();
+    if messenger.options().links_with_receipt {
+        e2e.offer_with_receipt(device).await
+    } else {
+        e2e.offer_key(device).await
+    }
+}
+
 impl Phase {
-    async fn begin(e2e: &E2eClient, until: Instant) -> Result<Self, E2eError> {
+    async fn begin(messenger: &Messenger, until: Instant) -> Result<Self, E2eError> {
+        let e2e = messenger.e2e();
         Ok(match waiting_device(e2e, until).await? {
             Some(device) => {
-                Self::Offering { offering: Box::new(e2e.offer_with_receipt(device).await?), is_code_shown: false }
+                Self::Offering { offering: Box::new(offer(messenger, device).await?), is_code_shown: false }
             }
             None => Self::Asking { asking: Box::new(e2e.ask_with_receipt().await?), receipt: None },
         })
     }
 
     /// Checks once what the other device has done.
-    async fn poll(&mut self, e2e: &E2eClient, until: Instant) -> Result<Option<LinkStep>, E2eError> {
+    async fn poll(&mut self, messenger: &Messenger, until: Instant) -> Result<Option<LinkStep>, E2eError> {
+        let e2e = messenger.e2e();
         match self {
             Self::Asking { asking, receipt } => match e2e.asked(asking).await? {
                 Asked::Received(key) => Ok(Some(LinkStep::Received(key))),
                 Asked::Code(_) if matches!(e2e.is_refused(asking).await, Ok(true)) => Ok(Some(LinkStep::Refused)),
                 Asked::Code(code) if receipt.is_none() => {
-                    let (code, expected) = e2e.code_with_receipt(code).await?;
+                    let (code, expected) = if messenger.options().links_with_receipt {
+                        e2e.code_with_receipt(code).await?
+                    } else {
+                        (code, Receipt::default())
+                    };
                     *receipt = Some(expected);
                     Ok(Some(LinkStep::ShowCode(code)))
                 }
@@ -119,7 +134,7 @@ impl Phase {
                 Asked::Waiting => {
                     // Both devices may have sent a request. The one with more messages responds.
                     if let Ok(Some(device)) = waiting_device(e2e, until).await
-                        && let Ok(offering) = e2e.offer_with_receipt(device).await
+                        && let Ok(offering) = offer(messenger, device).await
                     {
                         *self = Self::Offering { offering: Box::new(offering), is_code_shown: false };
                     }
@@ -146,7 +161,7 @@ impl Link {
         }
         let step = loop {
             self.messenger.ensure_open()?;
-            match unblocked(Box::pin(self.phase.poll(self.messenger.e2e(), self.until))).await {
+            match unblocked(Box::pin(self.phase.poll(&self.messenger, self.until))).await {
                 Ok(Some(step)) => break Ok(step),
                 Err(error) if !error.passes() => break Err(error.into()),
                 _ if Instant::now() >= self.until => break Ok(LinkStep::TimedOut),
@@ -215,7 +230,7 @@ impl Messenger {
     pub async fn link(&self) -> Result<Link> {
         self.ensure_open()?;
         let until = Instant::now() + WITHIN;
-        let phase = unblocked(Box::pin(Phase::begin(self.e2e(), until))).await?;
+        let phase = unblocked(Box::pin(Phase::begin(self, until))).await?;
         Ok(Link { messenger: self.clone(), phase, until })
     }
 

@@ -150,8 +150,7 @@ class FeaturesTest {
         }
 
         val link = phone.security.link()
-        // Without the last six digits, which are the receipt, the new device asks for confirmation.
-        code.complete(assertIs<LinkStep.ShowCode>(link.next()).code.take(9))
+        code.complete(assertIs<LinkStep.ShowCode>(link.next()).code)
         assertTrue(matched.await())
         assertEquals(LinkStep.Confirm, link.next())
         assertEquals(Confirmation.ACCEPTED, link.confirm(true))
