@@ -4,7 +4,7 @@ use crate::api::surface::rows::get_with;
 use crate::api::surface::scene::{Scene, ids_of, online, post};
 use http::Method;
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
-use messenger_tests::device::{Device, text, unique};
+use messenger_tests::device::{Device, base64, text, unique};
 use messenger_tests::http::Answer;
 use messenger_tests::socket::Socket;
 use serde_json::{Value, json};
@@ -25,9 +25,16 @@ pub async fn all(scene: &Scene) {
 }
 
 async fn membership_log(scene: &Scene, ann: &Device, bob: &Device, unsigned: &str) {
-    let new = |kind: &str| json!({"type": kind, "participants": [bob.user], "membership_entry": "AAAA"});
+    let new =
+        |kind: &str| json!({"type": kind, "participants": [bob.user], "membership_entry": base64(&unique("entry"))});
     post(ann, "/v1/threads", &new("1_TO_1")).await.expect_problem(400, "invalid_request");
-    let thread = format!("/v1/threads/{}", text(&post(ann, "/v1/threads", &new("GROUP")).await.expect(201), "id"));
+    // The first entry determines the group's id, and therefore its shard.
+    let thread = loop {
+        let id = text(&post(ann, "/v1/threads", &new("GROUP")).await.expect(201), "id");
+        if scene.is_thread_there(&id) {
+            break format!("/v1/threads/{id}");
+        }
+    };
     let (log, devices) = (format!("{thread}/membership-log"), format!("{thread}/devices"));
     let large = "AAAA".repeat(10_000);
     let entry = |position: u32| json!({"position": position, "entry": large});
