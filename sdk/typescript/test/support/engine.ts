@@ -23,7 +23,7 @@ interface Script {
 export const inMemory = (): Databases => databasesIn(memoryStorage());
 
 /** Returns the device `phone` of the user `me`. It is closed after the test. */
-export function engineOf({ api, answer, encryption, databases = inMemory(), push = () => undefined }: Script): Engine {
+export function engineOf({ api = {}, answer, encryption, databases = inMemory(), push = () => undefined }: Script): Engine {
   const access = {
     userId: "me",
     deviceId: "phone",
