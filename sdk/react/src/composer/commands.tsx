@@ -5,7 +5,7 @@
 import type { Command } from "messenger-sdk/chat";
 import { useEffect, useId, useState, type ReactElement } from "react";
 import { extensionsOf } from "../attention/extensions.js";
-import { shortcutItems } from "../conversation/apps.js";
+import { shortcutItems } from "../conversation/shortcuts.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";

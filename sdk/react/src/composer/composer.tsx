@@ -1,13 +1,13 @@
 // Where messages are written.
 
 import { mentionsOf } from "messenger-sdk";
-import { may, rejectionOf, type FileToSend, type Message } from "messenger-sdk/chat";
+import { may, rejectionOf, slowModeOf, type FileToSend, type Message } from "messenger-sdk/chat";
 import { endsInFence } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
 import { extensionsOf } from "../attention/extensions.js";
 import { extrasChunk, filesChunk } from "../chunks.js";
-import { shortcutItems, useApp } from "../conversation/apps.js";
+import { useApp } from "../conversation/apps.js";
 import { guardUnload, paneOf, panesOf, stepFocus, useComposerMode } from "../conversation/pane.js";
 import { pickEmoji } from "../emoji/pick-emoji.js";
 import { useStore } from "../hooks/store.js";
@@ -21,8 +21,7 @@ import type { MenuEvent } from "../shared/overlays.js";
 import { replaceable } from "../shared/parts.js";
 import { preview } from "../text/preview.js";
 import { useDrop } from "./drop.js";
-import { usePollItems } from "./poll-item.js";
-import { SlowMode } from "./slow-mode.js";
+import { useHasPolls } from "./polls.js";
 import { useText } from "./text.js";
 import { useTyped } from "./typed.js";
 
@@ -66,7 +65,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   const isCommand = !isEdit && text.startsWith("/");
   const mayComplete = /(?:^|[\s(])(?:#|:[\w+-])/.test(typed);
   const mayMention = AT.test(typed);
-  const extras = useLazy(extrasChunk, isCommand || mayComplete || mayMention);
+  const extras = useLazy(extrasChunk, isCommand || mayComplete || mayMention || slowModeOf(thread, me) > 0);
   /** The text that was last sent, saved as an edit or scheduled. */
   const [sent, setSent] = useState("");
 
@@ -114,11 +113,11 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   const isDropping = useDrop(pane, choose);
 
   useApp(thread);
-  const pollItems = usePollItems(thread, root);
+  const hasPolls = useHasPolls(thread);
   /** The menu is positioned from a click event, so the click is repeated once its code is loaded. */
   const attach = (event: MenuEvent): void => {
     const button = event.currentTarget as HTMLElement;
-    if (filesChunk.loaded) filesChunk.loaded.openAttachMenu(ui, event, pane, [...pollItems, ...shortcutItems(ui, thread)]);
+    if (filesChunk.loaded) filesChunk.loaded.openAttachMenu(ui, event, { pane, thread, root, hasPolls });
     else withLazy(filesChunk, () => button.click(), fail);
   };
 
@@ -319,7 +318,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
           t.kinds.e2e
         )}
       </p>
-      {!isEdit && <SlowMode thread={thread} />}
+      {!isEdit && extras && <extras.SlowMode thread={thread} />}
       {isDropping && <div className="drop">{t.dropHere}</div>}
       {hasFiles && loaded && <loaded.Tray pane={pane} />}
       {isRecording && loaded && <loaded.Recorder pane={pane} onDone={(file) => post("", [file])} />}

@@ -1,6 +1,6 @@
-// One hook for each store, except those of messages.
+// One hook for each store, except those of messages, profiles and presence.
 
-import { statusOf, type Connection, type Person, type Presence, type Thread, type UserStatus } from "messenger-sdk/chat";
+import { statusOf, type Connection, type Person, type Thread, type UserStatus } from "messenger-sdk/chat";
 import { useEffect, useMemo, useState } from "react";
 import { useChat } from "./provider.js";
 import { useStore } from "./store.js";
@@ -33,23 +33,6 @@ export function useTyping(id: string): readonly string[] {
   const chat = useChat();
   const users = useStore(chat.typing, (typing) => typing.get(id));
   return useMemo(() => [...(users?.keys() ?? [])].filter((user) => user !== chat.me.peek()?.id), [chat, users]);
-}
-
-/** Requests a user's presence. Returns `undefined` while it is unknown, or if the user hides it. */
-export function usePresence(user: string | null | undefined): Presence | undefined {
-  const chat = useChat();
-  const isOnline = useConnection() === "online";
-  useEffect(() => void (user && isOnline && chat.call("presence", { user }).catch(() => undefined)), [chat, user, isOnline]);
-  return useStore(chat.presence, (presence) => presence.get(user ?? ""));
-}
-
-/** Returns a user's profile, and requests it if it is unknown. */
-export function usePerson(user: string | null | undefined): Person | undefined {
-  const chat = useChat();
-  const person = useStore(chat.people, (people) => people.get(user ?? ""));
-  const isWanted = useConnection() === "online" && !person;
-  useEffect(() => void (user && isWanted && chat.call("wantPeople", { users: [user] }).catch(() => undefined)), [chat, user, isWanted]);
-  return person;
 }
 
 /** Returns the status of a known user, and `null` once it expires. */

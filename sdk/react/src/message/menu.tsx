@@ -5,7 +5,7 @@ import { channelsToTyped, linkTo, toTyped } from "messenger-sdk/text";
 import { extensionsOf } from "../attention/extensions.js";
 import { extrasChunk, filesChunk } from "../chunks.js";
 import { whyClosed } from "../composer/closed.js";
-import { shortcutItems } from "../conversation/apps.js";
+import { shortcutItems } from "../conversation/shortcuts.js";
 import type { Ui } from "../shared/context.js";
 import { copy } from "../shared/copy.js";
 import { ask } from "../shared/dialog.js";

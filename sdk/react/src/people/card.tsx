@@ -2,7 +2,8 @@
 
 import { useLayoutEffect, useRef } from "react";
 import { Emoji } from "../emoji/emoji.js";
-import { usePerson, usePresence, useStatus } from "../hooks/stores.js";
+import { usePerson, usePresence } from "../hooks/people.js";
+import { useStatus } from "../hooks/stores.js";
 import { Avatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";

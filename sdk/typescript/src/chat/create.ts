@@ -6,8 +6,6 @@ import type { EncryptionOptions, FullEncryption } from "../encryption/types.js";
 import { Servers } from "../servers.js";
 import type { Session } from "../session.js";
 import { indexedDatabases } from "../storage/indexeddb.js";
-import { databasesIn } from "../storage/json-tables.js";
-import { memoryStorage } from "../storage/memory.js";
 import { storageIn, type Databases } from "../storage/tables.js";
 import type { Storage } from "../storage/types.js";
 import { Chat } from "./chat.js";
@@ -81,9 +79,8 @@ export function createChat({ server, token, session, user, encryption, storage, 
     if (encryption && typeof WebAssembly === "undefined") {
       throw new CallError("encryption_unavailable", "the encryption option requires WebAssembly, which this platform lacks");
     }
-    home ??= await (storage
-      ? homeIn(databasesIn(storage), name)
-      : homeIn(indexedDatabases, name).catch(() => homeIn(databasesIn(memoryStorage()), name, true)));
+    const fallback = async (): Promise<Home> => homeIn((await import("./storage/fallback.js")).fallbackDatabases(storage), name, !storage);
+    home ??= await (storage ? fallback() : homeIn(indexedDatabases, name).catch(fallback));
     const { databases, deviceId, isInMemory } = home;
     const own = (identity = session
       ? { userId: session.userId, deviceId: session.deviceId, tokens: session }

@@ -9,14 +9,8 @@ export async function takeImport(engine: Engine, id: string, last: string): Prom
   if (before === undefined || before.left || !before.readable) return;
   await engine.commit(withImport(before, last));
   if ((before.last?.id ?? "") < last) {
-    // If a request fails, its result appears when the thread is opened.
-    const [message, answer] = await Promise.all([
-      engine.api.get("/v1/messages/{message_id}", { path: { message_id: last } }).catch(() => null),
-      engine.api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: id } }).catch(() => null),
-    ]);
-    if (answer !== null) engine.set({ ...engine.thread(id), pins: answer.pins.map((pin) => pin.message_id) });
-    await engine.previews({ threads: [{ id, last_message: message }] });
-    await engine.save();
+    const preview = await import("./import-preview.js").catch(() => null);
+    await preview?.fetchImported(engine, id, last);
   }
   engine.push({ t: "imported", thread: id });
 }

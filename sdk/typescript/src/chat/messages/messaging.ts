@@ -1,4 +1,4 @@
-// Handles forwarding, deleting for oneself, the unread marker, reply threads and the gallery. Loaded on demand.
+// Handles forwarding, deletion, pins, thread settings, the unread marker, reply threads and the gallery. Loaded on demand.
 //
 // Owns: their requests.
 // Must not know: how they are displayed.
@@ -66,6 +66,25 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
         await pending.discard(from, id);
       }
       return null;
+    },
+    async remove({ thread, id }) {
+      await api.delete("/v1/messages/{message_id}", { path: { message_id: id } });
+      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+      return null;
+    },
+    async pin({ thread, id, on }) {
+      if (on) await api.post("/v1/threads/{thread_id}/pins", { path: { thread_id: thread }, body: { message_id: id } });
+      else await api.delete("/v1/threads/{thread_id}/pins/{message_id}", { path: { thread_id: thread, message_id: id } });
+      const before = engine.thread(thread);
+      const others = before.pins.filter((pin) => pin !== id);
+      engine.set({ ...before, pins: on ? [...others, id] : others });
+      return null;
+    },
+    async settings({ thread, change }) {
+      const { mutedUntil, level, ...rest } = change;
+      const until = mutedUntil === undefined ? {} : { muted_until: mutedUntil === null ? null : new Date(mutedUntil).toISOString() };
+      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { ...rest, ...until, ...(level !== undefined && { notification_level: level }) } });
+      return engine.commit(withSettings(engine.thread(thread), me));
     },
     async deleteForMe({ thread, ids }) {
       await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: ids } });

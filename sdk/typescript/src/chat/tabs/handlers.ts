@@ -7,7 +7,7 @@ import type { Engine } from "../engine.js";
 import { Sends } from "../messages/sends.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import { historyOf } from "../messages/history.js";
-import { withDraft, withSettings } from "../threads/threads.js";
+import { withDraft } from "../threads/threads.js";
 
 // The handlers of these calls are loaded on first use.
 const DEVICES = [
@@ -17,7 +17,7 @@ const DEVICES = [
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
-const MESSAGING = ["forward", "moveWaiting", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
+const MESSAGING = ["forward", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["hasPolls", "sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
@@ -88,23 +88,10 @@ export function handlersOf(engine: Engine): Handlers {
       if (kept !== null) await engine.took({ ...NOTHING, messages: [kept] });
       return null;
     },
-    async remove({ thread, id }) {
-      await api.delete("/v1/messages/{message_id}", { path: { message_id: id } });
-      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
-      return null;
-    },
     async react({ thread, id, emoji, on }) {
       if (on) await api.post("/v1/messages/{message_id}/reactions", { path: { message_id: id }, body: { emoji } });
       else await api.delete("/v1/messages/{message_id}/reactions/{emoji}", { path: { message_id: id, emoji } });
       await engine.apply({ t: "reaction", thread_id: thread, id, emoji, by: user, op: on ? "added" : "removed" });
-      return null;
-    },
-    async pin({ thread, id, on }) {
-      if (on) await api.post("/v1/threads/{thread_id}/pins", { path: { thread_id: thread }, body: { message_id: id } });
-      else await api.delete("/v1/threads/{thread_id}/pins/{message_id}", { path: { thread_id: thread, message_id: id } });
-      const before = engine.thread(thread);
-      const others = before.pins.filter((pin) => pin !== id);
-      engine.set({ ...before, pins: on ? [...others, id] : others });
       return null;
     },
     async read({ thread, upTo }) {
@@ -118,12 +105,6 @@ export function handlersOf(engine: Engine): Handlers {
       engine.flush();
       await engine.save();
       return null;
-    },
-    async settings({ thread, change }) {
-      const { mutedUntil, level, ...rest } = change;
-      const until = mutedUntil === undefined ? {} : { muted_until: mutedUntil === null ? null : new Date(mutedUntil).toISOString() };
-      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { ...rest, ...until, ...(level !== undefined && { notification_level: level }) } });
-      return engine.commit(withSettings(engine.thread(thread), me));
     },
     async members({ thread }) {
       // Marks and pins that this device did not hear of, as one that is new.

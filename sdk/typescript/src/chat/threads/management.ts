@@ -9,13 +9,13 @@ import { MessengerError } from "../../errors.js";
 import type { UserPage } from "../../index.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
 import { membershipOf, SIGNED, signingApi } from "../../signed-groups.js";
-import type { FoundPerson } from "../model.js";
-import { RESET_KEYS } from "../storage/database.js";
+import type { FoundPerson, Member } from "../model.js";
+import { RESET_KEYS, type StoredThread } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
 import type { ManagementCall } from "../tabs/handlers.js";
 import { personOf } from "../users/people.js";
-import { threadOf, withoutMember } from "./threads.js";
+import { isSameMembership, threadOf } from "./threads.js";
 
 /** The field is omitted for an encrypted thread, because a node of an earlier release does not know it. */
 const kindOf = (readable: boolean): { encryption?: "server" } => (readable ? { encryption: "server" } : {});
@@ -24,6 +24,14 @@ const kindOf = (readable: boolean): { encryption?: "server" } => (readable ? { e
 function unlessNotFound(error: unknown): false {
   if (error instanceof MessengerError && error.code === "not_found") return false;
   throw error;
+}
+
+/** Applies a removal that this device requested. It has no effect if a frame has removed the member since, or added them again. */
+function withoutMember(thread: StoredThread, member: Member | undefined, me: string): StoredThread {
+  if (member === undefined || !thread.members.some((other) => isSameMembership(member, other))) return thread;
+  const isOwn = member.id === me;
+  const members = thread.members.filter(({ id }) => id !== member.id);
+  return { ...thread, members, left: thread.left || isOwn, ended: [...(thread.ended ?? []), { ...member, isOwn }] };
 }
 
 export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCall> {

@@ -18,15 +18,7 @@ function memberOf(participant: Participant): Member {
   return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
 }
 
-const isSameMembership = (a: Member, b: Member): boolean => a.id === b.id && a.joined === b.joined;
-
-/** Applies a removal that this device requested. It has no effect if a frame has removed the member since, or added them again. */
-export function withoutMember(thread: StoredThread, member: Member | undefined, me: string): StoredThread {
-  if (member === undefined || !thread.members.some((other) => isSameMembership(member, other))) return thread;
-  const isOwn = member.id === me;
-  const members = thread.members.filter(({ id }) => id !== member.id);
-  return { ...thread, members, left: thread.left || isOwn, ended: [...(thread.ended ?? []), { ...member, isOwn }] };
-}
+export const isSameMembership = (a: Member, b: Member): boolean => a.id === b.id && a.joined === b.joined;
 
 function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "level" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "unreadFrom" | "deletedForMe"> {
   return {
