@@ -82,10 +82,7 @@ export class Bots {
       return null;
     },
     runShortcut: async ({ thread, bot, callback, message }) => {
-      await this.#post(
-        { bot_id: bot, callback_id: callback, message_id: message },
-        `/v1/threads/${encodeURIComponent(thread)}/shortcuts`,
-      );
+      await this.#post({ bot_id: bot, callback_id: callback, message_id: message }, `/v1/threads/${encodeURIComponent(thread)}/shortcuts`);
       return null;
     },
     reportAppEvent: ({ thread, event }) => this.#interact<AppEventResult>(event, `/v1/threads/${encodeURIComponent(thread)}/app-events`),
