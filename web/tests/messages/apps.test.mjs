@@ -51,7 +51,7 @@ async function startApp(asAdmin, context) {
     for (;;) {
       const at = unread.findIndex((item) => Object.entries(members).every(([name, value]) => item[name] === value));
       if (at >= 0) return unread.splice(at, 1)[0];
-      await once(socket, "message", { signal: AbortSignal.timeout(WAIT_MS) });
+      await once(socket, "message", { signal: globalThis.AbortSignal.timeout(WAIT_MS) });
     }
   };
   await next({ type: "hello" });
