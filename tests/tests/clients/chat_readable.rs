@@ -262,15 +262,15 @@ async fn a_server_cannot_make_an_encrypted_chat_send_or_show_plain_text() {
     }
     // A new device has seen nothing, and does not fall back to plain text.
     cluster.device(1, &ann, "curl").group("unsigned", &[&ben]).await;
-    for target in [&["--with", &ben][..], &["--thread", &direct], &["--group", "unsigned"]] {
+    let targets =
+        [&["--with", &ben][..], &["--thread", &direct], &["--group", "unsigned"], &["--group", "new", "--with", &ben]];
+    for target in targets {
         let (succeeded, shown) = piped(&cluster, proxy.address, (&ann, "new"), target, &input);
         assert!(!succeeded && !shown.contains(READABLE), "{shown}");
     }
     // The id of a signed group proves that it is encrypted.
-    for target in [&["--group", "team"][..], &["--group", "new", "--with", &ben]] {
-        let (succeeded, shown) = piped(&cluster, proxy.address, (&ann, "new"), target, &input);
-        assert!(succeeded && shown.contains(ENCRYPTED) && !shown.contains(READABLE), "{shown}");
-    }
+    let (succeeded, shown) = piped(&cluster, proxy.address, (&ann, "new"), &["--group", "team"], &input);
+    assert!(succeeded && shown.contains(ENCRYPTED) && !shown.contains(READABLE), "{shown}");
     his.sees_at_the_end(&format!("{ann}: {canary} text"));
     his.sees("[1] file.txt");
     assert!(!proxy.has_seen(&canary) && !proxy.has_seen("\"content\""));
