@@ -1,4 +1,4 @@
-//! What an app reads back of its posts, and the text that it receives from people.
+//! Tests of reading back an app's posts, and of the text that apps receive from people.
 
 use super::{App, channel_id, each, manifest, user_id};
 use messenger_tests::cluster::Cluster;
