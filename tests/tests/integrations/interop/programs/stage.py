@@ -29,7 +29,7 @@ class Stage(contextlib.ExitStack):
     def __init__(self, program, nodes):
         super().__init__()
         self.nodes, self.packages, self.process, self.sent = nodes, INSTALLED / program, None, 0
-        assert (self.packages / "wanted").exists(), f"{program} is missing: run .ci/interop/slack-programs"
+        assert (self.packages / "interpreter").exists(), f"{program} is missing: run .ci/interop/slack-programs"
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.name = f"bot{secrets.token_hex(4)}"
         self.user = self.call("GET", "/v1/users/me")
@@ -122,7 +122,8 @@ class Stage(contextlib.ExitStack):
         return path
 
     def python(self, script, *arguments):
-        return self.start(sys.executable, HERE / "loopback_only.py", self.packages / "bin" / script, *arguments)
+        interpreter = (self.packages / "interpreter").read_text().strip()
+        return self.start(interpreter, HERE / "loopback_only.py", self.packages / "bin" / script, *arguments)
 
     def node(self, script, *arguments, **variables):
         script = self.packages / "node_modules" / script
