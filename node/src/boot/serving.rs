@@ -101,10 +101,10 @@ pub fn start(
     node.sessions.count(StatsSource::new(metrics.clone(), shared.audit.clone(), Arc::clone(&shared.clock)));
     let realtime = shared.realtime(config, node);
     pages.name_servers(&config.web.servers);
-    let gateway = shared.gateway(config, node, &realtime, pages.clone());
+    let stop = CancellationToken::new();
+    let gateway = shared.gateway(config, node, &realtime, pages.clone(), &stop);
     let status = StatusSource::new(node.handler.clone(), node.transport.clone(), node.readiness.clone());
     let context = Opaque::new(shared.context(node));
-    let stop = CancellationToken::new();
     let comparison = Comparison::new(context.clone());
     node.sessions.compare(Arc::clone(&comparison));
     spawn(stop.clone().run_until_cancelled_owned(comparison.follow()));
@@ -274,7 +274,14 @@ impl Shared {
         realtime
     }
 
-    fn gateway(&self, config: &Config, node: &Node, realtime: &Realtime, pages: Pages) -> GatewayState {
+    fn gateway(
+        &self,
+        config: &Config,
+        node: &Node,
+        realtime: &Realtime,
+        pages: Pages,
+        stop: &CancellationToken,
+    ) -> GatewayState {
         let teller = realtime.clone();
         let gateway = GatewayState::new(GatewayParts {
             tell: Arc::new(move |item| teller.tell(item)),
@@ -298,7 +305,9 @@ impl Shared {
             pusher: node.pusher.clone(),
             webhook_sender: node.webhook_sender.clone(),
         });
-        gateway.interactions().connections().connect(node.transport.clone());
+        let connections = gateway.interactions().connections().clone();
+        connections.connect(node.transport.clone());
+        spawn(stop.clone().run_until_cancelled_owned(connections.serve_as_standby()));
         gateway
     }
 

@@ -177,6 +177,21 @@ async fn a_private_message_reaches_one_user_and_is_not_stored() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_private_message_does_not_overtake_those_that_wait() {
+    let stage = Stage::new(&Cluster::shared()).await;
+    let (path, contents) = (stage.private_path(), ["one", "two", "three", "four"]);
+    let note = |content: &str| json!({"user_id": stage.ben.user, "content": content});
+    for content in &contents[..3] {
+        let _held = post(&stage.key, &path, &note(content)).await.expect(200);
+    }
+    let mut phone = stage.ben.connect().await;
+    let _sent = post(&stage.key, &path, &note(contents[3])).await.expect(200);
+    for content in contents {
+        assert_eq!(phone.next_of("private_message").await["content"], content);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_invoked_bot_gets_the_token_of_a_slash_command() {
     commands(&Stage::new(&Cluster::shared()).await).await;
 }

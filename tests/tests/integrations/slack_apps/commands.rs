@@ -1,6 +1,7 @@
 //! The privacy of slash commands, and their behavior when a node fails.
 
-use super::{Installed, allow_loopback, manifest};
+use super::{Installed, allow_loopback, call, manifest};
+use crate::integrations::slack_api::channel_id;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{text, unique};
 use messenger_tests::servers::{Behavior, Receiver};
@@ -52,6 +53,14 @@ async fn a_leader_change_repeats_no_command_and_loses_no_private_reply() {
     let _ = app.ann.at(cluster.client_addr(leader)).post(&path, &key, &body).await.expect(204);
     let mut tablet = cluster.device(survivor, &app.ann.user, "tablet").connect().await;
     tablet.catch_up().await;
+    // Ben is offline, so these replies wait on the node that will fail.
+    let ben = cluster.device(survivor, "ben", "phone");
+    let channel = channel_id(&ben.readable_group("Ops", &[&app.bot]).await);
+    let replies = ["one", "two", "three", "four"];
+    for reply in replies {
+        let post = ("chat.postEphemeral", json!({ "channel": channel, "user": "U162656E", "text": reply }));
+        assert_eq!(call(&cluster, leader, &text(&app.credentials, "bot_token"), post).await["ok"], true);
+    }
     receiver.behave(COMMANDS, Behavior::Hold);
     let _ = app.ann.send_text(&app.thread, "/deploy second").await;
     let _ = receiver.wait_for(COMMANDS, |it| it.body.contains("text=second"));
@@ -65,4 +74,8 @@ async fn a_leader_change_repeats_no_command_and_loses_no_private_reply() {
     let repeat = async || Some(ann.post(&path, &key, &body).await).filter(|response| response.status != 503);
     eventually("a response", repeat).await.expect_problem(422, "idempotency_key_reused");
     assert_eq!(receiver.received(COMMANDS).len(), 2);
+    let mut his = ben.connect().await;
+    for reply in replies {
+        assert_eq!(his.next_of("private_message").await["content"], reply);
+    }
 }

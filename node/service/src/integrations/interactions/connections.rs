@@ -7,6 +7,7 @@
 //! connection of the user is still rebuilding its registry.
 
 mod redelivery;
+mod standby;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -25,7 +26,6 @@ use rand::seq::SliceRandom;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 /// How long a node may take to queue a frame.
@@ -47,8 +47,7 @@ pub enum Undelivered {
 pub struct Connections {
     router: Router,
     transport: Arc<OnceLock<NodeTransport>>,
-    /// One permit for each byte of the frames that wait for a connection.
-    held: Arc<Semaphore>,
+    held: Arc<redelivery::Queues>,
 }
 
 /// The device id under which an endpoint is registered. Each endpoint has its own, so it replaces no other connection.
@@ -64,7 +63,7 @@ impl Connections {
     /// Reaches no connection until [`Self::connect`] is called.
     #[must_use]
     pub fn new(router: Router) -> Self {
-        Self { router, transport: Arc::default(), held: Arc::new(Semaphore::new(redelivery::HELD_BYTES_MAX)) }
+        Self { router, transport: Arc::default(), held: Arc::default() }
     }
 
     /// Reaches connections through `transport`.

@@ -299,7 +299,7 @@ impl Interactions {
             at: Rfc3339(now),
         })?;
         let delivered = !is_blocked(bot, &context.bot, &context.user).await?
-            && self.connections().push_and_hold((context.user, awaited), frame, bot.deadline).await;
+            && self.connections().push_and_hold((context.user, awaited), frame, bot.deadline).await?;
         Ok(Sent { id, delivered })
     }
 
