@@ -26,7 +26,7 @@ pub(super) const READ: &[&str] = &["channels:read", "groups:read", "im:read", "m
 pub(super) const HISTORY: &[&str] = &["channels:history", "groups:history", "im:history", "mpim:history"];
 pub(super) const MANAGE: &[&str] = &["channels:manage", "groups:write", "im:write", "mpim:write"];
 
-/// The maximum number of pages of the bot's threads that are searched for a name.
+/// The maximum number of pages of users, or of the bot's threads, that are searched for a name.
 const NAME_PAGES_MAX: usize = 20;
 
 /// The scope that an app needs to read the messages of a thread.
@@ -146,14 +146,24 @@ pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, Sl
 async fn addressed_user(call: Call<'_>, text: &str) -> Result<Option<UserId>, SlackError> {
     let id = ids::parse_user(text.trim_start_matches('@'));
     let Some(name) = text.strip_prefix('@').filter(|_| id.is_none()).map(str::to_lowercase) else { return Ok(id) };
-    let mut found = match rest::search_users(call.gateway(), call.identity(), &name, None, PAGE_MAX).await {
-        Ok(page) => page.items,
-        Err(error) if matches!(error.code(), E::InvalidRequest | E::Forbidden) => Vec::new(),
-        Err(error) => return Err(error.into()),
-    };
-    found.retain(|seen| seen.profile.username.as_ref().is_some_and(|username| username.text.to_lowercase() == name));
+    let mut cursor = None;
+    for _ in 0..NAME_PAGES_MAX {
+        let page = match rest::search_users(call.gateway(), call.identity(), &name, cursor, PAGE_MAX).await {
+            Err(error) if matches!(error.code(), E::InvalidRequest | E::Forbidden) => break,
+            result => result?,
+        };
+        for seen in page.items {
+            if seen.profile.username.as_ref().is_some_and(|username| username.text.to_lowercase() == name) {
+                return Ok(Some(seen.user));
+            }
+        }
+        cursor = page.next;
+        if cursor.is_none() {
+            break;
+        }
+    }
     // Without this error, a channel with the title `@ann` would receive a direct message for Ann.
-    found.pop().map(|seen| Some(seen.user)).ok_or_else(channel_not_found)
+    Err(channel_not_found())
 }
 
 /// The only public channel with a name, or the one whose title is exactly that name. Without any, the bot's private channel.
