@@ -45,7 +45,19 @@ pub(crate) fn encode(payload: Option<Value>, metadata: Option<Value>) -> Option<
 
 /// The stored object of a message. It has `text` only if it has the whole payload.
 pub(crate) fn of(message: &Message) -> Value {
-    let stored: Option<Value> = message.slack_source().and_then(|json| serde_json::from_str(json).ok());
+    decode(message.slack_source())
+}
+
+/// What a stream stores of the payload that ends it: the blocks and the metadata. Its text is the Markdown that was appended.
+pub(crate) fn of_stream(json: Option<&str>) -> Option<String> {
+    let mut stored = decode(json);
+    stored.as_object_mut()?.retain(|name, value| name == "metadata" || (name == "blocks" && value.get(0).is_some()));
+    (stored != json!({})).then(|| stored.to_string())
+}
+
+/// The object in the result of [`encode`], or an empty one.
+pub(crate) fn decode(json: Option<&str>) -> Value {
+    let stored: Option<Value> = json.and_then(|json| serde_json::from_str(json).ok());
     stored.filter(Value::is_object).unwrap_or_else(|| json!({}))
 }
 

@@ -87,13 +87,15 @@ crate::wire_struct! {
         6 => card: Option<String>,
         /// Appended text with which the final text does not begin. A legal hold preserves it.
         7 => superseded: Option<String>,
+        /// The blocks and metadata with which a Slack app finishes the stream.
+        1870 [SlackPosts] => slack_source: Option<String>,
     }
 }
 
 impl WriteStream {
     pub(crate) fn weight(&self) -> usize {
         let text = self.text.as_ref().map_or(0, |text| text.content.len());
-        text + of_text(self.card.as_ref()) + of_text(self.superseded.as_ref())
+        text + of_text(self.card.as_ref()) + of_text(self.superseded.as_ref()) + of_text(self.slack_source.as_ref())
     }
 }
 

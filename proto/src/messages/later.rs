@@ -10,7 +10,7 @@ use crate::credentials::Issuer;
 use crate::error::ErrorCode;
 use crate::ids::{InvalidId, MessageId, Millis, ThreadId, UserId, ulid_id};
 use crate::job::{JobId, JobKind};
-use crate::replies::Audience;
+use crate::replies::{Audience, SendExtras};
 use crate::weight::ITEM;
 use crate::wire::{Field, WireError};
 use bytes::Bytes;
@@ -136,6 +136,8 @@ crate::wire_struct! {
         3 => attachments: Vec<String>,
         /// The attachments that are stored in the cluster.
         4 => assets: Vec<AssetId>,
+        /// The card, original payload, name and icon of a Slack app's post. Its audience is not used.
+        1870 [SlackPosts] => post: Option<Box<SendExtras>>,
     }
 }
 
@@ -144,7 +146,8 @@ impl ScheduledContent {
     #[must_use]
     pub fn weight(&self) -> usize {
         let ids = self.audience.mentions.len() + self.audience.groups.len() + self.assets.len();
-        self.text.len() + ids * ITEM + self.attachments.iter().map(String::len).sum::<usize>()
+        let post = self.post.as_deref().map_or(0, SendExtras::weight);
+        self.text.len() + post + ids * ITEM + self.attachments.iter().map(String::len).sum::<usize>()
     }
 }
 
@@ -200,6 +203,9 @@ impl ScheduledChange {
     pub fn apply_to(&self, content: &mut ScheduledContent) {
         if let Some(text) = &self.text {
             content.text.clone_from(text);
+            if let Some(post) = &mut content.post {
+                (post.card, post.slack_source) = (None, None);
+            }
         }
         if let Some(mentions) = &self.mentions {
             content.audience.mentions.clone_from(mentions);

@@ -120,6 +120,7 @@ impl Actor<'_> {
         content.audience.root = None;
         content.attachments.clear();
         content.assets.clear();
+        content.post = None;
         message
     }
 

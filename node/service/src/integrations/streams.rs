@@ -65,6 +65,8 @@ pub struct Ending {
     pub offset: Option<u32>,
     /// The JSON of a card.
     pub card: Option<String>,
+    /// The original blocks and the metadata of a Slack app.
+    pub slack_source: Option<String>,
 }
 
 async fn call(
@@ -82,7 +84,7 @@ async fn call(
 
 fn command(actor: Option<Actor<'_>>, id: MessageId, state: StreamState, text: Option<StreamedText>) -> WriteStream {
     let (actor, device) = actor.map(|actor| (actor.identity.user.clone(), actor.identity.device.clone())).unzip();
-    WriteStream { id, actor, device, state, text, card: None, superseded: None }
+    WriteStream { id, actor, device, state, text, card: None, superseded: None, slack_source: None }
 }
 
 fn text_of(outcome: StreamOutcome) -> StreamedText {
@@ -97,10 +99,14 @@ async fn write(actor: Actor<'_>, op: WriteStream) -> Result<Message, Refusal> {
 /// Passes a write through the send hook, which may replace its text.
 async fn review(actor: Actor<'_>, hook: &SendHook, op: &mut WriteStream) -> Result<(), Refusal> {
     if let Some(text) = op.text.as_mut().filter(|_| hook.is_configured()) {
-        let proposed = Sealed { card: op.card.take(), ..Sealed::text(std::mem::take(&mut text.content)) };
+        let proposed = Sealed {
+            card: op.card.take(),
+            slack_source: op.slack_source.take(),
+            ..Sealed::text(std::mem::take(&mut text.content))
+        };
         let reviewed = Box::pin(screening::screen_edit(actor, hook, op.id, (proposed, None))).await?;
         text.content = String::from_utf8_lossy(&reviewed.ciphertext).into_owned();
-        op.card = reviewed.card;
+        (op.card, op.slack_source) = (reviewed.card, reviewed.slack_source);
     }
     Ok(())
 }
@@ -196,7 +202,7 @@ pub async fn finish(
     actor: Actor<'_>,
     hook: &SendHook,
     at: (ThreadId, MessageId),
-    Ending { content, offset, card }: Ending,
+    Ending { content, offset, card, slack_source }: Ending,
 ) -> Result<Message, Refusal> {
     let live = call(actor, at, StreamAccess::Write, None).await?;
     let mut op = command(Some(actor), at.1, StreamState::Finished, None);
@@ -223,7 +229,7 @@ pub async fn finish(
         text.content = card.fallback();
     }
     Card::check_version(card.as_deref(), actor.router.version())?;
-    (op.text, op.card) = (Some(text), card);
+    (op.text, op.card, op.slack_source) = (Some(text), card, slack_source);
     review(actor, hook, &mut op).await?;
     write(actor, op).await
 }

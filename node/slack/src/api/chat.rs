@@ -61,7 +61,7 @@ pub(super) async fn mentioned_groups(
 
 /// The name and icon in the arguments. Without the scope the result is empty, but still makes the post a `bot_message`, because
 /// some apps would otherwise respond to their own posts.
-fn persona(call: Call<'_>) -> Option<Persona> {
+pub(super) fn persona(call: Call<'_>) -> Option<Persona> {
     let [name, emoji, url] = ["username", "icon_emoji", "icon_url"].map(|name| call.args.text(name));
     name.as_ref().or(emoji.as_ref()).or(url.as_ref())?;
     if !call.app().has_scope(CUSTOMIZE) {
@@ -179,7 +179,9 @@ fn merged(args: &Args, message: &Message) -> Args {
         if !blocks.is_empty() || attachments.is_empty() {
             posted["text"] = render::mrkdwn(message.content().unwrap_or_default()).into();
         }
-        (posted["blocks"], posted["attachments"]) = (blocks.into(), attachments.into());
+        if !posted["blocks"].is_array() {
+            (posted["blocks"], posted["attachments"]) = (blocks.into(), attachments.into());
+        }
     }
     for (name, is_replaced) in [
         ("text", replaces_text),

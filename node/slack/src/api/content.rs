@@ -69,7 +69,8 @@ impl References {
                 }
             }
             Value::Array(items) => items.iter().for_each(|item| self.collect(item)),
-            Value::Object(members) => {
+            // These elements of rich text are not escaped, so a tag in them is only what a user typed.
+            Value::Object(members) if !matches!(value["type"].as_str(), Some("text" | "link")) => {
                 self.add(value["user_id"].as_str().or(value["channel_id"].as_str()).unwrap_or_default());
                 self.has_broadcast |= value["type"] == "broadcast";
                 members.values().for_each(|member| self.collect(member));
@@ -287,6 +288,15 @@ mod tests {
         let channels = BTreeMap::from([(ThreadId([7; 16]), "[x](y)".to_owned())]);
         let (directory, tag) = (Directory { channels, ..directory() }, format!("<#C{}>", "07".repeat(16)));
         assert_eq!(directory.expand(&format!("See {tag} <#C1>")), r"See #[x]\(y) <#C1>");
+    }
+
+    #[test]
+    fn a_tag_in_a_rich_text_element_is_not_a_reference() {
+        let mut references = References::default();
+        references.collect(
+            &json!([{ "type": "text", "text": "<!here> <@U1616E6E>" }, { "type": "link", "text": "<!here>" }]),
+        );
+        assert!(!references.has_broadcast && references.users.is_empty());
     }
 
     #[test]

@@ -102,6 +102,7 @@ async fn read(
             }
             let converted = message.content().map_or(0, str::len) + message.card().map_or(0, str::len);
             bytes += converted.max(message.slack_source().map_or(0, str::len));
+            bytes += message.content().map_or(0, render::elements_size);
             bytes += message.reactions.iter().map(|reaction| 32 * reaction.by.len()).sum::<usize>();
             found.push(message);
         }

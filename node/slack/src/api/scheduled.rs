@@ -1,17 +1,19 @@
 //! The methods of scheduled messages.
 //!
-//! Owns: their arguments and responses. A scheduled message has no card, so blocks are sent as their text.
+//! Owns: their arguments and responses. Before version 10, blocks are sent as their text.
 //! Must not know: how a message is sent when it is due.
 
 use super::args::invalid;
 use super::{Call, Outcome, SlackError, chat, content, lookup};
-use crate::{ids, render};
+use crate::{ids, render, source};
 use messenger_proto::error::ErrorCode as E;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::Millis;
 use messenger_proto::later::ScheduledContent;
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::model::ThreadKind;
-use messenger_proto::replies::Audience;
+use messenger_proto::replies::{Audience, SendExtras};
+use messenger_service::integrations::slack_apps::bot_id;
 use messenger_service::messages::later::scheduled;
 use messenger_service::threads;
 use serde_json::{Value, json};
@@ -19,6 +21,18 @@ use std::collections::BTreeMap;
 
 /// Slack's limit, 120 days.
 const AHEAD_MAX_MS: u64 = 120 * 24 * 60 * 60 * 1_000;
+
+/// The content of a scheduled message as the app sent it, or else its converted text.
+fn posted(content: &ScheduledContent) -> Value {
+    let stored = source::decode(content.post.as_ref().and_then(|post| post.slack_source.as_deref()));
+    let mut object = json!({ "text": render::mrkdwn(&content.text) });
+    for name in ["text", "blocks", "attachments", "metadata"] {
+        if let Some(value) = stored.get(name).filter(|value| **value != json!("") && **value != json!([])) {
+            object[name] = value.clone();
+        }
+    }
+    object
+}
 
 pub(super) async fn create(call: Call<'_>) -> Outcome {
     let seconds = call.args.number("post_at")?.ok_or_else(|| invalid("missing required field: post_at"))?;
@@ -34,14 +48,28 @@ pub(super) async fn create(call: Call<'_>) -> Outcome {
     let root = lookup::root(call, &thread).await?;
     let groups = chat::mentioned_groups(call, &thread, &content).await?;
     let audience = Audience { root, groups, mentions: content.mentions, everyone, ..Audience::default() };
-    let text = content.card.map_or(content.text, |card| card.fallback());
-    let content = ScheduledContent { text, audience, attachments: Vec::new(), assets: Vec::new() };
+    let (text, post) = if call.gateway().router().has(Feature::SlackPosts) {
+        let post = SendExtras {
+            card: content.card.map(|card| card.to_json()),
+            slack_source: content.source,
+            persona: chat::persona(call).map(Box::new),
+            broadcast: root.is_some() && call.args.flag("reply_broadcast") == Some(true),
+            ..SendExtras::default()
+        };
+        (content.text, post.if_any())
+    } else {
+        (content.card.map_or(content.text, |card| card.fallback()), None)
+    };
+    let content = ScheduledContent { text, audience, attachments: Vec::new(), assets: Vec::new(), post };
     let message = scheduled::create(call.actor(), None, thread.id, (send_at, content)).await?.body;
+    let (mut object, bot) = (posted(&message.content), &call.identity().user);
+    (object["type"], object["team"]) = ("message".into(), ids::TEAM.into());
+    (object["user"], object["bot_id"]) = (ids::user(bot).into(), bot_id(bot).into());
     Ok(json!({
         "channel": ids::channel(call.app(), thread.id, thread.kind),
         "scheduled_message_id": ids::scheduled(message.id),
         "post_at": seconds,
-        "message": { "type": "message", "user": ids::user(&call.identity().user), "text": render::mrkdwn(&message.content.text) },
+        "message": object,
     }))
 }
 
@@ -73,7 +101,7 @@ pub(super) async fn list(call: Call<'_>) -> Outcome {
             "id": ids::scheduled(message.id),
             "channel_id": ids::channel(call.app(), message.thread, kinds.get(&message.thread).copied().unwrap_or(ThreadKind::Channel)),
             "post_at": message.send_at.0 / 1_000,
-            "text": render::mrkdwn(&message.content.text),
+            "text": posted(&message.content)["text"],
         })
     });
     let next = page.next.map(ids::scheduled).unwrap_or_default();

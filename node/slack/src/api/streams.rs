@@ -6,7 +6,7 @@
 use super::chat::{self, Post};
 use super::content::{self, Content};
 use super::{Args, Call, Outcome, SlackError, lookup};
-use crate::ids;
+use crate::{ids, source};
 use messenger_proto::error::{ErrorCode as E, Refusal};
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::streams::StreamState;
@@ -67,9 +67,11 @@ pub(super) async fn stop(call: Call<'_>) -> Outcome {
     let (thread, message) = own_stream(call).await?;
     let (at, last) = ((thread.id, message.id), new_text(call).await?.text);
     let text = streams::appended(call.actor(), at).await.map_err(stream_error)? + &last;
-    let blocks = Args::of(json!({ "blocks": call.args.all().get("blocks") }));
-    let card = content::read_optional(call.actor(), &blocks).await?.card;
-    let ending = Ending { content: Some(text), offset: None, card: card.map(|card| card.to_json()) };
+    let all = call.args.all();
+    let args = Args::of(json!({ "blocks": all.get("blocks"), "metadata": all.get("metadata") }));
+    let Content { card, source, .. } = content::read_optional(call.actor(), &args).await?;
+    let slack_source = source::of_stream(source.as_deref());
+    let ending = Ending { content: Some(text), offset: None, card: card.map(|card| card.to_json()), slack_source };
     let finished = streams::finish(call.actor(), call.gateway().send_hook(), at, ending).await.map_err(stream_error)?;
     Ok(chat::own_message(call, &thread, &finished).await)
 }

@@ -5,7 +5,7 @@
 
 use super::authors::{Authors, root_id};
 use super::mrkdwn::{Tags, with_tags};
-use super::typed;
+use super::{rich_text, typed};
 use crate::interactions::{assistant, pickers};
 use crate::{ids, source};
 use messenger_base::api::card::Card;
@@ -82,7 +82,9 @@ fn add_content(object: &mut Value, message: &Message, authors: &Authors<'_>) {
     } else {
         let is_typed = object.get("bot_id").is_none() && message.device.as_str() != IMPORT_DEVICE;
         object["text"] = if is_typed { typed::message_text(text, tags) } else { with_tags(text, tags) }.into();
-        if let Some(card) = Card::of(message) {
+        if posted["blocks"].is_array() && is_safe {
+            add_list(object, "blocks", posted["blocks"].take());
+        } else if let Some(card) = Card::of(message) {
             let parts = block_kit::card_to_slack(&card, &|text: &str| with_tags(text, tags));
             add_list(object, "blocks", parts.blocks.into());
             add_list(object, "attachments", parts.attachments.into());
@@ -91,6 +93,9 @@ fn add_content(object: &mut Value, message: &Message, authors: &Authors<'_>) {
                     pickers::translate(authors.app, list);
                 }
             }
+        } else if object.get("bot_id").is_none() {
+            let blocks = rich_text::blocks(object["text"].as_str().unwrap_or_default());
+            add_list(object, "blocks", blocks);
         }
     }
     source::add_other_ids(object, message);

@@ -7,6 +7,7 @@ mod authors;
 mod channel;
 mod message;
 mod mrkdwn;
+mod rich_text;
 mod typed;
 mod user;
 
@@ -14,5 +15,6 @@ pub(crate) use authors::Authors;
 pub(crate) use channel::{channel, channel_name, channel_type, directory_entry};
 pub(crate) use message::{emoji_name, file, mentions, message};
 pub(crate) use mrkdwn::mrkdwn;
+pub(crate) use rich_text::elements_size;
 pub(crate) use typed::command_text;
 pub(crate) use user::{bot_profile, user, users};

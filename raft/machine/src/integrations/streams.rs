@@ -5,7 +5,7 @@
 //! Invariants: a stream is closed once, and has a bounded number of checkpoints. An open stream has a job. Each write is an
 //! `Edited` event, so that every client converges, but it sets no edit time and adds no version to the edit history.
 
-use super::cards;
+use super::{app_posts, cards};
 use crate::devices::access;
 use crate::devices::envelopes::Viewer;
 use crate::engine::apply::Outcome;
@@ -170,6 +170,7 @@ fn write(
     (stream, text): (StreamRow, Option<&StreamedText>),
 ) -> Result<(), Stop> {
     cards::check(step, op.card.as_deref(), true)?;
+    app_posts::check_source(step, op.slack_source.as_deref(), true)?;
     if text.is_some_and(|text| text.content.len() > CIPHERTEXT_MAX) {
         return refuse(ErrorCode::CiphertextTooLarge, "a streamed reply must be at most 65536 bytes");
     }
@@ -184,6 +185,7 @@ fn write(
         row.ciphertext = Some(text.content.clone().into());
     }
     cards::set(row, op.card.clone());
+    row.extras.get_or_insert_default().slack_source.clone_from(&op.slack_source);
     let status = StreamStatus { state: op.state, offset: text.map_or(stream.status.offset, |text| text.offset) };
     let checkpoints = stream.checkpoints + u32::from(status.is_open());
     row.extras.get_or_insert_default().stream = Some(StreamRow { status, checkpoints, written_at: step.now, ..stream });

@@ -3,6 +3,7 @@
 use super::{App, channel_id, each, manifest, user_id};
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, text};
+use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 
 /// A group with a user, an app that has every scope, and an app that can only post.
@@ -18,9 +19,19 @@ pub(super) async fn check(cluster: &Cluster, ann: &Device, app: &App) {
     let thread = ann.readable_group("Release Notes", &[&app.user, &poster.user]).await;
     let scene = Scene { ann, app, poster, thread };
     scene.reads_back_and_replaces_a_post().await;
+    scene.reads_back_a_scheduled_post().await;
+    scene.reads_back_a_stream().await;
+    scene.repeats_the_blocks_of_a_person().await;
     scene.posts_under_another_name().await;
     scene.broadcasts_a_reply().await;
     scene.finds_a_private_channel().await;
+}
+
+fn blocks_and_metadata() -> Value {
+    json!({
+        "blocks": [{"type": "section", "block_id": "a", "text": {"type": "mrkdwn", "text": "<https://ci.example|CI> :tada:"}}],
+        "metadata": {"event_type": "built", "event_payload": {"number": 8}},
+    })
 }
 
 impl Scene<'_> {
@@ -65,6 +76,52 @@ impl Scene<'_> {
         // A tag in code mentions no user, so another app must not receive it.
         self.call(&self.poster, "chat.postMessage", json!({"text": "`<!here>`"})).await;
         assert_eq!(self.newest().await["text"], "`@here`");
+    }
+
+    async fn reads_back_a_scheduled_post(&self) {
+        let mut post = blocks_and_metadata();
+        (post["text"], post["username"]) = ("<https://ci.example/8|Build 8> :tada:".into(), "Timer".into());
+        let mut args = post.clone();
+        args["post_at"] = (jiff::Timestamp::now().as_second() + 3_600).into();
+        let scheduled = self.call(&self.poster, "chat.scheduleMessage", args.clone()).await;
+        assert_eq!(scheduled["message"]["blocks"], post["blocks"]);
+        let listed = self.call(&self.poster, "chat.scheduledMessages.list", json!({})).await;
+        assert_eq!(listed["scheduled_messages"][0]["text"], post["text"]);
+
+        args["post_at"] = (jiff::Timestamp::now().as_second() + 4).into();
+        self.call(self.app, "chat.scheduleMessage", args).await;
+        eventually("the post with its card", async || self.stored().await["card"].is_object().then_some(())).await;
+        let read = self.newest().await;
+        for (name, value) in post.as_object().unwrap() {
+            assert_eq!(read[name], *value);
+        }
+    }
+
+    async fn reads_back_a_stream(&self) {
+        let start = json!({"markdown_text": "[Log](https://ci.example/log) :tada:"});
+        let mut end = blocks_and_metadata();
+        end["ts"] = self.call(self.app, "chat.startStream", start).await["ts"].take();
+        let update = json!({"ts": end["ts"], "metadata": end["metadata"]});
+        for (method, args) in [("chat.stopStream", end.clone()), ("chat.update", update)] {
+            self.call(self.app, method, args).await;
+            let read = self.newest().await;
+            assert_eq!(read["text"], "<https://ci.example/log|Log> :tada:");
+            assert_eq!([&read["blocks"], &read["metadata"]], [&end["blocks"], &end["metadata"]]);
+        }
+    }
+
+    async fn repeats_the_blocks_of_a_person(&self) {
+        self.ann.send_text(&self.thread, &format!("@[Helper]({}) <!here> @here **now**", self.app.user)).await;
+        let blocks = self.newest().await["blocks"].take();
+        let elements = json!([
+            {"type": "user", "user_id": user_id(&self.app.user)},
+            {"type": "text", "text": " <!here> @here "},
+            {"type": "text", "text": "now", "style": {"bold": true}},
+        ]);
+        assert_eq!(blocks[0]["elements"], json!([{"type": "rich_text_section", "elements": elements}]));
+        self.call(self.app, "chat.postMessage", json!({"blocks": blocks})).await;
+        assert_eq!(self.newest().await["blocks"], blocks);
+        assert_ne!(self.stored().await["mention_all"], true);
     }
 
     async fn posts_under_another_name(&self) {

@@ -145,6 +145,7 @@ async fn finish(
         content: content.map(|text| text.0),
         offset: offset.map(|Offset(offset)| offset),
         card: card.as_ref().map(Card::to_json),
+        slack_source: None,
     };
     let message = streams::finish(state.actor(&actor), state.send_hook(), (thread, id), ending).await?;
     json_done(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))

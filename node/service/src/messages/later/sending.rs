@@ -35,17 +35,18 @@ fn internal(error: impl std::fmt::Display) -> Refusal {
 fn draft(content: ScheduledContent) -> Draft {
     let mut hash = BodyHash::new("scheduled send");
     hash.bytes(&content.to_wire());
-    let ScheduledContent { text, audience, attachments, assets } = content;
+    let ScheduledContent { text, audience, attachments, assets, post } = content;
+    let mut extras = SendExtras { audience, ..*post.unwrap_or_default() };
     Draft {
         client_seq: CLIENT_SEQ,
-        content: Sealed::text(text),
+        content: Sealed { card: extras.card.take(), slack_source: extras.slack_source.take(), ..Sealed::text(text) },
         content_type: ContentType::Text,
         attachments,
         assets: assets.into_iter().collect(),
         reply_to: None,
         ttl_s: None,
         notify: None,
-        extras: SendExtras { audience, ..SendExtras::default() }.if_any(),
+        extras: extras.if_any(),
         body_hash: hash.finish(),
     }
 }

@@ -33,7 +33,16 @@ fn start(shard: &mut Shard) -> MessageId {
 
 fn writing(actor: Option<&str>, id: MessageId, state: StreamState, text: &str) -> WriteStream {
     let text = Some(StreamedText { content: text.to_owned(), offset: offset_of(text) });
-    WriteStream { id, actor: actor.map(user), device: None, state, text, card: None, superseded: None }
+    WriteStream {
+        id,
+        actor: actor.map(user),
+        device: None,
+        state,
+        text,
+        card: None,
+        superseded: None,
+        slack_source: None,
+    }
 }
 
 fn write(shard: &mut Shard, id: MessageId, state: StreamState, text: &str) {

@@ -22,6 +22,7 @@ use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::engine::{jobs, rows};
 use crate::files::held_assets;
+use crate::integrations::{app_posts, cards};
 use crate::messages::rows::scheduled_message::{ScheduledMessageKey, ScheduledMessageRow};
 use crate::moderation::suspension;
 use bytes::Bytes;
@@ -151,6 +152,11 @@ impl Rule for ScheduleMessage {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Later)?;
         check_content(&self.content)?;
+        if let Some(post) = &self.content.post {
+            step.require(Feature::SlackPosts)?;
+            cards::check(step, post.card.as_deref(), true)?;
+            app_posts::check_source(step, post.slack_source.as_deref(), true)?;
+        }
         check_quota::<ScheduledMessageKey>(&step.rows, &self.user, SCHEDULED_MAX, "scheduled messages")?;
         let message = created(self, new_id(step, &self.user, command.id)?);
         check_due("send_at", self.send_at, step.now)?;

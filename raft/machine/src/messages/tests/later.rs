@@ -56,7 +56,7 @@ fn scheduler(name: &str) -> Scheduler {
 
 fn schedule(at: u64, assets: &[AssetId]) -> ScheduleMessage {
     let (audience, assets) = (Audience::default(), assets.to_vec());
-    let content = ScheduledContent { text: "hello".into(), audience, attachments: Vec::new(), assets };
+    let content = ScheduledContent { text: "hello".into(), audience, attachments: Vec::new(), assets, post: None };
     ScheduleMessage { user: user("ann"), thread: GROUP, send_at: Millis(at), content, scheduler: scheduler("phone") }
 }
 

@@ -163,6 +163,7 @@ async fn create(
         },
         assets: attachments.iter().filter_map(Attachment::asset).collect(),
         attachments: attachments.into_iter().map(|attachment| attachment.text).collect(),
+        post: None,
     };
     let created = scheduled::create(state.actor(&who), key.as_ref(), path.id()?, (send_at, content)).await?;
     let size = ScheduledView::size_hint(&created.body);
