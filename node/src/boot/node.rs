@@ -262,7 +262,7 @@ pub struct Node {
     /// How it wakes devices.
     pub pusher: Pusher,
     /// How it sends webhooks and callbacks.
-    pub webhook_sender: WebhookSender,
+    pub webhooks: Webhooks,
     /// The bytes of files.
     pub media: Option<Media>,
     replace_after: Option<Duration>,
@@ -294,7 +294,7 @@ fn assemble(
     let (sessions, send_parts, ldap_parts) = (Arc::new(NodeSessions::default()), Arc::default(), LdapParts::default());
     let (online, present) = (Arc::clone(&sessions), Arc::clone(&sessions));
     let waking = Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, id| online.is_connected(user, id)));
-    let webhooks = Webhooks::new(webhook_sender.clone(), mails.clone());
+    let webhooks = Webhooks::new(webhook_sender, mails.clone());
     let digests = Digests { mails: mails.clone(), is_active: Arc::new(move |user| present.is_active(user)) };
     let (scratch, previews) = (config.node.data_dir.clone(), &config.link_previews);
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
@@ -345,7 +345,7 @@ fn assemble(
         limits,
         mailer,
         pusher,
-        webhook_sender,
+        webhooks,
         media,
         identity,
         spoken,

@@ -121,6 +121,7 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
     spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
+    spawn(stop.clone().run_until_cancelled_owned(webhook_totals(node)));
     let folded = metrics.clone();
     spawn(stop.clone().run_until_cancelled_owned(keep_up(move || folded.run_upkeep())));
     let operators =
@@ -144,7 +145,6 @@ pub fn start(
     ];
     let Shared { audit, rates, authenticator, origins, accounts, .. } = shared;
     let (limits, mailer, pusher) = (node.limits.clone(), node.mailer.clone(), node.pusher.clone());
-    let media = node.media.clone();
     let in_force = InForce {
         limits,
         rates,
@@ -156,7 +156,7 @@ pub fn start(
         secured,
         mailer,
         pusher,
-        media,
+        media: node.media.clone(),
         gateway,
         realtime: realtime.clone(),
         settings: Arc::clone(&node.settings),
@@ -216,6 +216,10 @@ fn record_metrics() -> Result<PrometheusHandle, BootError> {
     Ok(INSTALLED.get_or_init(|| handle).clone())
 }
 
+fn webhook_totals(node: &Node) -> impl Future<Output = ()> + use<> {
+    node.webhooks.serve_totals(node.router.clone(), node.transport.clone())
+}
+
 impl Shared {
     fn new(config: &Config, keys: KeySet, node: &Node, audit: Audit) -> Result<Self, BootError> {
         let clock = node.clock.clone();
@@ -236,7 +240,7 @@ impl Shared {
         });
         let hook = HookEndpoint::configured(config).map_err(BootError::Config)?;
         Ok(Self {
-            send_hook: SendHook::new(hook, node.webhook_sender.clone(), Arc::clone(&clock)),
+            send_hook: SendHook::new(hook, node.webhooks.sender().clone(), Arc::clone(&clock)),
             bearers: Bearers::new(believed, rates.clone(), router, Arc::clone(&clock)),
             authenticator,
             revocations: Revocations::new(node.router.clone()).with_peers(Arc::new(others)),
@@ -303,7 +307,7 @@ impl Shared {
             pages,
             media: node.media.clone(),
             pusher: node.pusher.clone(),
-            webhook_sender: node.webhook_sender.clone(),
+            webhook_sender: node.webhooks.sender().clone(),
         });
         let connections = gateway.interactions().connections().clone();
         connections.connect(node.transport.clone());
@@ -359,7 +363,7 @@ impl Shared {
             record: node.host.record(),
             router: node.router.clone(),
             meta: node.meta.clone(),
-            webhook_sender: node.webhook_sender.clone(),
+            webhook_sender: node.webhooks.sender().clone(),
             revocations: self.revocations.clone(),
             audit: self.audit.clone(),
             clock: Arc::clone(&self.clock),

@@ -26,7 +26,7 @@ use messenger_proto::webhook::{
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
 use messenger_router::Router;
 use metrics::gauge;
-use std::sync::PoisonError;
+use std::sync::{PoisonError, Weak};
 use std::time::Duration;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -62,12 +62,6 @@ impl Gauges {
     }
 }
 
-/// Reads the statistics and then the registry. In this order, no copy is newer than the registry unless a restore made it so.
-async fn read(router: &Router) -> Result<(Statistics, Registry), Failure> {
-    let statistics = statistics(router, deadline()).await;
-    Ok((statistics, router.ask(WebhooksQuery {}, deadline()).await.map_err(Failure::new)?))
-}
-
 /// Whether the webhook's owner could still create it with the same API key or password.
 pub(crate) async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
     let Some(user) = &webhook.owner else { return Ok(true) };
@@ -100,17 +94,30 @@ pub(crate) async fn is_authorized(router: &Router, webhook: &Webhook, now: Milli
 }
 
 impl Webhooks {
+    /// Reads the statistics and then the registry. In this order, no copy is newer than the registry unless a restore made it so.
+    async fn read(&self, router: &Router) -> Result<(Statistics, Registry), Failure> {
+        let (shards, tree) = (router.shard_count(), self.totals.get().and_then(Weak::upgrade));
+        let statistics = if let Some(tree) = tree
+            && let Some(totals) = tree.all(shards, deadline()).await
+        {
+            Statistics::from_totals(shards, totals)
+        } else {
+            statistics(router, deadline()).await
+        };
+        Ok((statistics, router.ask(WebhooksQuery {}, deadline()).await.map_err(Failure::new)?))
+    }
+
     /// Runs a job of the kind [`messenger_proto::webhook::WEBHOOK_SYNC`].
     pub(super) async fn run_sync(self) -> Result<(), Failure> {
         let router = self.router()?;
-        let (statistics, registry) = read(&router).await?;
+        let (statistics, registry) = self.read(&router).await?;
         copy(&router, &registry, statistics.current(registry.version), deadline()).await.map_err(Failure::new)
     }
 
     /// Runs a job of the kind [`messenger_proto::webhook::WEBHOOK_CHECK`]. The next run repeats any step that fails.
     pub(super) async fn run_check(self, task: Task) -> Result<(), Failure> {
         let router = self.router()?;
-        let (statistics, registry) = read(&router).await?;
+        let (statistics, registry) = self.read(&router).await?;
         self.publish_gauges(&registry, &statistics);
         let checks: Vec<_> =
             registry.webhooks.iter().map(|webhook| self.check(&router, webhook, &statistics, &task.subject)).collect();

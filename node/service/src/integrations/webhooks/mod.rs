@@ -24,6 +24,7 @@ pub mod signing;
 mod slack;
 #[cfg(test)]
 mod tests;
+mod totals;
 
 pub(crate) use check::is_authorized;
 pub use messenger_raft::group::jobs::courier::Turn;
@@ -39,7 +40,7 @@ use messenger_proto::ids::Millis;
 use messenger_proto::webhook::{WEBHOOK_CHECK, WEBHOOK_SYNC};
 use messenger_raft::group::jobs::kinds::{Failure, Kinds};
 use messenger_router::Router;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
@@ -66,13 +67,15 @@ pub struct Webhooks {
     mails: Mails,
     /// The timer that resets the cluster-wide gauges when this node no longer runs the check.
     gauge_reset: Arc<Mutex<Option<AbortOnDropHandle<()>>>>,
+    /// Weak, because the tree holds the router, which holds these jobs.
+    totals: Arc<OnceLock<Weak<totals::TotalsTree>>>,
 }
 
 impl Webhooks {
     /// Uses the mailer, clock and router of `mails`.
     #[must_use]
     pub fn new(sender: WebhookSender, mails: Mails) -> Self {
-        Self { sender, mails, gauge_reset: Arc::default() }
+        Self { sender, mails, gauge_reset: Arc::default(), totals: Arc::default() }
     }
 
     /// Returns job kinds with the courier and the webhook jobs, which run on `runtime`.

@@ -19,42 +19,51 @@ const COPIES_AT_ONCE: usize = 64;
 
 /// The delivery statistics of all shards.
 pub struct Statistics {
-    /// `None` for a shard that did not respond.
-    shards: Vec<(ShardId, Option<Queues>)>,
+    /// The version of each shard's copy of the registry, or `None` if the shard did not respond.
+    versions: Vec<(ShardId, Option<u64>)>,
+    queues: Vec<QueueStats>,
 }
 
 impl Statistics {
+    /// From the totals of all `shards` shards.
+    pub(super) fn from_totals(shards: u32, totals: Queues) -> Self {
+        let Queues { version, queues } = totals;
+        Self { versions: (0..shards).map(|shard| (ShardId(shard), Some(version))).collect(), queues }
+    }
+
     /// Whether every shard responded.
     #[must_use]
     pub fn is_complete(&self) -> bool {
-        self.shards.iter().all(|(_, queues)| queues.is_some())
+        self.versions.iter().all(|(_, version)| version.is_some())
     }
 
-    /// A webhook's statistics in each shard that has any.
+    /// A webhook's statistics in each shard that has any, or their total.
     pub fn of(&self, webhook: WebhookId) -> impl Iterator<Item = &QueueStats> {
-        self.responses().flat_map(|queues| &queues.queues).filter(move |stats| stats.webhook == webhook)
+        self.queues.iter().filter(move |stats| stats.webhook == webhook)
     }
 
     /// The highest version of any shard's copy of the registry.
     pub(super) fn newest_copy(&self) -> u64 {
-        self.responses().map(|queues| queues.version).max().unwrap_or(0)
+        self.versions.iter().filter_map(|(_, version)| *version).max().unwrap_or(0)
     }
 
     /// The shards that are known to have this version of the registry.
     pub(super) fn current(&self, version: u64) -> BTreeSet<ShardId> {
-        let is_current = |queues: &Option<Queues>| queues.as_ref().is_some_and(|queues| queues.version >= version);
-        self.shards.iter().filter(|(_, queues)| is_current(queues)).map(|(shard, _)| *shard).collect()
-    }
-
-    fn responses(&self) -> impl Iterator<Item = &Queues> {
-        self.shards.iter().filter_map(|(_, queues)| queues.as_ref())
+        self.versions.iter().filter(|(_, copied)| *copied >= Some(version)).map(|(shard, _)| *shard).collect()
     }
 }
 
 /// Collects the statistics of the shards that respond before the deadline.
 pub async fn statistics(router: &Router, deadline: Instant) -> Statistics {
     let responses = router.ask_all(&QueuesQuery {}, deadline).await;
-    Statistics { shards: responses.into_iter().map(|(shard, response)| (shard, response.ok())).collect() }
+    let (mut versions, mut queues) = (Vec::new(), Vec::new());
+    for (shard, response) in responses {
+        versions.push((shard, response.as_ref().ok().map(|response| response.version)));
+        if let Ok(response) = response {
+            queues.extend(response.queues);
+        }
+    }
+    Statistics { versions, queues }
 }
 
 /// Copies the registry to all shards. After it succeeds, every later event is queued with the registry's current settings.
