@@ -355,7 +355,7 @@ groups:
           severity: critical
         annotations:
           summary: "Old messages cannot be read, written or erased in file storage"
-          description: "File storage does not respond, or a segment is damaged. The nodes log the id of a damaged segment."
+          description: "File storage does not respond, a segment is damaged, or a copy of the cluster uses the same folder. The nodes log the cause."
           runbook: docs/operating/storage/cold-history.md
       - alert: MessengerPushFails
         expr: >-

@@ -387,7 +387,7 @@ def cold(run: Run) -> None:
         bench_cold.offload(started, "1s", count * (length - 1))
         result |= {"offloaded": bench_cold.status(started), "local_bytes": compacted_bytes(started)}
         run.results["cold"] = result
-        started.operate("cold-history", "off", "--wait")
+        bench_cold.recall(started)
         result |= sends_while_offloading(run, started, count * old)
 
 

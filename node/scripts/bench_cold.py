@@ -94,6 +94,17 @@ def offload(cluster: Cluster, age: str, messages: int) -> None:
     wait("offloading", is_done, 600)
 
 
+def recall(cluster: Cluster) -> None:
+    """Does not wait until the segments are deleted, which nodes postpone for minutes after they start."""
+
+    def is_done() -> bool:
+        time.sleep(1)
+        return bool(status(cluster)["messages"] == 0)
+
+    cluster.operate("cold-history", "off")
+    wait("recalling", is_done, 600)
+
+
 def replace_node(cluster: Cluster) -> float:
     """Replaces a node that has a replica of the only shard, and returns the bytes of snapshots that this copied."""
     before = bench_counts.totals(cluster)["snapshot_bytes"]

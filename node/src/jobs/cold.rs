@@ -16,6 +16,7 @@ use messenger_service::files::media::Media;
 use messenger_service::notifications::account_mail::Mails;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Erasure depends on these jobs, so they are retried until they succeed. A successor must not start before its job has ended.
 const POLICY: Policy = Policy { concurrency: 1, pause_max: Duration::from_mins(1), ..super::deletions::POLICY };
@@ -26,6 +27,7 @@ struct Runner {
     media: Option<Media>,
     blocks: BlockCache,
     background: Background,
+    node_started: Instant,
 }
 
 /// Adds the three kinds, and gives the node's replicas access to offloaded blocks.
@@ -35,7 +37,13 @@ pub(super) fn register(kinds: Kinds, mails: &Mails, media: Option<Media>) -> Kin
     }
     let blocks = media.as_ref().map(|media| media.block_cache(kinds.runtime().clone())).unwrap_or_default();
     let kinds = kinds.with_blocks(blocks.clone());
-    let runner = Runner { cross: Arc::clone(&mails.cross), media, blocks, background: kinds.background().clone() };
+    let runner = Runner {
+        cross: Arc::clone(&mails.cross),
+        media,
+        blocks,
+        background: kinds.background().clone(),
+        node_started: Instant::now(),
+    };
     [COLD_SCHEDULE, COLD_OFFLOAD, COLD_CLEANUP].into_iter().fold(kinds, |kinds, kind| {
         let runner = runner.clone();
         kinds.with(kind.clone(), POLICY, move |task| runner.clone().run(kind.clone(), task))
@@ -44,16 +52,18 @@ pub(super) fn register(kinds: Kinds, mails: &Mails, media: Option<Media>) -> Kin
 
 impl Runner {
     async fn run(self, kind: JobKind, task: Task) -> Result<(), Failure> {
-        let Self { cross, media, blocks, background } = self;
+        let Self { cross, media, blocks, background, node_started } = self;
         let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
         let JobSubject::Thread(subject) = task.subject else {
-            return cold::schedule(&router, media.as_ref(), task.id).await.map_err(Failure::new);
+            return cold::schedule(&router, media.as_ref(), task.id, task.payload.is_empty())
+                .await
+                .map_err(Failure::new);
         };
         let Some(media) = media else {
             let is_needed = cold::needs_storage(&router, subject.thread).await.map_err(Failure::new)?;
             return if is_needed { Err(Failure::new("the node has no [media] section")) } else { Ok(()) };
         };
-        let pass = Pass { router, media, blocks, background, subject: subject.thread };
+        let pass = Pass { router, media, blocks, background, subject: subject.thread, node_started };
         let result = if kind == COLD_OFFLOAD {
             pass.offload(OffloadCursor::decode_from(task.payload).map_err(Failure::for_good)?).await
         } else {

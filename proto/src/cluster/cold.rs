@@ -16,7 +16,7 @@ use bytes::Bytes;
 use prost::encoding::WireType;
 use std::fmt;
 
-/// The cluster's job that periodically starts the other two in every shard.
+/// The cluster's job that writes its [`ColdHeartbeat`]. If its payload is empty, it also starts the other two in every shard.
 pub const COLD_SCHEDULE: JobKind = JobKind::of("cold_schedule");
 /// A shard's job that offloads old messages.
 pub const COLD_OFFLOAD: JobKind = JobKind::of("cold_offload");
@@ -161,6 +161,33 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
+    /// A value that the cluster periodically commits and then writes to file storage, by which its copies detect each other.
+    #[derive(Copy, Default)]
+    pub struct ColdHeartbeat { 1 => number: u64, 2 => nonce: u64 }
+}
+
+crate::wire_struct! {
+    /// Replaces the cluster's heartbeat, if that has a lower number.
+    pub struct AdvanceColdHeartbeat { 1 => heartbeat: ColdHeartbeat }
+}
+
+crate::wire_struct! {
+    /// Requests the cluster's heartbeat.
+    pub struct ColdHeartbeatQuery {}
+}
+
+crate::wire_struct! {
+    /// See [`ColdHeartbeatQuery`].
+    #[derive(Copy, Default)]
+    pub struct ColdHeartbeatState {
+        1 => heartbeat: ColdHeartbeat,
+        /// The maximum time between heartbeats, or 0 if the feature was never on. It never decreases, so a copy of the cluster
+        /// knows the original's period even after its own setting has changed.
+        2 => period_ms: u64,
+    }
+}
+
+crate::wire_struct! {
     /// Schedules the successor of a [`COLD_SCHEDULE`] job, unless it has one.
     pub struct ContinueColdSchedule { 1 => job: JobId }
 }
@@ -250,6 +277,11 @@ crate::wire_struct! {
         /// A command waits for the rows, so they are not offloaded again for a while.
         2 => is_awaited: bool,
     }
+}
+
+crate::wire_struct! {
+    /// Deletes the messages of a block that file storage has lost, unless the block was moved or recalled since.
+    pub struct DiscardBlock { 1 => thread: ThreadId, 2 => last: Seq, 3 => location: BlockLocation }
 }
 
 crate::wire_struct! {

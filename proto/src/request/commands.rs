@@ -91,6 +91,8 @@ macro_rules! command_table {
             1885 => CommitBlocks($crate::cold::CommitBlocks) -> Done, ColdHistory, for_shard, |op| op.blocks.len() * 2 * ITEM;
             1886 => RecallBlocks($crate::cold::RecallBlocks) -> Done, ColdHistory, for_shard, |op| op.blocks.iter().map(|block| ITEM + block.content.len()).sum::<usize>();
             1887 => DropSegments($crate::cold::DropSegments) -> Done, ColdHistory, for_shard, |op| op.segments.len() * ITEM;
+            1888 => DiscardBlock($crate::cold::DiscardBlock) -> Done, ColdHistory, thread;
+            1889 => AdvanceColdHeartbeat($crate::cold::AdvanceColdHeartbeat) -> Done, ColdHistory, webhooks;
             100 => ClaimName(ClaimName) -> NameHolder, Accounts, name;
             101 => ReleaseName(ReleaseName) -> Done, Accounts, name;
             102 => SettleName(SettleName) -> NameSettled, Accounts, user;

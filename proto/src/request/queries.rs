@@ -136,6 +136,7 @@ macro_rules! query_table {
             1883 => SegmentBlocks($crate::cold::SegmentBlocksQuery) -> SegmentBlocks($crate::cold::SegmentBlocks), ColdHistory, for_shard;
             1884 => KnownSegments($crate::cold::KnownSegmentsQuery) -> KnownSegments($crate::cold::KnownSegments), ColdHistory, for_shard, |query| query.segments.len() * ITEM;
             1885 => ColdUsage($crate::cold::ColdUsageQuery) -> ColdUsage($crate::cold::ColdUsage), ColdHistory, for_shard;
+            1886 => ColdHeartbeat($crate::cold::ColdHeartbeatQuery) -> ColdHeartbeat($crate::cold::ColdHeartbeatState), ColdHistory, webhooks;
             310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), Channels, for_shard, |query| query.words.len() * ITEM;
             311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), Channels, for_shard;
             312 => ChannelPreview($crate::channel::ChannelPreviewQuery) -> ChannelPreview($crate::channel::ChannelPreview), Channels, thread, |query| query.blocked.len() * ITEM;

@@ -5,7 +5,7 @@ use crate::moderation::administration::with_role;
 use messenger_proto::slot::Slot;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, ids, text};
-use messenger_tests::wait;
+use messenger_tests::{files, wait};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,11 @@ const SINGLE: Size = Size { nodes: 1, shards: 1 };
 
 fn cold(cluster: &Cluster, arguments: &[&str]) -> String {
     stdout(&run(cluster, &[&["cluster", "cold-history"], arguments].concat()))
+}
+
+fn fails(cluster: &Cluster, arguments: &[&str], reason: &str) {
+    let (status, output) = cluster.operate(1, &[&["cold-history"], arguments].concat());
+    assert!(status != 0 && output.contains(reason), "{arguments:?}: {status}: {output}");
 }
 
 /// Turns the feature on once all messages are old enough, so that one pass writes them to one segment.
@@ -141,8 +146,6 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
     let ann = cluster.device(1, "ann", "phone");
     let (thread, history) = conversation(&ann, "apple").await;
     offload(&cluster, 2);
-    cold(&cluster, &["on", "--after", "90d"]);
-    assert!(cold(&cluster, &["status"]).contains("older than 90d"));
     cluster.wait_shipped(place);
     assert_eq!(Cluster::restored_at(SINGLE, place, "latest").device(1, "ann", "phone").history(&thread).await, history);
 
@@ -157,6 +160,8 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
     cold(&twin, &["off", "--wait", "--timeout", "60s"]);
     assert_eq!(twin.device(1, "ann", "phone").history(&thread).await, history);
     drop(twin);
+    cold(&cluster, &["on", "--after", "90d"]);
+    assert!(cold(&cluster, &["status"]).contains("older than 90d"));
     let segment = segments_with(&media, "apple0").remove(0);
 
     let mut bytes = fs::read(&segment).expect("the segment exists");
@@ -182,4 +187,75 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
 
     fs::write(segments_with(backups.path(), "apple0").remove(0), "damaged").expect("the copy is writable");
     assert!(!cluster.backup(&["verify", place], &Vec::new()).status.success());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_from_disk_snapshots_deletes_no_segment() {
+    let cluster = Cluster::start(SINGLE);
+    let (media, data) = (cluster.data().join("media"), cluster.node_directory(1).join("data"));
+    let [snapshot, original, retired] = ["snapshot", "original", "retired"].map(|name| data.with_file_name(name));
+    let switch_disks = |old: &Path, new: &Path| {
+        cluster.kill(1);
+        fs::rename(&data, old).expect("the directory exists");
+        fs::rename(new, &data).expect("the directory exists");
+        cluster.restart(1);
+    };
+    let shared = conversation(&cluster.device(1, "ann", "phone"), "apple").await;
+    offload(&cluster, 2);
+    cluster.kill(1);
+    files::copy(&data, &snapshot);
+    cluster.restart(1);
+    let newer = conversation(&cluster.device(1, "ann", "tablet"), "pear").await;
+    offload(&cluster, 4);
+    assert!(!cluster.log(1).contains("another copy of this cluster"), "a restart is not a conflict");
+
+    // The copy has no record of the newer segment, and drops its record of the shared one.
+    switch_disks(&original, &snapshot);
+    fails(&cluster, &["off", "--wait", "--timeout", "60s"], "another copy");
+    let passes = || cluster.log(1).matches("keeping unreferenced segments").count();
+    let before = passes();
+    wait::until("cleanup keeps the segments", wait::PATIENCE, || (passes() > before + 3).then_some(()));
+    assert_eq!(cluster.device(1, "ann", "phone").history(&shared.0).await, shared.1);
+
+    switch_disks(&retired, &original);
+    for (device, (thread, history)) in [("phone", shared), ("tablet", newer)] {
+        assert_eq!(cluster.device(1, "ann", device).history(&thread).await, history);
+    }
+    fails(&cluster, &["claim"], "--yes");
+    wait::until("the original reports the conflict", wait::PATIENCE, || {
+        cold(&cluster, &["status"]).contains("another copy").then_some(())
+    });
+    cold(&cluster, &["claim", "--yes"]);
+    cold(&cluster, &["off", "--wait", "--timeout", "60s"]);
+    assert!(segments_with(&media, "").is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn discarding_deletes_only_lost_messages_and_lets_the_recall_finish() {
+    let cluster = Cluster::start(SINGLE);
+    let (ann, media) = (cluster.device(1, "ann", "phone"), cluster.data().join("media"));
+    let ((lost, before), (intact, history)) = (conversation(&ann, "apple").await, conversation(&ann, "pear").await);
+    offload(&cluster, 4);
+    let segment = segments_with(&media, "apple0").remove(0);
+    let id = segment.file_name().and_then(|name| name.to_str()).expect("a UTF-8 name");
+    assert!(cold(&cluster, &["discard", id, "--yes"]).contains("nothing was discarded"));
+    fails(&cluster, &["discard", "apple", "--yes"], "segment id");
+
+    let mut bytes = fs::read(&segment).expect("the segment exists");
+    let at = bytes.windows(6).position(|window| window == b"apple0").expect("the segment has the message");
+    bytes[at] ^= 1;
+    fs::write(&segment, bytes).expect("the segment is writable");
+    let (marker, aside) = (media.join("history-clusters"), cluster.data().join("marker"));
+    fs::rename(&marker, &aside).expect("the marker exists");
+    fails(&cluster, &["discard", id, "--yes"], "is not the store of");
+    fs::rename(&aside, &marker).expect("the marker exists");
+    let report = cold(&cluster, &["discard", id]);
+    assert!(report.contains(&lost) && !report.contains(&intact), "{report}");
+
+    assert!(cold(&cluster, &["discard", id, "--yes"]).contains("discarded blocks: 1,"));
+    cold(&cluster, &["off", "--wait", "--timeout", "60s"]);
+    let after = ann.history(&lost).await;
+    assert_eq!((ids(&after), &after[2]), (ids(&before), &before[2]));
+    assert!(after[..2].iter().all(|message| message["deleted"] == true), "{after:?}");
+    assert_eq!(ann.history(&intact).await, history);
 }

@@ -14,19 +14,28 @@ use axum::extract::rejection::JsonRejection;
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus};
+use messenger_base::operator_api::{
+    ColdDiscardReport, ColdDiscardRequest, ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus,
+};
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
+use messenger_proto::cold::SegmentId;
 use messenger_service::cluster::cold::{self, Status};
+use std::time::Duration;
+use tokio::time::timeout;
 
 pub(crate) const ROUTES: &[Route] = &[
     Route { path: "/admin/cold-history", methods: || get(status), role: Role::Watch, recorded: false },
     Route { path: "/admin/cold-history/on", methods: || post(turn_on), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/off", methods: || post(turn_off), role: Role::Full, recorded: true },
+    Route { path: "/admin/cold-history/claim", methods: || post(claim), role: Role::Full, recorded: true },
+    Route { path: "/admin/cold-history/discard", methods: || post(discard), role: Role::Full, recorded: true },
 ];
 
 /// Ten years.
 const AFTER_SECONDS_MAX: u32 = 315_360_000;
+/// The status must be available during an outage of file storage.
+const CONFLICT_WITHIN: Duration = Duration::from_secs(1);
 
 /// `GET /admin/cold-history`
 async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
@@ -39,7 +48,11 @@ async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response,
         None => ColdHistoryState::Recalling,
     };
     let folder = media.and_then(|media| media.history_root().ok());
-    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder })
+    let conflict = match media.filter(|_| !is_drained) {
+        Some(media) => timeout(CONFLICT_WITHIN, media.has_history_conflict()).await.ok().and_then(Result::ok),
+        None => None,
+    };
+    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder, conflict })
 }
 
 async fn change(context: &AdminContext, after_s: Option<u32>) -> Result<Response, Problem> {
@@ -65,4 +78,28 @@ async fn turn_on(
 /// `POST /admin/cold-history/off`
 async fn turn_off(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
     change(&context, None).await
+}
+
+/// `POST /admin/cold-history/claim`
+async fn claim(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
+    cold::claim(&context.router, super::media(&context)?).await?;
+    json(&serde_json::json!({ "conflict": false }))
+}
+
+/// `POST /admin/cold-history/discard`
+async fn discard(
+    State(context): State<Opaque<AdminContext>>,
+    _: Named,
+    request: Result<Json<ColdDiscardRequest>, JsonRejection>,
+) -> Result<Response, Problem> {
+    let ColdDiscardRequest { segment, confirm } = body(request)?;
+    let Some(segment) = SegmentId::parse(segment.trim()) else {
+        return Err(ApiError::field("segment", "must be a segment id from a node's log").into());
+    };
+    let lost = cold::lost_blocks(&context.router, super::media(&context)?, segment).await?;
+    let discarded = if confirm { cold::discard(&context.router, &lost).await? } else { 0 };
+    let mut threads: Vec<String> = lost.iter().map(|block| block.span.thread.to_string()).collect();
+    threads.dedup();
+    let report = ColdDiscardReport { threads, discarded, remaining: lost.len() - discarded };
+    Ok(with_detail(json(&report)?, format!("segment={segment} discarded={discarded}")))
 }

@@ -38,4 +38,28 @@ pub struct ColdHistoryStatus {
     pub bytes: u64,
     /// This cluster's folder in file storage.
     pub folder: Option<String>,
+    /// Whether another copy of the cluster has used that folder; `None` if the feature is off or file storage did not respond.
+    pub conflict: Option<bool>,
+}
+
+/// The body of `POST /admin/cold-history/discard`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ColdDiscardRequest {
+    /// The id of the segment.
+    pub segment: String,
+    /// Without it, the lost blocks are only reported.
+    #[serde(default)]
+    pub confirm: bool,
+}
+
+/// The response to a [`ColdDiscardRequest`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ColdDiscardReport {
+    /// The threads of the lost blocks.
+    pub threads: Vec<String>,
+    /// The number of blocks that were discarded.
+    pub discarded: usize,
+    /// The number of lost blocks that remain.
+    pub remaining: usize,
 }

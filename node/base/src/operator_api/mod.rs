@@ -38,7 +38,9 @@ pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyR
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 pub use audit::{AuditEnd, AuditRecords};
 pub use backup::{BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
-pub use cold_history::{ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus};
+pub use cold_history::{
+    ColdDiscardReport, ColdDiscardRequest, ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus,
+};
 pub use files::{
     FILES_PER_REQUEST, FileParts, MissingFiles, MissingFilesRequest, OrphanDeletion, OrphanPage, OrphanRow,
     OrphansDeleted,

@@ -217,10 +217,20 @@ fn stay_deleted(
 pub(crate) fn take_away(
     step: &mut Step<'_>,
     key: MessageKey,
-    mut row: MessageRow,
+    row: MessageRow,
     reason: DeletionReason,
 ) -> Result<(), Stop> {
     preserved::keep(step, key, &row, Some(reason))?;
+    erase(step, key, row, reason)
+}
+
+/// As [`take_away`], but preserves nothing for a legal hold. Use it only if the content is already lost.
+pub(crate) fn erase(
+    step: &mut Step<'_>,
+    key: MessageKey,
+    mut row: MessageRow,
+    reason: DeletionReason,
+) -> Result<(), Stop> {
     clear(step, key, &mut row)?;
     versions::forget(step, key, &mut row)?;
     edit_history::forget(step, key, &mut row)?;

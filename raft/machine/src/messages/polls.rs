@@ -227,9 +227,14 @@ pub(crate) fn forget(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow)
     if poll.is_none_or(|poll| poll.voters == 0) {
         return Ok(());
     }
+    schedule_erasure(step, key, row.meta.id)
+}
+
+/// Schedules the job that erases the votes of a deleted poll.
+pub(crate) fn schedule_erasure(step: &mut Step<'_>, key: MessageKey, id: MessageId) -> Result<(), Stop> {
     step.put(&DeletedPollKey { thread: key.thread, seq: key.seq }, &Nothing {});
     let job = NewJob { kind: ERASE_VOTES, subject: key.thread.into(), due: step.now, payload: Bytes::new() };
-    match jobs::add(step, job, CommandId(row.meta.id.0.to_be_bytes())) {
+    match jobs::add(step, job, CommandId(id.0.to_be_bytes())) {
         // The queue is full, and each job in it erases the votes of all the thread's deleted polls.
         Err(Stop::Refused(_)) => Ok(()),
         added => added,

@@ -6,7 +6,7 @@
 //! Owns: deciding that no shard references a block or an object.
 //! Must not know: why a block was recalled.
 //! Invariants: objects are listed before the shards are queried. A record precedes its object and is never created again, so a listed
-//! object without a record can never be referenced. No clock is involved.
+//! object without a record can never be referenced by this cluster. [`super::ownership`] protects its copies.
 
 use super::{Pass, RUN_FOR, deadline, slots_around};
 use messenger_machine::cold::codec;
@@ -125,6 +125,9 @@ impl Pass {
             let known: BTreeSet<SegmentId> = known.segments.iter().map(|it| it.segment).collect();
             for object in objects {
                 if !known.contains(&object.segment) && referenced_bytes(&self.router, object.segment).await?.is_none() {
+                    if !self.may_delete().await? {
+                        return Ok(());
+                    }
                     self.media.delete_segment(object).await?;
                     metrics::counter!(COLD_SEGMENTS, OUTCOME => "deleted").increment(1);
                     self.pause_at("deleted").await;

@@ -5,10 +5,14 @@
 //! Invariants: a job can be interrupted at any step, and can run on two nodes at once.
 
 mod cleanup;
+mod discard;
 mod offload;
+mod ownership;
 mod pause;
 
 pub(crate) use cleanup::referenced_bytes;
+pub use discard::{discard, lost_blocks};
+pub use ownership::claim;
 
 use crate::files::media::Media;
 use futures_util::future::join_all;
@@ -138,8 +142,16 @@ pub async fn status(router: &Router, media: Option<&Media>, deadline: Instant) -
 ///
 /// # Errors
 /// The refusal of the shard that stores the setting.
-pub async fn schedule(router: &Router, media: Option<&Media>, job: JobId) -> Result<(), Refusal> {
+pub async fn schedule(router: &Router, media: Option<&Media>, job: JobId, starts_passes: bool) -> Result<(), Refusal> {
+    let has_conflict = match media {
+        Some(media) => ownership::renew(router, media).await,
+        None => false,
+    };
     let policy = router.ask(ColdPolicyQuery {}, deadline()).await?;
+    // During a conflict, a copy may still recall its messages, after which it no longer needs the folder.
+    if !starts_passes || (has_conflict && policy.after_s.is_some()) {
+        return router.run(header(), ContinueColdSchedule { job }, deadline()).await.map(drop);
+    }
     let table = router.slot_table().ok_or_else(starting)?;
     let slots = table.shards().map(|shard| table.slots_of(shard).start).collect();
     let subjects = blocking::run(move || subjects_in(slots)).await.map_err(|_| starting())?;
@@ -184,6 +196,8 @@ pub struct Pass {
     pub background: Background,
     /// The job's subject, which is in the shard's first slot.
     pub subject: ThreadId,
+    /// When this node started.
+    pub node_started: Instant,
 }
 
 impl Pass {

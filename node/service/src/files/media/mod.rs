@@ -11,6 +11,7 @@
 //! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
 //! | `history/NAME/NNNN/ID` | a segment of the cold history of the cluster `NAME` |
 //! | `history-clusters/NAME` | records that this store holds that history |
+//! | `history-owners/NAME/` | the heartbeat by which copies of that cluster detect each other, which is overwritten |
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
@@ -18,6 +19,7 @@ mod fence;
 pub mod file_type;
 mod forbidden;
 mod hashing;
+mod heartbeat;
 mod inventory;
 mod mark;
 mod missing;

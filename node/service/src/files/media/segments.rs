@@ -81,10 +81,13 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::Unavailable`] while the node is starting.
     pub fn history_root(&self) -> Result<String, Refusal> {
+        Ok(format!("{HISTORY}/{}", self.history_name()?))
+    }
+
+    pub(super) fn history_name(&self) -> Result<String, Refusal> {
         let record = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone());
         let name = record.filter(|record| record.epoch > 0).map(|record| claims::name(&record));
-        name.map(|name| format!("{HISTORY}/{name}"))
-            .ok_or_else(|| Refusal::new(ErrorCode::Unavailable, "the node is starting"))
+        name.ok_or_else(|| Refusal::new(ErrorCode::Unavailable, "the node is starting"))
     }
 
     async fn subfolders(&self, folder: &str) -> Result<Vec<Place>, Refusal> {
@@ -104,7 +107,7 @@ impl Media {
     }
 
     fn history_marker(&self) -> Result<Place, Refusal> {
-        Ok(Place::from(self.history_root()?.replacen(HISTORY, MARKERS, 1)))
+        Ok(Place::from(format!("{MARKERS}/{}", self.history_name()?)))
     }
 
     /// Records that this store holds the cluster's history. Only an operator's command may do that.

@@ -12,6 +12,7 @@
 
 mod candidates;
 pub mod codec;
+mod discard;
 mod numbers;
 mod offload;
 mod outline;

@@ -10,7 +10,8 @@ use crate::engine::rows::cold_numbers::{ColdNumbersKey, ColdNumbersRow};
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::step::Step;
 use crate::engine::tables::{Direction, TableError, Tables};
-use messenger_proto::ids::{ClientSeq, Seq};
+use messenger_proto::cold::BlockSpan;
+use messenger_proto::ids::{ClientSeq, Seq, UserId};
 use prost::encoding::{decode_varint, encode_varint};
 
 const LAST: ClientSeq = ClientSeq(u64::MAX);
@@ -85,6 +86,24 @@ pub(super) fn update(step: &mut Step<'_>, changes: &[(ClientSeqKey, Option<Seq>)
         store(step, &key, &run)?;
     }
     Ok(())
+}
+
+/// Removes and returns the numbers of a user's messages in a span. It reads all of the user's runs in the thread.
+pub(super) fn take(
+    step: &mut Step<'_>,
+    span: BlockSpan,
+    user: &UserId,
+) -> Result<Vec<(Seq, ClientSeqKey)>, TableError> {
+    let BlockSpan { thread, first, last } = span;
+    let (runs, mut found) = (KeyWriter::of::<ColdNumbersKey>().thread(thread).user(user).range(), Vec::new());
+    for (key, row) in rows::collect::<ColdNumbersKey>(&step.rows, &runs, Direction::Forward, usize::MAX)? {
+        for (client_seq, seq) in unpack(&row)?.into_iter().filter(|(_, seq)| (first..=last).contains(seq)) {
+            found.push((seq, ClientSeqKey { thread, user: user.clone(), device: key.device.clone(), client_seq }));
+        }
+    }
+    let removals: Vec<_> = found.iter().map(|(_, number)| (number.clone(), None)).collect();
+    update(step, &removals)?;
+    Ok(found)
 }
 
 fn store(step: &mut Step<'_>, key: &ColdNumbersKey, mut run: &[(ClientSeq, Seq)]) -> Result<(), TableError> {

@@ -112,6 +112,12 @@ fn put_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlockRow) {
     step.put(&ColdReferenceKey::of(&key.block(row)), &ColdReferenceRow { length: row.location.length });
 }
 
+pub(super) fn remove_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlockRow) -> Result<(), TableError> {
+    step.delete(&key);
+    step.delete(&ColdReferenceKey::of(&key.block(row)));
+    count(step, key.thread, row, u64::saturating_sub)
+}
+
 fn offload(step: &mut Step<'_>, &ColdBlock { span, location }: &ColdBlock) -> Result<(), TableError> {
     let local = LocalBlock::read(&step.rows, span)?;
     if codec::checksum(&local.rows.to_wire()) != location.checksum {
@@ -164,9 +170,7 @@ impl Rule for RecallBlocks {
                 step.put_raw(row.key.to_vec(), row.value.clone());
             }
             numbers::update(step, &removed)?;
-            step.delete(&key);
-            step.delete(&ColdReferenceKey::of(&key.block(&block)));
-            count(step, span.thread, &block, u64::saturating_sub)?;
+            remove_block(step, key, &block)?;
             if self.is_awaited {
                 let key = ColdThreadKey { thread: span.thread };
                 let mut thread = rows::expect(&step.rows, &key)?;

@@ -1,6 +1,6 @@
 //! The setting for cold history, and the scheduling of its jobs.
 //!
-//! Owns: the interval between passes.
+//! Owns: the intervals between passes and between heartbeats.
 //! Must not know: what a pass does.
 //! Invariants: a job that runs twice has one successor. A shard never returns to an earlier setting.
 
@@ -13,8 +13,8 @@ use crate::engine::tables::Tables;
 use crate::engine::{jobs, rows};
 use bytes::Bytes;
 use messenger_proto::cold::{
-    COLD_CLEANUP, COLD_OFFLOAD, COLD_SCHEDULE, ColdPolicy, ColdPolicyQuery, ContinueColdPass, ContinueColdSchedule,
-    SetColdPolicy, StartColdPasses,
+    AdvanceColdHeartbeat, COLD_CLEANUP, COLD_OFFLOAD, COLD_SCHEDULE, ColdHeartbeatQuery, ColdHeartbeatState,
+    ColdPolicy, ColdPolicyQuery, ContinueColdPass, ContinueColdSchedule, SetColdPolicy, StartColdPasses,
 };
 use messenger_proto::command::Command;
 use messenger_proto::feature::Feature;
@@ -31,10 +31,21 @@ fn interval_ms(policy: ColdPolicy, now: Millis) -> u64 {
     }
 }
 
-fn schedule(step: &mut Step<'_>, policy: ColdPolicy, wait_ms: u64, command: &Command) -> Result<Outcome, Stop> {
-    let (subject, due) = (JobSubject::Webhooks(WebhooksSubject {}), Millis(step.now.0.saturating_add(wait_ms)));
-    let job = jobs::schedule(step, NewJob { kind: COLD_SCHEDULE, subject, due, payload: Bytes::new() }, command.id)?;
-    step.put(&ColdPolicyKey, &ColdPolicyRow { policy, job });
+/// Schedules the job that starts passes at a time, or an earlier one that writes only a heartbeat.
+fn schedule(step: &mut Step<'_>, policy: ColdPolicy, passes_at: Millis, command: &Command) -> Result<Outcome, Stop> {
+    let mut heartbeat = ColdHeartbeatQuery {}.look_up(&step.rows, step.now)?;
+    if policy.after_s.is_some() {
+        heartbeat.period_ms = heartbeat.period_ms.max(interval_ms(policy, step.now).min(MINUTE_MS));
+    }
+    let due = match heartbeat.period_ms {
+        0 => passes_at,
+        period_ms => passes_at.min(Millis(step.now.0.saturating_add(period_ms))),
+    };
+    let passes_at = (due < passes_at).then_some(passes_at);
+    let payload = if passes_at.is_some() { Bytes::from_static(b"heartbeat") } else { Bytes::new() };
+    let subject = JobSubject::Webhooks(WebhooksSubject {});
+    let job = jobs::schedule(step, NewJob { kind: COLD_SCHEDULE, subject, due, payload }, command.id)?;
+    step.put(&ColdPolicyKey, &ColdPolicyRow { policy, job, heartbeat: Some(heartbeat), passes_at });
     Ok(Outcome::done(None))
 }
 
@@ -43,7 +54,7 @@ impl Rule for SetColdPolicy {
         step.require(Feature::ColdHistory)?;
         let previous = step.get(&ColdPolicyKey)?.map_or(0, |row| row.policy.changed_at.0);
         let changed_at = step.now.max(Millis(previous.saturating_add(1)));
-        schedule(step, ColdPolicy { after_s: self.after_s, changed_at }, 0, command)
+        schedule(step, ColdPolicy { after_s: self.after_s, changed_at }, step.now, command)
     }
 }
 
@@ -52,8 +63,26 @@ impl Rule for ContinueColdSchedule {
         let Some(row) = step.get(&ColdPolicyKey)?.filter(|row| row.job == self.job) else {
             return Ok(Outcome::done(None));
         };
-        let wait_ms = interval_ms(row.policy, step.now);
-        schedule(step, row.policy, wait_ms, command)
+        let after_interval = Millis(step.now.0.saturating_add(interval_ms(row.policy, step.now)));
+        schedule(step, row.policy, row.passes_at.unwrap_or(after_interval).max(step.now), command)
+    }
+}
+
+impl Rule for AdvanceColdHeartbeat {
+    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        let Some(mut row) = step.get(&ColdPolicyKey)? else { return Ok(Outcome::done(None)) };
+        let state = row.heartbeat.get_or_insert_default();
+        if state.heartbeat.number < self.heartbeat.number {
+            state.heartbeat = self.heartbeat;
+            step.put(&ColdPolicyKey, &row);
+        }
+        Ok(Outcome::done(None))
+    }
+}
+
+impl Lookup for ColdHeartbeatQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ColdHeartbeatState, Stop> {
+        Ok(rows::get(tables, &ColdPolicyKey)?.and_then(|row| row.heartbeat).unwrap_or_default())
     }
 }
 

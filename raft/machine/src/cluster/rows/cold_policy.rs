@@ -6,7 +6,8 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
-use messenger_proto::cold::ColdPolicy;
+use messenger_proto::cold::{ColdHeartbeatState, ColdPolicy};
+use messenger_proto::ids::Millis;
 use messenger_proto::job::JobId;
 
 row_key! {
@@ -15,5 +16,11 @@ row_key! {
 
 messenger_proto::wire_struct! {
     /// The setting, and the only job that may schedule a successor.
-    pub struct ColdPolicyRow { 1 => policy: ColdPolicy, 2 => job: JobId }
+    pub struct ColdPolicyRow {
+        1 => policy: ColdPolicy,
+        2 => job: JobId,
+        3 => heartbeat: Option<ColdHeartbeatState>,
+        /// When the next passes are due, if that job writes only a heartbeat.
+        4 => passes_at: Option<Millis>,
+    }
 }

@@ -1,10 +1,14 @@
 //! Tests of outages, races, the choice of blocks, and the schedule.
 
 use super::*;
+use crate::engine::rows;
+use crate::engine::rows::activity::ActivityKey;
+use crate::engine::rows::cold_numbers::ColdNumbersKey;
 use crate::engine::rows::message::MessageKey;
 use crate::engine::step::run_one;
 use messenger_proto::cold::{
-    COLD_OFFLOAD, COLD_SCHEDULE, ColdUsageQuery, ContinueColdPass, ContinueColdSchedule, SetColdPolicy, StartColdPasses,
+    AdvanceColdHeartbeat, BlockLocation, COLD_OFFLOAD, COLD_SCHEDULE, ColdHeartbeat, ColdHeartbeatQuery,
+    ColdUsageQuery, ContinueColdPass, ContinueColdSchedule, DiscardBlock, SetColdPolicy, StartColdPasses,
 };
 use messenger_proto::query::SummariesQuery;
 use messenger_proto::replies::{Audience, SendExtras};
@@ -151,4 +155,43 @@ fn repeated_jobs_have_one_successor_and_a_stale_setting_is_ignored() {
         [2, 2]
     );
     assert_eq!(cold.local(ColdUsageQuery {}, FAR_FUTURE).policy.after_s, None);
+}
+
+#[test]
+fn heartbeats_continue_between_passes_and_never_go_back() {
+    let mut cold = cold_with(0).0;
+    cold.once(SetColdPolicy { after_s: Some(4 * 180) }).unwrap();
+    let row = |cold: &ColdShard| rows::expect(&cold.tables, &ColdPolicyKey).unwrap();
+    for starts_passes in [false, false, true, false] {
+        cold.now += 60_000;
+        let job = row(&cold).job;
+        cold.once(ContinueColdSchedule { job }).unwrap();
+        assert_eq!(row(&cold).passes_at.is_none(), starts_passes);
+    }
+    for (number, nonce) in [(2, 7), (2, 8), (1, 9)] {
+        cold.once(AdvanceColdHeartbeat { heartbeat: ColdHeartbeat { number, nonce } }).unwrap();
+    }
+    cold.once(SetColdPolicy { after_s: Some(1) }).unwrap();
+    let state = cold.local(ColdHeartbeatQuery {}, FAR_FUTURE);
+    assert_eq!((state.heartbeat.nonce, state.period_ms), (7, 60_000));
+}
+
+#[test]
+fn a_discarded_block_leaves_deleted_messages_with_their_numbers() {
+    let (mut cold, ids) = cold_with(4);
+    for op in [react("bob", ids[0], "👍", true), delete("bob", ids[1]), edit("ann", ids[2], "new")] {
+        cold.command(&CommandHeader::INTERNAL.with(op)).results.remove(0).unwrap();
+    }
+    let blocks = cold.candidates(FAR_FUTURE, true);
+    let commit = cold.upload(&blocks).unwrap();
+    let ColdBlock { span, location } = commit.blocks[0];
+    cold.once(commit).unwrap();
+    for (location, remaining) in [(BlockLocation { offset: 0, ..location }, 3), (location, 0), (location, 0)] {
+        cold.once(DiscardBlock { thread: GROUP, last: span.last, location }).unwrap();
+        assert_eq!(offloaded(&cold), remaining);
+    }
+    let page = cold.local(page_before(Seq(0)), Millis(cold.now)).messages;
+    let found: Vec<_> = page.iter().map(|message| (message.id, message.client_seq.0, message.deleted)).collect();
+    assert_eq!(found, [(ids[3], 3, false), (ids[2], 2, true), (ids[1], 1, true), (ids[0], 0, true)]);
+    assert!(cold.tables.0.keys().all(|key| ![ActivityKey::TAG, ColdNumbersKey::TAG].contains(&key[0])));
 }
