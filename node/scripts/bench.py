@@ -289,8 +289,9 @@ def fill(run: Run, started: Cluster, messages: int) -> int:
 
 
 def compacted_bytes(started: Cluster) -> int:
-    """Splits the only shard, which rewrites all rows into sorted files as a full compaction does."""
-    started.operate("split", str(started.shards()[0]["id"]))
+    """Splits every shard, which rewrites all rows into compressed files as the compaction of a large database does."""
+    for shard in started.shards():
+        started.operate("split", str(shard["id"]))
     # A node measures its shards every five seconds.
     time.sleep(7)
     return sum(of["bytes"] for of in started.shards())
@@ -385,7 +386,10 @@ def cold(run: Run) -> None:
         result["requests"] = [thread.requests_for_page(started, end) for thread, end in zip(threads, range(bench_cold.PAGE, old, 43), strict=False)]
         result["copied_after"] = bench_cold.replace_node(started)
         bench_cold.offload(started, "1s", count * (length - 1))
-        result |= {"offloaded": bench_cold.status(started), "local_bytes": compacted_bytes(started)}
+        # An erasure follows the split, and rewrites its files without compression, because a small database has only that level.
+        result |= {"offloaded": bench_cold.status(started), "uncompressed_bytes": compacted_bytes(started)}
+        bench_cold.postpone_erasures(started)
+        result["local_bytes"] = compacted_bytes(started)
         run.results["cold"] = result
         bench_cold.recall(started)
         result |= sends_while_offloading(run, started, count * old)

@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import time
 import uuid
@@ -103,6 +104,17 @@ def recall(cluster: Cluster) -> None:
 
     cluster.operate("cold-history", "off")
     wait("recalling", is_done, 600)
+
+
+def postpone_erasures(cluster: Cluster) -> None:
+    """Returns to the default interval between erasures, and waits until the current one has ended."""
+    for path in cluster.directory.glob("node-*/node.toml"):
+        path.write_text(path.read_text().replace("erase_every_seconds = 1\n", ""))
+    for pid in cluster.pids:
+        # A node that was replaced may have exited.
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGHUP)
+    time.sleep(3)
 
 
 def replace_node(cluster: Cluster) -> float:

@@ -174,11 +174,12 @@ def cold(results: Any) -> str:
     of = results["cold"]
     offloaded, before, after = of["offloaded"], of["copied_before"], of["copied_after"]
     rows = [
-        ["Bytes per offloaded message on each replica, after compaction", of["local_bytes"] / offloaded["messages"]],
+        ["Bytes per offloaded message on each replica, compacted and compressed", of["local_bytes"] / offloaded["messages"]],
+        ["The same without compression, as in a small database", of["uncompressed_bytes"] / offloaded["messages"]],
         ["Bytes per offloaded message in file storage", offloaded["bytes"] / offloaded["messages"]],
         ["Requests to the bucket for an uncached page of 100 messages, maximum", max(of["requests"])],
         ["Copied to replace a node, with nothing offloaded", size(before)],
-        ["The same with 90% offloaded", f"{size(after)} ({after / before:.0%})"],
+        ["The same with 90% offloaded", f"{size(after)} ({after / before:.1%})"],
     ]
     if "during" in of:
         rest, during = (p99(of[phase], "send", statistics.median) for phase in ("rest", "during"))

@@ -3,8 +3,10 @@
 //! The outline of a message row is its [`MessageMeta`], and that of a `client_seq` row is its `seq`. Receipts, unread counts and
 //! retention read only outlines, so they work without file storage.
 //!
-//! A packed entry is six varints and the last six bytes of the id. The varints are the differences from the previous entry in `seq`,
-//! `rev` and the id's time, the XOR of the ids' slots and counters, `changed`, and the index of a template with all other fields.
+//! A packed entry is a byte of flags, up to six varints, and the last six bytes of the id. The varints are the differences from the
+//! previous entry in `seq`, `rev` and the id's time, the XOR of the ids' slots and counters, `changed`, and the index of a template
+//! with all other fields. Bit N of the flags is set if varint N is present. Otherwise it is the same as in the previous entry, or 0 in
+//! the first.
 //!
 //! Owns: that format, and typed reads of outlines.
 //! Must not know: where blocks are stored.
@@ -66,7 +68,8 @@ struct Counters {
 }
 
 pub(super) fn pack(messages: Vec<(Seq, MessageMeta)>) -> PackedOutlines {
-    let (mut entries, mut templates, mut last) = (Vec::new(), Vec::<Bytes>::new(), Counters::default());
+    let (mut entries, mut templates, mut last) = (Vec::<u8>::new(), Vec::<Bytes>::new(), Counters::default());
+    let mut previous = [0_u64; 6];
     for (seq, meta) in messages {
         let (id, changed) = (meta.id.0, meta.changed.0);
         let next =
@@ -76,13 +79,22 @@ pub(super) fn pack(messages: Vec<(Seq, MessageMeta)>) -> PackedOutlines {
         if index == templates.len() {
             templates.push(template);
         }
-        let steps =
-            [next.seq.wrapping_sub(last.seq), next.rev.wrapping_sub(last.rev), next.time.wrapping_sub(last.time)];
-        for number in steps.into_iter().chain([next.middle ^ last.middle, changed, index as u64]) {
+        let numbers = [
+            next.seq.wrapping_sub(last.seq),
+            next.rev.wrapping_sub(last.rev),
+            next.time.wrapping_sub(last.time),
+            next.middle ^ last.middle,
+            changed,
+            index as u64,
+        ];
+        let flags_at = entries.len();
+        entries.push(0);
+        for (bit, number) in numbers.into_iter().enumerate().filter(|(bit, number)| previous[*bit] != *number) {
+            entries[flags_at] |= 1_u8 << bit;
             encode_varint(number, &mut entries);
         }
         entries.extend_from_slice(&id.to_be_bytes()[10..]);
-        last = next;
+        (last, previous) = (next, numbers);
     }
     PackedOutlines { entries: entries.into(), templates }
 }
@@ -90,15 +102,21 @@ pub(super) fn pack(messages: Vec<(Seq, MessageMeta)>) -> PackedOutlines {
 /// Each message's outline, encoded as the first field of its row. `None` if the bytes are corrupt.
 pub(super) fn unpack(packed: &PackedOutlines) -> Option<Vec<(Seq, Bytes)>> {
     let (mut rest, mut last, mut outlines) = (&packed.entries[..], Counters::default(), Vec::new());
-    while !rest.is_empty() {
-        let mut number = || decode_varint(&mut rest).ok();
+    let mut numbers = [0_u64; 6];
+    while let Some(&flags) = rest.split_off_first() {
+        for (bit, number) in numbers.iter_mut().enumerate() {
+            if flags & (1_u8 << bit) != 0 {
+                *number = decode_varint(&mut rest).ok()?;
+            }
+        }
+        let [seq, rev, time, middle, changed, index] = numbers;
         last = Counters {
-            seq: last.seq.wrapping_add(number()?),
-            rev: last.rev.wrapping_add(number()?),
-            time: last.time.wrapping_add(number()?),
-            middle: last.middle ^ number()?,
+            seq: last.seq.wrapping_add(seq),
+            rev: last.rev.wrapping_add(rev),
+            time: last.time.wrapping_add(time),
+            middle: last.middle ^ middle,
         };
-        let (changed, template) = (number()?, packed.templates.get(usize::try_from(number()?).ok()?)?);
+        let template = packed.templates.get(usize::try_from(index).ok()?)?;
         let high = (u128::from(last.time) << 32) | u128::from(last.middle);
         let id = rest.split_off(..6)?.iter().fold(high, |id, byte| (id << 8) | u128::from(*byte));
         let mut row = Vec::with_capacity(2 * ID_FIELD + template.len());
