@@ -61,7 +61,12 @@ impl Runner {
         };
         let Some(media) = media else {
             let is_needed = cold::needs_storage(&router, subject.thread).await.map_err(Failure::new)?;
-            return if is_needed { Err(Failure::new("the node has no [media] section")) } else { Ok(()) };
+            if !is_needed {
+                return Ok(());
+            }
+            tracing::error!("cold history is in use, but this node has no [media] section");
+            metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
+            return Err(Failure::new("the node has no [media] section"));
         };
         let pass = Pass { router, media, blocks, background, subject: subject.thread, node_started };
         let result = if kind == COLD_OFFLOAD {

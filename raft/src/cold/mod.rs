@@ -166,7 +166,12 @@ impl BlockCache {
     #[must_use]
     pub fn fetch(&self, block: &ColdBlock) -> BoxFuture<'static, Result<LoadedBlock, Refusal>> {
         let ready = |fetched: Fetched| std::future::ready(fetched).boxed();
-        let Some(inner) = &self.0 else { return ready(Err(unavailable())) };
+        let Some(inner) = &self.0 else {
+            let detail =
+                "Older messages are in file storage, but this node has no [media] section; an operator must add it.";
+            metrics::counter!(COLD_READS, OUTCOME => "failed").increment(1);
+            return ready(Err(Refusal::new(ErrorCode::StorageUnavailable, detail)));
+        };
         let (location, mut state) = (block.location, inner.state());
         if let Some(block) = state.blocks.get(&location) {
             return ready(Ok(block.clone()));

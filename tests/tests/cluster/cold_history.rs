@@ -248,6 +248,7 @@ async fn discarding_deletes_only_lost_messages_and_lets_the_recall_finish() {
     let (marker, aside) = (media.join("history-clusters"), cluster.data().join("marker"));
     fs::rename(&marker, &aside).expect("the marker exists");
     fails(&cluster, &["discard", id, "--yes"], "is not the store of");
+    assert!(cold(&cluster, &["status"]).contains("warning: "));
     fs::rename(&aside, &marker).expect("the marker exists");
     let report = cold(&cluster, &["discard", id]);
     assert!(report.contains(&lost) && !report.contains(&intact), "{report}");

@@ -21,8 +21,6 @@ use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_proto::cold::SegmentId;
 use messenger_service::cluster::cold::{self, Status};
-use std::time::Duration;
-use tokio::time::timeout;
 
 pub(crate) const ROUTES: &[Route] = &[
     Route { path: "/admin/cold-history", methods: || get(status), role: Role::Watch, recorded: false },
@@ -34,8 +32,6 @@ pub(crate) const ROUTES: &[Route] = &[
 
 /// Ten years.
 const AFTER_SECONDS_MAX: u32 = 315_360_000;
-/// The status must be available during an outage of file storage.
-const CONFLICT_WITHIN: Duration = Duration::from_secs(1);
 
 /// `GET /admin/cold-history`
 async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response, Problem> {
@@ -48,11 +44,12 @@ async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response,
         None => ColdHistoryState::Recalling,
     };
     let folder = media.and_then(|media| media.history_root().ok());
-    let conflict = match media.filter(|_| !is_drained) {
-        Some(media) => timeout(CONFLICT_WITHIN, media.has_history_conflict()).await.ok().and_then(Result::ok),
-        None => None,
+    let checked = if is_drained { None } else { Some(cold::check_store(media).await) };
+    let (conflict, storage_error) = match checked.transpose() {
+        Ok(conflict) => (conflict, None),
+        Err(refusal) => (None, Some(refusal.detail)),
     };
-    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder, conflict })
+    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder, conflict, storage_error })
 }
 
 async fn change(context: &AdminContext, after_s: Option<u32>) -> Result<Response, Problem> {

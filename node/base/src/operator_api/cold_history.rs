@@ -40,6 +40,8 @@ pub struct ColdHistoryStatus {
     pub folder: Option<String>,
     /// Whether another copy of the cluster has used that folder; `None` if the feature is off or file storage did not respond.
     pub conflict: Option<bool>,
+    /// Why this node cannot use file storage for cold history. Segments are not checked.
+    pub storage_error: Option<String>,
 }
 
 /// The body of `POST /admin/cold-history/discard`.

@@ -168,6 +168,9 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
         )));
     }
     let files = copy_files_back(&store, &manifest, &args.admin).await?;
+    if segments.is_some() {
+        eprintln!("note: segments of cold history that this backup does not contain were neither checked nor repaired");
+    }
     let RestoredFiles { count, bytes, damaged } = segments.unwrap_or_default();
     let (count, bytes, damaged) = (count + files.count, bytes + files.bytes, [damaged, files.damaged].concat());
     if args.place.output == Output::Json {

@@ -33,10 +33,12 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 /// The deadline of one request to a shard.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
+/// How long an operator's request waits for a check of file storage, whose client retries for much longer.
+const CHECK_WITHIN: Duration = Duration::from_secs(2);
 /// After this time, a job stores its position in a successor.
 const RUN_FOR: Duration = Duration::from_mins(1);
 /// The number of shards whose passes are started concurrently.
@@ -53,6 +55,10 @@ fn header() -> CommandHeader {
 
 fn starting() -> Refusal {
     Refusal::new(ErrorCode::Unavailable, "the node is starting")
+}
+
+fn no_response() -> Refusal {
+    Refusal::new(ErrorCode::StorageUnavailable, "File storage (media.place) did not respond.")
 }
 
 /// The slots of the shard that owns a slot, as far as this node knows.
@@ -96,11 +102,25 @@ pub async fn set(router: &Router, after_s: Option<u32>, deadline: Instant) -> Re
 /// The error of a shard or of file storage.
 pub async fn prepare_store(router: &Router, media: &Media, deadline: Instant) -> Result<(), Refusal> {
     router.require(Feature::ColdHistory)?;
-    let Err(refusal) = media.check_history_store().await else { return Ok(()) };
+    let checked = timeout(2 * CHECK_WITHIN, media.check_history_store()).await.map_err(|_| no_response())?;
+    let Err(refusal) = checked else { return Ok(()) };
     if status(router, None, deadline).await?.messages > 0 {
         return Err(refusal);
     }
     media.claim_history_store().await
+}
+
+/// Checks that this node can reach the cluster's history, and returns whether another copy of the cluster has used it.
+///
+/// # Errors
+/// [`ErrorCode::StorageUnavailable`].
+pub async fn check_store(media: Option<&Media>) -> Result<bool, Refusal> {
+    let media = media.ok_or_else(|| Refusal::new(ErrorCode::StorageUnavailable, "The node has no [media] section."))?;
+    let check = async {
+        media.check_history_store().await?;
+        media.has_history_conflict().await
+    };
+    timeout(CHECK_WITHIN, check).await.map_err(|_| no_response())?
 }
 
 /// Designates the file storage of a restored cluster, if the feature was on. Its backup may have had no segment yet.

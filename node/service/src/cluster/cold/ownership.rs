@@ -8,10 +8,10 @@
 //! Must not know: which segments are unreferenced.
 //! Invariants: file storage is read before the shard, so concurrent jobs and delayed writes of one cluster never cause a conflict.
 
-use super::{Pass, STEP_WITHIN, deadline, header};
+use super::{Pass, STEP_WITHIN, deadline, header, no_response};
 use crate::files::media::Media;
 use messenger_proto::cold::{AdvanceColdHeartbeat, ColdHeartbeat, ColdHeartbeatQuery};
-use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
 use messenger_raft::metric_names::{COLD_SEGMENTS, OUTCOME};
 use messenger_router::Router;
@@ -54,8 +54,7 @@ async fn try_renew(router: &Router, media: &Media) -> Result<bool, Refusal> {
 
 /// Writes the next heartbeat, and reports a failure to the operator. Returns whether a conflict was found.
 pub(super) async fn renew(router: &Router, media: &Media) -> bool {
-    let timed_out = |_| Err(Refusal::new(ErrorCode::StorageUnavailable, "The request timed out."));
-    let result = timeout(STEP_WITHIN, try_renew(router, media)).await.unwrap_or_else(timed_out);
+    let result = timeout(STEP_WITHIN, try_renew(router, media)).await.unwrap_or_else(|_| Err(no_response()));
     match &result {
         Ok(false) => return false,
         Ok(true) => tracing::error!(

@@ -76,8 +76,7 @@ pub(super) async fn of(store: &dyn ObjectStore) -> Option<StoreId> {
         Ok(Err(error)) => error.to_string(),
         Err(_) => "the request timed out".to_owned(),
     };
-    tracing::error!(error = %failed, "file storage (media.place) is unavailable; messages without files are not \
-                                      affected");
+    tracing::error!(error = %failed, "file storage (media.place) is unavailable; files and cold history cannot be read");
     None
 }
 

@@ -127,7 +127,7 @@ async fn restore_cold_history(store: &BackupStore, manifest: &Manifest, args: &R
     }
     Err(CliError::CorruptData(format!(
         "{} segments of cold history are damaged or missing: copy `history/` from the old file storage to the \
-         new one and run the command again, or add --allow-missing-history",
+         new one and run the command again, or use `messenger restore` with --allow-missing-history",
         damaged.len()
     )))
 }

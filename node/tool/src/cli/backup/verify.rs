@@ -72,6 +72,11 @@ fn verdict(manifest: &Manifest, found: &Verified, log_faults: &[String]) -> Resu
              rewrites the data that the cluster still has",
             found.faults.len()
         )
+    } else if found.damaged_files.iter().any(|line| line.starts_with("history/")) {
+        "has damaged or missing segments of cold history. Delete any damaged copies, repair file storage with \
+         `messenger files restore` from another backup if it has lost them too, and back up again. Without them, \
+         `messenger restore` needs --allow-missing-history"
+            .to_owned()
     } else if !found.damaged_files.is_empty() {
         format!(
             "can be restored, but its copies of {} files are damaged or missing. Delete the damaged copies; the next \

@@ -19,6 +19,8 @@ use std::time::Duration;
 
 const PATH: &str = "/admin/cold-history";
 const POLL_EVERY: Duration = Duration::from_secs(1);
+/// The number of polls without progress after which the wait is explained.
+const STALLED_POLLS: u64 = 20;
 
 pub(super) const EXAMPLES: &str = "Examples:
   messenger cluster cold-history on --after 90d
@@ -40,7 +42,7 @@ const DISCARD_EXAMPLES: &str = "Examples:
   messenger cluster cold-history discard SEGMENT --yes
 
 Try `messenger files restore` first. The messages of the damaged or missing blocks are deleted permanently, also from
-users' devices. Intact blocks are kept.";
+users' devices and despite legal holds. Intact blocks are kept.";
 
 const CONFLICT: &str = "another copy of this cluster has used the same folder, so offloading and erasure are paused; \
                         see `messenger cluster cold-history claim --help`";
@@ -56,7 +58,7 @@ enum ColdHistoryCommand {
     /// Start moving old messages to file storage, or change the age threshold
     #[command(after_help = EXAMPLES)]
     On {
-        /// Age at which a message is moved, such as 90d
+        /// Age at which a message is moved, in s, m (minutes), h or d, up to 3650d
         #[arg(long, value_name = "AGE", value_parser = token::ttl)]
         after: Duration,
         #[command(flatten)]
@@ -161,7 +163,7 @@ async fn discard(change: &ChangeArgs, segment: &str, confirm: bool) -> Result<()
 }
 
 async fn until_off(admin: &AdminArgs) -> Result<(), CliError> {
-    let (pool, mut shown) = (AdminPool::new(admin).await?, 0);
+    let (pool, mut shown, mut unchanged) = (AdminPool::new(admin).await?, 0, 0);
     loop {
         let status: ColdHistoryStatus = pool.json(&Call::new(Method::GET, PATH)).await?;
         match status.state {
@@ -173,14 +175,23 @@ async fn until_off(admin: &AdminArgs) -> Result<(), CliError> {
             ColdHistoryState::Recalling if status.messages == shown => {}
             ColdHistoryState::Recalling => eprintln!("{} messages remain, {}", status.messages, size(status.bytes)),
         }
+        unchanged = if status.messages == shown { unchanged + 1 } else { 0 };
+        if unchanged == STALLED_POLLS {
+            let hint = if shown == 0 {
+                "segments are not deleted for up to five minutes after a node starts"
+            } else {
+                "check the nodes' logs for a damaged segment, and see `messenger cluster cold-history discard --help`"
+            };
+            eprintln!("still waiting: {}", status.storage_error.as_deref().unwrap_or(hint));
+        }
         shown = status.messages;
         tokio::time::sleep(POLL_EVERY).await;
     }
 }
 
 fn age_text(seconds: u64) -> String {
-    let units = [(86_400, 'd'), (3_600, 'h'), (60, 'm')];
-    let (length, unit) = units.into_iter().find(|(length, _)| seconds.is_multiple_of(*length)).unwrap_or((1, 's'));
+    let units = [(86_400, "d"), (3_600, "h"), (60, " min")];
+    let (length, unit) = units.into_iter().find(|(length, _)| seconds.is_multiple_of(*length)).unwrap_or((1, "s"));
     format!("{}{unit}", seconds / length)
 }
 
@@ -191,7 +202,8 @@ fn status_text(status: &ColdHistoryStatus) -> String {
         (_, None) => "being moved back to the nodes".to_owned(),
     };
     let folder = status.folder.as_ref().map(|folder| format!(", under {folder}")).unwrap_or_default();
-    let warning = if status.conflict == Some(true) { format!("\nwarning: {CONFLICT}") } else { String::new() };
+    let warning = status.storage_error.as_deref().or((status.conflict == Some(true)).then_some(CONFLICT));
+    let warning = warning.map(|text| format!("\nwarning: {text}")).unwrap_or_default();
     format!(
         "cold history is {state}\nin file storage: {} messages, {}{folder}{warning}",
         status.messages,

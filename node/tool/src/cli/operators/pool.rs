@@ -63,9 +63,13 @@ pub async fn pause_before_retry(started: Instant, error: &CliError) {
     static NOTICE: Once = Once::new();
     if started.elapsed() > SILENT_FOR {
         NOTICE.call_once(|| {
-            eprintln!(
-                "messenger: {error}; retrying. Check that the nodes are running, and check --admin or MESSENGER_ADMIN."
-            );
+            let reason = error.to_string();
+            let advice = if reason.contains("File storage") {
+                "Check file storage with `messenger doctor`"
+            } else {
+                "Check that the nodes are running, and check --admin or MESSENGER_ADMIN"
+            };
+            eprintln!("messenger: {}; retrying. {advice}.", reason.trim_end_matches('.'));
         });
     }
     sleep(PAUSE).await;
