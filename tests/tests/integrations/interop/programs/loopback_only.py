@@ -2,6 +2,7 @@
 
 import os
 import runpy
+import site
 import sys
 
 
@@ -17,6 +18,8 @@ def check(event, arguments):
         os._exit(3)
 
 
+# The machine's own packages would hide a dependency that the installer omits.
+sys.path[:] = [path for path in sys.path if path not in site.getsitepackages()]
 sys.addaudithook(check)
 del sys.argv[0]
 runpy.run_path(sys.argv[0], run_name="__main__")
