@@ -41,7 +41,12 @@ pub(crate) async fn no_route(State(state): State<GatewayState>, request: Request
         // A program without the web client. Relative, for proxies that serve the node below a path of theirs.
         (StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, "docs")]).into_response()
     } else {
-        ApiError::new(ErrorCode::NotFound, format!("{NO_ROUTE} {DETAIL}")).into_response()
+        let path = request.uri().path();
+        let is_for_slack =
+            path.starts_with("/slack/") || path.ends_with("auth.test") || path.ends_with("chat.postMessage");
+        let detail =
+            if is_for_slack { "Slack's methods are under /slack/api/, as in /slack/api/auth.test." } else { DETAIL };
+        ApiError::new(ErrorCode::NotFound, format!("{NO_ROUTE} {detail}")).into_response()
     };
     if is_root {
         response.headers_mut().append(header::VARY, HeaderValue::from_static("Accept"));

@@ -28,6 +28,8 @@ pub(super) const MANAGE: &[&str] = &["channels:manage", "groups:write", "im:writ
 
 /// The maximum number of pages of users, or of the bot's threads, that are searched for a name.
 const NAME_PAGES_MAX: usize = 20;
+const UNKNOWN_NAME: &str = "No public channel and no private channel of the bot has this name. \
+    Ids from Slack itself and user ids of the REST API are not valid here.";
 
 /// The scope that an app needs to read the messages of a thread.
 pub(crate) fn history_scope(thread: &Thread) -> &'static str {
@@ -45,6 +47,10 @@ pub(super) fn channel_not_found() -> SlackError {
         "The conversation does not exist, is end-to-end encrypted, or is private and the bot is not a member. \
          conversations.list returns the ids that the bot can use.",
     )
+}
+
+fn not_in_channel() -> SlackError {
+    SlackError::new("not_in_channel").because("Add the bot to the channel, or call conversations.join.")
 }
 
 /// The error for a text that is not a channel id. `otherwise` explains it unless it is a thread id of the REST API.
@@ -102,7 +108,7 @@ pub(super) fn channel_id(call: Call<'_>, name: &str) -> Result<ThreadId, SlackEr
 pub(super) async fn joined(call: Call<'_>, id: ThreadId) -> Result<Thread, SlackError> {
     match find(call, id).await? {
         Visible::Joined(thread) => Ok(*thread),
-        Visible::Public(_) => Err(SlackError::new("not_in_channel")),
+        Visible::Public(_) => Err(not_in_channel()),
     }
 }
 
@@ -134,7 +140,7 @@ pub(super) async fn destination(call: Call<'_>, text: &str) -> Result<Thread, Sl
         Visible::Public(_) if call.caller.app.has_scope("chat:write.public") => {
             channels::join(call.actor(), id, false).await?
         }
-        Visible::Public(_) => return Err(SlackError::new("not_in_channel")),
+        Visible::Public(_) => return Err(not_in_channel()),
     };
     if thread.channel.is_some_and(|channel| channel.settings.archived) {
         return Err(SlackError::new("is_archived"));
@@ -208,7 +214,7 @@ async fn private_named(call: Call<'_>, text: &str) -> Result<ThreadId, SlackErro
         cursor = page.next;
         match (&cursor, &found[..]) {
             (None, [id]) => return Ok(*id),
-            (None, []) => return Err(failure("No public channel and no private channel of the bot has this name.")),
+            (None, []) => return Err(failure(UNKNOWN_NAME)),
             (None, _) => return Err(failure("Several private channels of the bot have this name.")),
             (Some(_), _) => {}
         }

@@ -105,7 +105,10 @@ async fn run(method: &Method, call: Call<'_>) -> Outcome {
     let operation = match (method.token, call.caller.is_app_level) {
         (Token::Bot(operation), false) => Some(operation),
         (Token::App, true) => None,
-        _ => return Err(SlackError::new("not_allowed_token_type")),
+        _ => {
+            let hint = "Use the app-level token for apps.connections.open, and the bot token for other methods.";
+            return Err(SlackError::new("not_allowed_token_type").because(hint));
+        }
     };
     rest::charge(gateway, client, operation.map_or(Ok(Class::Reads), rest::class_of)?).outcome?;
     call.require_scope(method.scopes)?;

@@ -151,6 +151,8 @@ async fn follows_slacks_conventions(app: &App) {
     assert_eq!(get("/slack/api/team.info").await["ok"], true);
     assert_eq!(get("/slack/api/api.test?a=b").await, json!({"ok": true, "args": {"a": "b"}}));
     assert_eq!(get("/slack/api/chat.postMessage?text=a").await["error"], "method_not_allowed");
+    let wrong_base = app.request(Method::POST, "/api/auth.test", &[], "").await.expect(404);
+    assert!(text(&wrong_base, "detail").contains("/slack/api/"), "{wrong_base}");
     assert_eq!(app.fails("dnd.info", json!({}), "unknown_method").await["req_method"], "dnd.info");
 }
 

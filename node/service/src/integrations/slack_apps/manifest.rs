@@ -280,6 +280,12 @@ impl Manifest {
         for scope in scopes.iter().filter(|scope| scope.contains('.') && !scope.contains(':')) {
             warnings.push(format!("The scope {scope} does not exist. Slack's scopes have a colon, as in chat:write."));
         }
+        let is_unknown = |action: &str| !["read", "write", "history", "join", "manage"].contains(&action);
+        for scope in
+            scopes.iter().filter(|it| it.split(':').nth(1).and_then(|it| it.split('.').next()).is_some_and(is_unknown))
+        {
+            warnings.push(format!("The scope {scope} is not recognized. Check its spelling."));
+        }
         let mut require = |any: &[&str], user: &str, warnings: &mut Vec<String>| {
             if let Some(first) = any.first().filter(|_| !scopes.iter().any(|scope| any.contains(&scope.as_str()))) {
                 warnings.push(format!("The scope {first} was added, because {user} requires it."));

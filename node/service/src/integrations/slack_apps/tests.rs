@@ -106,3 +106,10 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_scope_with_an_unknown_action_causes_a_warning() {
+    let scopes = "oauth_config: {scopes: {bot: ['chat:wrte', 'chat:write.public', 'users.profile:read', commands]}}";
+    let (_, warnings) = Manifest::parse(&format!("display_information: {{name: Deploy}}\n{scopes}")).unwrap();
+    assert_eq!(warnings, ["The scope chat:wrte is not recognized. Check its spelling."]);
+}
