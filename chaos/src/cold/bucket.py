@@ -19,13 +19,15 @@ import time
 SETTINGS = json.loads(os.environ["SERVER"])
 DIRECTORY = pathlib.Path(SETTINGS["directory"])
 RANDOM = random.Random(SETTINGS["seed"])
-# The share of requests for segments that fail while the server is flaky.
+# The share of requests for segments and heartbeats that fail while the server is flaky.
 FAULT_RATE = 0.1
 FAULTS = {
-    "PUT": itertools.cycle(["not-stored", "response-lost", "error", "slow"]),
-    "GET": itertools.cycle(["corrupted", "truncated", "error", "slow"]),
-    "DELETE": itertools.cycle(["response-lost", "error"]),
+    "PUT": ["not-stored", "response-lost", "error", "slow"],
+    "GET": ["corrupted", "truncated", "error", "slow"],
+    "DELETE": ["response-lost", "error"],
 }
+SEGMENTS, HEARTBEATS = "/history/", "/history-owners/"
+CYCLES = {(folder, method): itertools.cycle(faults) for folder in (SEGMENTS, HEARTBEATS) for method, faults in FAULTS.items()}
 
 sys.path.insert(0, SETTINGS["scripts"])
 bench_s3 = importlib.import_module("bench_s3")
@@ -49,8 +51,9 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 
     def choose_fault(self) -> str | None:
         health = (DIRECTORY / "health").read_text()
-        if health == "Flaky" and "/history/" in self.path and self.command in FAULTS and RANDOM.random() < FAULT_RATE:
-            return next(FAULTS[self.command])
+        for (folder, method), faults in CYCLES.items():
+            if health == "Flaky" and folder in self.path and method == self.command and RANDOM.random() < FAULT_RATE:
+                return next(faults)
         return "down" if health == "Down" else None
 
     def respond(self, status: int, headers: list[tuple[str, str]], body: bytes = b"") -> None:
@@ -78,7 +81,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     def serve(self) -> None:
         body, fault = self.rfile.read(int(self.headers.get("Content-Length", 0))), self.choose_fault()
         if fault:
-            report(fault=fault)
+            report(fault=f"heartbeat-{fault}" if HEARTBEATS in self.path else fault)
         if fault == "error":
             self.respond(503, [])
         elif fault == "not-stored":

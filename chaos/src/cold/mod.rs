@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 /// The age at which messages are offloaded.
 pub const AGE: Duration = Duration::from_secs(1);
 /// How long a test waits for a job, which backs off for up to a minute after failures.
-const JOB_WITHIN: Duration = Duration::from_mins(2);
+pub const JOB_WITHIN: Duration = Duration::from_mins(2);
 const POLL_EVERY: Duration = Duration::from_millis(200);
 
 async fn change(cluster: &Cluster, path: &str, body: &str) {

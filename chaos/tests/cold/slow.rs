@@ -9,6 +9,18 @@ use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::wait;
 use std::future::ready;
 
+const SEGMENT_FAULTS: [&str; 6] = ["not-stored", "response-lost", "corrupted", "truncated", "error", "slow"];
+
+/// An unoptimized node always delays sends, so its passes would get the minimum share, and fall further behind after every kill.
+fn disable_throttling(cluster: &Cluster) {
+    for node in cluster.nodes() {
+        let outcome = cluster.reload(node, |config| {
+            config["limits"].as_table_mut().expect("it is a table").insert("background_percent".into(), 100.into());
+        });
+        assert!(outcome.contains("SIGHUP: reloaded"), "{outcome}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
     let _turn = crate::LOADED.lock().await;
@@ -16,11 +28,17 @@ async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
     let Some(bucket) = Bucket::start(seed.0) else { return };
     let environment = [pauses.environment(), bucket.environment.clone()].concat();
     let cluster = Cluster::keeping_files_in(SIZE, &bucket.place, environment);
+    disable_throttling(&cluster);
     let faults = async |idle: &mut IdleThreads| {
         drop(pauses.after(&cluster, "committed", cold::turn_on(&cluster)).await);
         bucket.set(Health::Flaky);
         for step in STEPS {
             kill_leader(&cluster, pauses.after(&cluster, step, idle.delete_one()).await);
+        }
+        for fault in SEGMENT_FAULTS {
+            wait::until(&format!("the fault `{fault}` is injected"), cold::JOB_WITHIN, || {
+                bucket.faults().remove(fault)
+            });
         }
 
         let upload = pauses.after(&cluster, "opened", ready(())).await;
@@ -36,7 +54,6 @@ async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
         bucket.set(Health::Up);
         drop(pauses.after(&cluster, "committed", ready(())).await);
         println!("faults of the bucket: {:?}", bucket.faults());
-        assert!(bucket.faults().len() > 1, "the outage was the only fault");
     };
     Box::pin(survives(&cluster, &pauses, LOAD, seed, faults)).await;
 }
@@ -55,6 +72,8 @@ async fn a_job_continues_after_its_segment_was_deleted_or_its_shard_was_split() 
         cold::turn_on(&cluster).await;
         drop(pauses.after(&cluster, "started", ready(())).await);
         drop(pauses.after(&cluster, "committed", async move { drop(stale) }).await);
+        let was_rejected = cluster.nodes().any(|node| cluster.log(node).contains("the segment was dropped"));
+        assert!(was_rejected, "the shard did not reject a commit of the deleted segment");
 
         for step in ["partly-committed", "downloaded", "stored", "listed"] {
             let job = pauses.after(&cluster, step, idle.delete_one()).await;
