@@ -15,7 +15,7 @@ use messenger_proto::keys::{DeviceEvent, MemberDevices, PrekeysLow};
 use messenger_proto::moderation::SuspensionEvent;
 use messenger_proto::profile::ProfileEvent;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
@@ -116,9 +116,21 @@ impl Losses {
     }
 }
 
+/// Identifies a mailbox within the process. Unlike a memory address, it is never reused, and is the same in each run of a simulation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct MailboxId(u64);
+
+impl Default for MailboxId {
+    fn default() -> Self {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        Self(NEXT.fetch_add(1, Ordering::Relaxed))
+    }
+}
+
 /// A session's mail.
 #[derive(Debug, Default)]
 pub struct Mailbox {
+    pub(crate) id: MailboxId,
     inner: Mutex<Inner>,
     wake: Notify,
     owner: Option<Owner>,

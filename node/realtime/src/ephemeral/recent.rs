@@ -7,6 +7,7 @@
 use super::notice::{Notice, Rank};
 use super::queue::weight;
 use crate::hub::Listeners;
+use crate::mailbox::MailboxId;
 use lru::LruCache;
 use messenger_proto::ephemeral::Ephemeral;
 use messenger_proto::ids::UserId;
@@ -103,7 +104,7 @@ impl Retained {
 
 /// The notices that this node has delivered, each presence change with the mailboxes that received it.
 #[derive(Default)]
-pub(super) struct Delivered(Bounded<(Option<Rank>, Vec<usize>), DELIVERED_BYTES>);
+pub(super) struct Delivered(Bounded<(Option<Rank>, Vec<MailboxId>), DELIVERED_BYTES>);
 
 impl Delivered {
     /// Records a notice, and removes the listeners that have already received it. Returns whether to deliver it.
@@ -117,7 +118,7 @@ impl Delivered {
             }
             mailboxes.clone_from(served);
         }
-        mailboxes.extend(listeners.addresses());
+        mailboxes.extend(listeners.ids());
         let bytes = 256 + size_of_val(&mailboxes[..]);
         self.0.put(subject, (notice.rank(), mailboxes), bytes);
         true

@@ -5,33 +5,33 @@
 //! Invariants: a mailbox is in it once, however many threads it was found by.
 
 use crate::event::{EphemeralFrame, SharedChunk};
-use crate::mailbox::{Mail, Mailbox};
+use crate::mailbox::{Mail, Mailbox, MailboxId};
 use messenger_base::metric_names as names;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Mailboxes, by their address.
+/// Mailboxes, by id.
 #[derive(Debug, Default)]
 pub struct Listeners {
-    mailboxes: BTreeMap<usize, Arc<Mailbox>>,
+    mailboxes: BTreeMap<MailboxId, Arc<Mailbox>>,
 }
 
 impl Listeners {
     pub(super) fn add<'a>(&mut self, found: impl Iterator<Item = &'a Arc<Mailbox>>) {
         for mailbox in found {
-            self.mailboxes.entry(Arc::as_ptr(mailbox).addr()).or_insert_with(|| Arc::clone(mailbox));
+            self.mailboxes.entry(mailbox.id).or_insert_with(|| Arc::clone(mailbox));
         }
     }
 
-    /// The addresses that identify their mailboxes.
-    pub(crate) fn addresses(&self) -> impl Iterator<Item = usize> {
+    /// The ids of their mailboxes.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = MailboxId> {
         self.mailboxes.keys().copied()
     }
 
-    /// Removes the mailboxes with these addresses.
-    pub(crate) fn exclude(&mut self, addresses: &[usize]) {
-        for address in addresses {
-            self.mailboxes.remove(address);
+    /// Removes the mailboxes with these ids.
+    pub(crate) fn exclude(&mut self, ids: &[MailboxId]) {
+        for id in ids {
+            self.mailboxes.remove(id);
         }
     }
 
@@ -59,5 +59,25 @@ impl Listeners {
                 metrics::counter!(names::EPHEMERAL_DROPPED, names::WHERE => "mailbox").increment(1);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn excluding_a_closed_mailbox_keeps_a_new_one_at_the_same_address() {
+        let only = |mailbox: &Arc<Mailbox>| {
+            let mut listeners = Listeners::default();
+            listeners.add([mailbox].into_iter());
+            listeners
+        };
+        let mut mailbox = Arc::default();
+        let served: Vec<_> = only(&mailbox).ids().collect();
+        *Arc::get_mut(&mut mailbox).unwrap() = Mailbox::default();
+        let mut listeners = only(&mailbox);
+        listeners.exclude(&served);
+        assert!(!listeners.is_empty());
     }
 }

@@ -118,9 +118,9 @@ fn user_of(mailbox: &Mailbox) -> Option<&UserId> {
 }
 
 /// The index of a mailbox among a topic's listeners, or the index at which it belongs.
-fn find(listeners: &[Listener], mailbox: &Arc<Mailbox>) -> Result<usize, usize> {
-    let wanted = (user_of(mailbox), Arc::as_ptr(mailbox));
-    listeners.binary_search_by(|(listener, _)| (user_of(listener), Arc::as_ptr(listener)).cmp(&wanted))
+fn find(listeners: &[Listener], mailbox: &Mailbox) -> Result<usize, usize> {
+    let wanted = (user_of(mailbox), mailbox.id);
+    listeners.binary_search_by(|(listener, _)| (user_of(listener), listener.id).cmp(&wanted))
 }
 
 #[cfg(test)]
