@@ -1,6 +1,6 @@
 // How far an own message got: a clock, one tick, two ticks, two coloured ticks.
 
-import type { Thread } from "messenger-sdk/chat";
+import type { Message, Thread } from "messenger-sdk/chat";
 import type { ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
@@ -12,10 +12,11 @@ export interface Reached {
   read: number;
 }
 
-export function reached(thread: Thread, id: string, me: string | undefined): Reached {
+export function reached(thread: Thread, { id, at }: Pick<Message, "id" | "at">, me: string | undefined): Reached {
   const count = { of: 0, delivered: 0, read: 0 };
   for (const member of thread.members) {
-    if (member.id === me) continue;
+    // A group's earlier messages are not available to a member who joined later.
+    if (member.id === me || (thread.group && !thread.channel && member.joined > at)) continue;
     count.of++;
     const mark = thread.marks[member.id];
     if (mark === undefined) continue;
@@ -34,7 +35,7 @@ export const Receipt = /* @__PURE__ */ replaceable("Receipt", function Receipt({
         <Icon name="alert" size={14} label={t.failed} />
       </span>
     );
-  const { of, delivered, read } = reached(thread, message.id, me);
+  const { of, delivered, read } = reached(thread, message, me);
   if (of > 0 && read === of)
     return (
       <span className="read">
