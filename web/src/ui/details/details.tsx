@@ -111,7 +111,7 @@ export function Details({ id }: { id: string }): JSX.Element | null {
         <ThreadAvatar thread={thread} size="l" />
         <div class="named"><h3><bdi>{title}</bdi></h3>{other !== null && <NameMarks user={other} />}</div>
         {channel && <span class="quiet small">{tt().visibilities[visibility]}{channel.archived && ` · ${tt().archived}`}</span>}
-        {person?.username != null && <span class="quiet small">@{person.username}</span>}
+        {person?.username != null && <bdi class="quiet small">@{person.username}</bdi>}
         {about != null && about !== "" && <p class="quiet" dir="auto">{about}</p>}
       </div>
       <p class="offer inside">

@@ -49,7 +49,7 @@ export function Settings(): JSX.Element {
           <Avatar id={own.id} name={own.name} />
           <span class="lines">
             <bdi class="clip name">{own.name}</bdi>
-            <span class="clip quiet small">{own.username === null ? own.id : `@${own.username}`}</span>
+            <bdi class="clip quiet small">{own.username === null ? own.id : `@${own.username}`}</bdi>
           </span>
           <Icon name="edit" size={18} />
         </button>
@@ -130,7 +130,7 @@ function Profile(): JSX.Element {
           <input class="input" value={isNameManaged ? own?.name : name} readOnly={isNameManaged} maxLength={100} onInput={(event) => setName(event.currentTarget.value)} />
           {isNameManaged && <span class="hint">{td().managedField}</span>}
         </label>
-        {own !== null && own.username !== null && <p class="quiet small">{t().username}: @{own.username}</p>}
+        {own !== null && own.username !== null && <p class="quiet small">{t().username}: <bdi>@{own.username}</bdi></p>}
       </div>
     </Dialog>
   );

@@ -73,7 +73,7 @@ export function PeoplePicker({ chosen, without = [], onPick }: Props): JSX.Eleme
                 <Avatar id={person.id} name={person.name} size="m" />
                 <span class="lines">
                   <span class="named"><bdi class="clip name">{person.name}</bdi><AccountLabels user={person.id} /></span>
-                  {about !== "" && <span class="clip quiet small">{about}</span>}
+                  {about !== "" && <bdi class="clip quiet small">{about}</bdi>}
                 </span>
                 {isChosen === true && <Icon name="check" />}
               </button>
