@@ -355,3 +355,31 @@ test("compact rows and profile cards are off unless the application turns them o
   render(chat, undefined, { messageLayout: "auto", profileCards: true });
   expect(page.querySelector(".compact .sender button")?.textContent).toBe("Builds");
 });
+
+const withLateMember = (id: string) =>
+  thread({ members: ["ann", "ben", "cy"].map((user) => ({ id: user, admin: false, joined: user === id ? 2_000 : 0 })) });
+
+test("a receipt counts only the members who had joined when the message was sent", async () => {
+  const messages = [message("1", "early", { sender: "ann", at: 1_000 }), message("2", "late", { sender: "ann", at: 3_000 })];
+  render(fakeChat(messages, { threads: [{ ...withLateMember("cy"), marks: { ben: { delivered: "2", read: "2" } } }] }).chat);
+  await shows("late");
+  expect([...page.querySelectorAll("[aria-label^=Read]")].map((icon) => icon.getAttribute("aria-label"))).toEqual([
+    "Read",
+    "Read by 1 of 2",
+  ]);
+});
+
+test("messages that a later member lacks are not attributed to their sign-in", async () => {
+  render(fakeChat([message("1", "", { content: "absent" })], { threads: [withLateMember("ann")] }).chat);
+  await shows("Messages that weren’t shared with this device");
+});
+
+test("a member who may add people approves members for the group, but admins only for their own messages", async () => {
+  const membership = () => ({ signed: true, unverified: ["cy"], unverifiedAdmins: ["ben"], outdated: [], signers: ["ann"] });
+  render(fakeChat([], { threads: [withLateMember("cy")], people: ["ann", "ben", "cy"].map((id) => person(id)) }, { membership }).chat);
+  await shows("Added without verification");
+  click("Review");
+  await shows("Approve only people");
+  expect(page.querySelector("dialog [aria-label=cy]")?.textContent).toContain("applies to the whole group");
+  expect(page.querySelector("dialog [aria-label=ben]")?.textContent).toContain("applies only to your own messages");
+});

@@ -155,7 +155,9 @@ export const Messages = /* @__PURE__ */ replaceable(
               }}
               header={
                 <div className="beginning">
-                  {timeline.more ? (
+                  {failed?.code === "keys_damaged" ? (
+                    <p>{explain(failed)}</p>
+                  ) : timeline.more ? (
                     failed || isBefore ? (
                       <button type="button" className="button" onClick={load}>
                         {failed ? t.retry : t.older}
@@ -170,7 +172,8 @@ export const Messages = /* @__PURE__ */ replaceable(
               }
               render={(row, index) => {
                 const { newDay, first, last: isLast } = place(rows, index);
-                if (row.kind === "before") return <p className="note">{t.beforeDevice}</p>;
+                // A user who joined later may also lack the messages that were sent while they were unverified.
+                if (row.kind === "before") return <p className="note">{joinedLate(thread, me) ? t.notShared : t.beforeDevice}</p>;
                 if (row.kind === "note" || row.kind === "private")
                   return (
                     <>

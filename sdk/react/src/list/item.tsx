@@ -35,6 +35,7 @@ function Preview({ thread }: { thread: Thread }): ReactElement {
   const { chat, t, me, isOnline, nameOf } = ui;
   const writing = useTyping(thread.id);
   const isReady = useStore(chat.ready);
+  const isLocked = useStore(chat.keyStoreError) && !thread.readable;
   // The server lists a thread with its newest message, even if that is a reply.
   const reply = isReady && thread.last?.rootId !== undefined && thread.last.id;
   useEffect(() => void (reply && chat.call("loadPreview", { thread: thread.id }).catch(() => undefined)), [reply, isOnline]);
@@ -48,7 +49,7 @@ function Preview({ thread }: { thread: Thread }): ReactElement {
   }
   const last = thread.last;
   // Texts come last of all when the page opens.
-  if (last === null) return <span className="clip">{isReady && thread.unread === 0 ? t.noMessages : ""}</span>;
+  if (last === null) return <span className="clip">{isReady && !isLocked && thread.unread === 0 ? t.noMessages : ""}</span>;
   const isOwn = last.sender === me;
   const said = isSaid(last);
   return (

@@ -8,6 +8,7 @@ import type { ThreadProps } from "../shared/parts.js";
 import { AppearanceContext } from "../shared/surface.js";
 import actions from "../strings/generated/actions.js";
 import { stringsOf } from "../strings/index.js";
+import { wordsOf } from "../strings/words.js";
 
 export function Held({ thread }: ThreadProps): ReactElement {
   const ui = useUi();
@@ -23,7 +24,7 @@ export function Held({ thread }: ThreadProps): ReactElement {
         () => undefined,
       );
   }, [isOnline]);
-  if (user === null) return <p className="held">{t.heldGroup}</p>;
+  if (user === null) return <p className="held">{wordsOf(t).heldGroup}</p>;
   const name = titleOf(thread);
   const move = async (): Promise<void> => {
     const target = await attempt("direct", { user, readable: true });
@@ -34,7 +35,7 @@ export function Held({ thread }: ThreadProps): ReactElement {
   };
   return (
     <p className="held">
-      {chat.people.peek().get(user)?.bot ? words.botHasNoKeys : t.held(name)}{" "}
+      {chat.people.peek().get(user)?.bot ? words.botHasNoKeys : wordsOf(t).held(name)}{" "}
       {isAllowed && (
         <button
           type="button"

@@ -68,21 +68,24 @@ function ReviewList({ thread }: ThreadProps): ReactElement {
   const isAdmin = thread.members.some(({ id, admin }) => admin && id === me);
   const others = users.filter((user) => user !== me);
   if (others.length === 0) return <p role="status">{words.reviewed}</p>;
+  // A member who may add people cannot appoint an admin.
+  const isForEveryone = (user: string): boolean => membership.signers.includes(me) && (isAdmin || unverified.includes(user));
   const approve = (user: string): void =>
     void attempt("approveMember", { thread: thread.id, user, admin: !unverified.includes(user) }).then(() => approvals.value++);
   return (
     <div className="stack">
       <p>{words.reviewHint}</p>
-      <p className="quiet small">{membership.signers.includes(me) ? words.forEveryone : words.forYou}</p>
       {others.map((user) => (
         <div key={user} className="stack" role="group" aria-label={nameOf(user)}>
           <p>
             <strong>
               <bdi>{nameOf(user)}</bdi>
             </strong>{" "}
-            <bdi className="quiet small">{people.get(user)?.username}</bdi>
+            {people.get(user)?.username && <bdi className="quiet small">@{people.get(user)?.username}</bdi>}
             <br />
-            <span className="quiet small">{unverified.includes(user) ? words.memberHint : words.adminHint}</span>
+            <span className="quiet small">
+              {unverified.includes(user) ? words.memberHint : words.adminHint} {isForEveryone(user) ? words.forEveryone : words.forYou}
+            </span>
           </p>
           <div className="row">
             <button type="button" className="button" onClick={() => approve(user)}>
@@ -147,16 +150,44 @@ function summaryOf(ui: Ui, { signed, outdated }: Membership): string {
   return outdated.length > 0 ? words.outdated(namesOf(ui, outdated)) : words.signed;
 }
 
-/** The state of the protection, for a list of members. */
-export function MembershipStatus({ thread, membership }: ThreadProps & { membership: Membership }): ReactElement {
-  const ui = useUi();
-  const { signed, signers, unverified, unverifiedAdmins } = membership;
-  const cannotSign = signed && may(thread, ui.me, "add_members") && !signers.includes(ui.me ?? "");
+interface StatusProps extends ThreadProps {
+  membership: Membership;
+}
+
+function CannotSign({ thread, membership: { signed, signers, unverifiedAdmins } }: StatusProps): ReactElement | null {
+  const { chat, t, me = "" } = useUi();
+  const words = stringsOf(t, catalogue);
+  const cannotSign = signed && may(thread, me, "add_members") && !signers.includes(me);
+  const [isLinked, setLinked] = useState<boolean>();
+  useEffect(() => {
+    if (cannotSign) chat.call("hasAccountKey", {}).then(setLinked, () => setLinked(false));
+  }, [chat, cannotSign]);
+  if (!cannotSign || isLinked === undefined) return null;
   return (
-    <p className="quiet small" role="note">
-      {summaryOf(ui, membership)} {cannotSign && stringsOf(ui.t, catalogue).cannotSign}{" "}
-      {[...unverified, ...unverifiedAdmins].some((user) => user !== ui.me) && <ReviewButton thread={thread} />}
+    <p className="wrong" role="note">
+      {isLinked ? words.notApproved : words.cannotSign} {isLinked && unverifiedAdmins.includes(me) && words.requestApproval}
     </p>
+  );
+}
+
+/** Warns, in a dialog that admits people, if other members would not accept this device's signature. */
+export function AdditionWarning({ thread }: ThreadProps): ReactElement | null {
+  const membership = useMembership(thread);
+  return membership ? <CannotSign thread={thread} membership={membership} /> : null;
+}
+
+/** The state of the protection, for a list of members. */
+export function MembershipStatus({ thread, membership }: StatusProps): ReactElement {
+  const ui = useUi();
+  const { unverified, unverifiedAdmins } = membership;
+  return (
+    <div className="stack">
+      <p className="quiet small" role="note">
+        {summaryOf(ui, membership)}{" "}
+        {[...unverified, ...unverifiedAdmins].some((user) => user !== ui.me) && <ReviewButton thread={thread} />}
+      </p>
+      <CannotSign thread={thread} membership={membership} />
+    </div>
   );
 }
 

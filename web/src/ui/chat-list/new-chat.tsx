@@ -6,9 +6,10 @@ import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import type { Kind } from "messenger-sdk/chat";
-import { go } from "../../state/route";
+import { dialogs, go } from "../../state/route";
 import { call, explain, isGuest } from "../../state/store";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
+import { RestoreDialog } from "#react/backup/restore";
 import { Icon } from "#react/shared/icons";
 import { PeoplePicker } from "../shared/people-picker";
 import { NewChannel } from "../team/channels";
@@ -53,6 +54,18 @@ export function NewChat(): JSX.Element {
   );
 }
 
+/** A group cannot become signed later, so an unlinked device offers linking first. */
+function UnsignedWarning(): JSX.Element | null {
+  // The check is repeated when the dialog for linking closes.
+  const isLinked = useValue(() => call("hasAccountKey", {}), String(dialogs.value.length)).value;
+  if (isLinked !== false) return null;
+  return (
+    <p class="wrong" role="note">
+      {tt().willBeUnsigned} <button type="button" class="link" onClick={() => openDialog(<RestoreDialog />)}>{td().linkDevice}</button>
+    </p>
+  );
+}
+
 function NewGroup({ first }: { first: Kind }): JSX.Element {
   const kinds = useKinds();
   const [kind, setKind] = useState(first);
@@ -90,6 +103,7 @@ function NewGroup({ first }: { first: Kind }): JSX.Element {
           <input class="input" value={title} maxLength={100} onInput={(event) => setTitle(event.currentTarget.value)} />
         </label>
         <KindChoice kinds={kinds} value={kind} onChange={setKind} />
+        {kind === "e2e" && <UnsignedWarning />}
         {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
         <PeoplePicker chosen={chosen} onPick={(person) => toggle(person.id)} />
       </div>

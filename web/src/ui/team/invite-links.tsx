@@ -11,6 +11,7 @@ import { td } from "../../i18n/dialogs";
 import { dateTime, tt } from "../../i18n/team";
 import type { Thread } from "messenger-sdk/chat";
 import { nameOf, ui } from "../../state/store";
+import { AdditionWarning } from "#react/security/membership";
 import { copy } from "#react/shared/copy";
 import { ask, Dialog } from "../shared/dialog";
 import { Switch } from "../shared/entries";
@@ -40,6 +41,7 @@ function NewLink({ thread, onCreated }: { thread: Thread; onCreated(invite: Invi
   return (
     <form class="stack" onSubmit={form.submit}>
       <p class="quiet">{tt().linksHint} {!thread.readable && tt().linksEncryptedHint}</p>
+      <AdditionWarning thread={thread} />
       <div class="pair">
         <label class="field">
           <span>{tt().expiresAfter}</span>
@@ -63,6 +65,8 @@ function NewLink({ thread, onCreated }: { thread: Thread; onCreated(invite: Invi
 
 function CreatedLink({ code, onDone }: { code: string; onDone(): void }): JSX.Element {
   const url = `${location.origin}${location.pathname}#invite=${encodeURIComponent(code)}`;
+  // In a signed group, the key that signs a join follows a dot.
+  const hasSecret = code.includes(".");
   return (
     <div class="stack created-link">
       <Code text={url} label={tt().linkAsCode} />
@@ -72,7 +76,7 @@ function CreatedLink({ code, onDone }: { code: string; onDone(): void }): JSX.El
           <input id="invite-link" class="input" readOnly value={url} aria-describedby="invite-link-hint" ref={focusOnce} onFocus={(event) => event.currentTarget.select()} />
           <IconButton icon="copy" label={tt().copyLink} onClick={() => void copy(ui.value, url)} />
         </span>
-        <span id="invite-link-hint" class="hint">{tt().linkOnce}</span>
+        <span id="invite-link-hint" class="hint">{tt().linkOnce} {hasSecret && tt().keepLinkSecret}</span>
       </div>
       <button type="button" class="button" onClick={onDone}>{t().done}</button>
     </div>

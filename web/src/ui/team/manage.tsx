@@ -11,6 +11,7 @@ import { tt } from "../../i18n/team";
 import { may, type Action, type Thread } from "messenger-sdk/chat";
 import { dialogs } from "../../state/route";
 import { nameOf, people, threads } from "../../state/store";
+import { AdditionWarning } from "#react/security/membership";
 import { Avatar } from "#react/shared/avatar";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry, Switch } from "../shared/entries";
@@ -54,7 +55,7 @@ function UserList({ list, empty, controls }: { list: Paged<UserRecord>; empty: s
               <Avatar id={user} name={nameOf(user)} size="m" />
               <span class="lines">
                 <bdi class="clip name">{nameOf(user)}</bdi>
-                <span class="clip quiet small">{username != null && `@${username} · `}{when(Date.parse(created_at))}</span>
+                <span class="clip quiet small">{username != null && <><bdi>@{username}</bdi> · </>}{when(Date.parse(created_at))}</span>
               </span>
               {controls(user, nameOf(user))}
             </li>
@@ -74,13 +75,14 @@ function useJoinRequests(id: string, key = ""): Paged<UserRecord> {
 
 function JoinRequests({ id }: { id: string }): JSX.Element {
   const list = useJoinRequests(id);
+  const thread = threads.value.get(id);
   const controls = (user: string, name: string): JSX.Element => (
     <>
       <IconButton icon="close" label={`${tt().decline}: ${name}`} onClick={() => perform(joinRequests.remove(id, user), list.reload)} />
       <button type="button" class="button main" aria-label={`${tt().approve}: ${name}`} onClick={() => perform(joinRequests.approve(id, user), list.reload)}>{tt().approve}</button>
     </>
   );
-  return <Dialog title={tt().joinRequests}><UserList list={list} empty={tt().noRequests} controls={controls} /></Dialog>;
+  return <Dialog title={tt().joinRequests}>{thread && <AdditionWarning thread={thread} />}<UserList list={list} empty={tt().noRequests} controls={controls} /></Dialog>;
 }
 
 /** Notifies an admin, above the conversation, that people are waiting to join. */

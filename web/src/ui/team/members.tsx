@@ -15,7 +15,7 @@ import { fit } from "messenger-sdk/text";
 import { writeTo } from "../chat-list/write-to";
 import { Verify } from "../details/verify";
 import { AuthorName } from "#react/people/name";
-import { MembershipStatus, UnverifiedLabel, useMembership } from "#react/security/membership";
+import { AdditionWarning, MembershipStatus, UnverifiedLabel, useMembership } from "#react/security/membership";
 import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
@@ -115,6 +115,7 @@ function AddPeople({ thread }: { thread: Thread }): JSX.Element {
   return (
     <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || chosen.length === 0} onClick={() => form.run(add)}>{t().add}</button>}>
       <div class="stack">
+        <AdditionWarning thread={thread} />
         <Wrong form={form} />
         <PeoplePicker chosen={chosen} without={thread.members.map(({ id }) => id)} onPick={({ id }) => setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id])} />
       </div>
