@@ -4,6 +4,7 @@ import { failureOf } from "messenger-sdk/chat";
 import type { Ui } from "../shared/context.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
+import { wordsOf } from "../strings/words.js";
 import { Excerpt } from "./excerpt.js";
 import { loadedMessage } from "./jump.js";
 import { paneOf } from "./pane.js";
@@ -59,5 +60,5 @@ export async function locate(ui: Ui, { thread, id, mayBeExcerpt, isWanted, onSho
   await loadTo(ui, thread, id, isWanted);
   if (!isWanted()) return;
   if (loadedMessage(ui, thread, id)) paneOf(chat, thread).target.value = id;
-  else notify(t.notLoaded);
+  else notify(wordsOf(t).notLoaded);
 }

@@ -16,6 +16,7 @@ import actionStrings from "../strings/generated/actions.js";
 import limits from "../strings/generated/limits.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
+import { wordsOf } from "../strings/words.js";
 import { canReact, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
 
 const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
@@ -25,7 +26,7 @@ export function askDeleteForMe(ui: Ui, thread: string, messages: readonly Messag
   const run = async (): Promise<void> => {
     if ((await attempt("deleteForMe", { thread, ids: messages.map(({ id }) => id) })) !== undefined) onDone?.();
   };
-  ask(ui, t.deleteForMeAsk(messages.length), t.deleteForMeHint, t.delete, () => void run());
+  ask(ui, wordsOf(t).deleteForMeAsk(messages.length), wordsOf(t).deleteForMeHint, t.delete, () => void run());
 }
 
 /** Whether this user can delete a message for everyone. */
@@ -77,7 +78,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
       : void attempt("pin", { ...at, on: !isPinned });
   const canWrite = whyClosed(ui, thread) === null;
   const canReply = canWrite && actions.reply !== undefined;
-  const remove = (): void => ask(ui, t.deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
+  const remove = (): void => ask(ui, wordsOf(t).deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
   const words = stringsOf(t, actionStrings);
   const canMark = !thread.left && thread.state === "accepted" && message.rootId === undefined;
   const report = (): void => withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }), fail);
