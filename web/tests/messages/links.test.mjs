@@ -311,8 +311,11 @@ test("a poll is created, voted on, changed and closed, live and across devices",
 
   const pollOf = (page, question = "Where do we eat?") => message(page, question).locator(".poll");
   const option = (page, text) => pollOf(page).locator(".option", { hasText: text });
+  const focus = (page) => page.evaluate(() => window.dispatchEvent(new window.Event("focus")));
   await pollOf(ann.page).getByRole("radio", { name: "Soup bar" }).check();
-  await option(ben.page, "Soup bar").getByText("1 vote · 100%").waitFor();
+  for (const { page } of [ann, ben]) await option(page, "Soup bar").getByText("1 vote · 100%").waitFor();
+  // Ann's browser checks her vote now. The counts are the same after she removes it on her laptop.
+  await focus(ann.page);
   assert.equal(await composer(ben.page).inputValue(), "A draft");
   await pollOf(ben.page).getByRole("radio", { name: "Soup bar" }).check();
   await pollOf(ann.page).getByRole("radio", { name: HOSTILE }).check();
@@ -328,7 +331,7 @@ test("a poll is created, voted on, changed and closed, live and across devices",
   await pollOf(laptop).getByRole("radio", { name: HOSTILE, checked: true }).waitFor();
   await button(pollOf(laptop), "Remove my vote").click();
   await option(ann.page, "Soup bar").getByText("1 vote · 100%").waitFor();
-  await ann.page.evaluate(() => window.dispatchEvent(new window.Event("focus")));
+  await focus(ann.page);
   await pollOf(ann.page).getByRole("radio", { name: HOSTILE, checked: false }).waitFor();
 
   await button(pollOf(ben.page), "Close poll").click();

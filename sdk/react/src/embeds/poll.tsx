@@ -21,6 +21,8 @@ export interface PollProps extends ThreadMessageProps {
 /** The counts that each poll had when the user's vote was last requested. */
 const checkedOf = /* @__PURE__ */ perUser(() => new Map<string, string>());
 
+const countsOf = ({ options }: PollState): string => options.map(({ votes }) => votes).join();
+
 /**
  * A frame does not identify the voter, who may be this user on another device. A request after each frame would multiply the load by the
  * number of viewers, so the vote is requested only when the poll appears or the window gets the focus.
@@ -29,14 +31,19 @@ function useOwnVote({ thread, id, outgoing }: Message, poll: PollState): void {
   const { chat, isOnline } = useUi();
   const latest = useRef(poll);
   latest.current = poll;
+  const checked = checkedOf(chat);
+  const shown = countsOf(poll);
+  // The counts can return to their checked values with different voters, so any change invalidates the check.
+  useEffect(() => {
+    if (checked.get(id) !== shown) checked.delete(id);
+  }, [id, shown]);
   // A new device can display a replayed poll before it receives the votes.
   const isUnknown = poll.voters > 0 && !poll.own_votes;
   useEffect(() => {
     if (!isOnline || outgoing !== null) return undefined;
-    const checked = checkedOf(chat);
     const check = (): void => {
-      const { options, voters, own_votes: own } = latest.current;
-      const counts = options.map(({ votes }) => votes).join();
+      const { voters, own_votes: own } = latest.current;
+      const counts = countsOf(latest.current);
       if ((voters === 0 && !own?.length) || (own && checked.get(id) === counts)) return;
       checked.set(id, counts);
       chat.call("syncVote", { thread, id }).catch(() => checked.delete(id));
