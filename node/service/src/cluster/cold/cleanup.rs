@@ -95,7 +95,11 @@ impl Pass {
 
     /// Recalls this shard's blocks of a segment, or moves them to a new one. Damaged blocks stay, so that a backup can repair them.
     async fn vacate(&self, segment: SegmentId, recalls: bool) -> Result<(), Refusal> {
-        let read = self.media.segment(segment).await;
+        let read = match self.media.segment(segment).await {
+            // A download can be corrupted in transit, so a second one must confirm the damage.
+            Ok(Some(object)) if !codec::is_intact(segment, &object) => self.media.segment(segment).await,
+            read => read,
+        };
         if !matches!(read, Ok(Some(_))) {
             self.media.check_history_store().await?;
         }
