@@ -108,11 +108,7 @@ impl Inner {
     async fn download(self: Arc<Self>, location: BlockLocation) -> Fetched {
         let request = async {
             let _turn = self.requests.acquire().await;
-            match self.store.read(location).await {
-                // A download can be corrupted in transit, so a second one must confirm the damage.
-                Ok(Some(content)) if codec::checksum(&content) != location.checksum => self.store.read(location).await,
-                read => read,
-            }
+            self.store.read(location).await
         };
         let response = timeout(FETCH_WITHIN, request).await.ok().and_then(Result::ok);
         let is_failing = response.is_none();

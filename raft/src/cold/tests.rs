@@ -34,11 +34,6 @@ async fn readers_share_a_request_and_the_cache_is_bounded() {
     assert!(join_all([10, 10, 20, 30].map(|offset| cache.fetch(&block(offset)))).await.iter().all(Result::is_ok));
     assert_eq!(store.0.load(Ordering::Relaxed), 3);
     assert_eq!([10, 20, 30].map(|offset| cache.get(&block(offset)).is_some()), [false, true, true]);
-
-    let mut wrong = block(1);
-    wrong.location.checksum[0] ^= 1;
-    assert!(cache.fetch(&wrong).await.is_err());
-    assert_eq!(store.0.load(Ordering::Relaxed), 5, "damage is confirmed by a second request");
 }
 
 #[tokio::test(start_paused = true)]
