@@ -101,6 +101,8 @@ class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 256
 
 
+# The SeaweedFS shell leaves its history and logs in the temporary directory.
+os.environ["TMPDIR"] = str(DIRECTORY)
 (DIRECTORY / "health").write_text("Up")
 proxy = Server(("127.0.0.1", 0), Proxy)
 report(port=proxy.server_port)
