@@ -1,8 +1,8 @@
 //! The tests of cold history that take minutes or need an S3 server.
 
-use super::{IdleThreads, LOAD, SIZE, STEPS, kill_leader, survives, wait_until_off, wait_until_offloaded};
+use super::{IdleThreads, LOAD, SIZE, STEPS, survives, wait_until_off, wait_until_offloaded};
 use crate::point_in_time::moment;
-use messenger_chaos::cold::{self, Bucket, Health, Pauses};
+use messenger_chaos::cold::{self, Bucket, Health, PausedJob, Pauses};
 use messenger_chaos::restored::Traffic;
 use messenger_chaos::workload::Seed;
 use messenger_tests::cluster::{Cluster, Size};
@@ -21,6 +21,15 @@ fn disable_throttling(cluster: &Cluster) {
     }
 }
 
+/// Kills a leader, and keeps it down until its successor has written a segment. After an immediate restart, it would lead again.
+async fn fail_over(cluster: &Cluster, pauses: &Pauses, job: PausedJob) {
+    let node = job.node;
+    cluster.kill(node);
+    drop(job);
+    drop(pauses.after(cluster, "committed", ready(())).await);
+    cluster.restart(node);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
     let _turn = crate::LOADED.lock().await;
@@ -33,7 +42,7 @@ async fn the_leader_dies_after_each_step_while_the_bucket_fails() {
         drop(pauses.after(&cluster, "committed", cold::turn_on(&cluster)).await);
         bucket.set(Health::Flaky);
         for step in STEPS {
-            kill_leader(&cluster, pauses.after(&cluster, step, idle.delete_one()).await);
+            fail_over(&cluster, &pauses, pauses.after(&cluster, step, idle.delete_one()).await).await;
         }
         for fault in SEGMENT_FAULTS {
             wait::until(&format!("the fault `{fault}` is injected"), cold::JOB_WITHIN, || {
