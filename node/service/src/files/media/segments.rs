@@ -50,7 +50,12 @@ impl SegmentStore for Media {
         boxed(async move {
             let (place, start) = (place(&self.history_root()?, location.segment), u64::from(location.offset));
             let end = start + u64::from(location.length);
-            let error = match self.0.store.get_range(&place, start..end).await {
+            let mut read = self.0.store.get_range(&place, start..end).await;
+            // A download can be corrupted in transit, so a second one must confirm the damage.
+            if read.as_ref().is_ok_and(|bytes| codec::checksum(bytes) != location.checksum) {
+                read = self.0.store.get_range(&place, start..end).await;
+            }
+            let error = match read {
                 Ok(bytes) => return Ok(Some(bytes)),
                 Err(error) => error,
             };
