@@ -110,7 +110,7 @@ impl Connections {
     }
 
     /// Sends a request to an endpoint whose location is known.
-    pub(crate) async fn call(
+    pub(super) async fn call(
         &self,
         user: &UserId,
         (node, connection): (NodeId, ConnectionId),

@@ -9,15 +9,14 @@
 //! the copies of the registry differ.
 
 use super::Webhooks;
-use crate::integrations::interactions::connections::Connections;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use messenger_base::rpc::endpoints::{EndpointRequest, Inbox};
-use messenger_base::rpc::gossip::Gossip;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::delivery::{QueueStats, Queues, QueuesQuery};
 use messenger_proto::ids::{ConnectionId, NodeId, ShardId, UserId};
+use messenger_proto::rpc::{CallEndpoint, Handover, NodeCall};
 use messenger_proto::wire::Wire;
 use messenger_proto::wire_struct;
 use messenger_router::Router;
@@ -47,10 +46,9 @@ impl Webhooks {
     /// Returns the task that serves this node's part of the tree. It runs until it is dropped.
     #[must_use]
     pub fn serve_totals(&self, router: Router, transport: NodeTransport) -> BoxFuture<'static, ()> {
-        let gossip = transport.handler().gossip().clone();
-        let tree = Arc::new(TotalsTree { connections: Connections::over(router.clone(), transport), router, gossip });
+        let tree = Arc::new(TotalsTree { router, transport });
         self.totals.get_or_init(|| Arc::downgrade(&tree));
-        let inbox = tree.connections.open(endpoint_owner(), ENDPOINT);
+        let inbox = tree.transport.handler().endpoints().open(endpoint_owner(), ENDPOINT);
         let requests = stream::unfold(inbox, |mut inbox: Inbox| async move {
             let request = inbox.next().await;
             Some((request, inbox))
@@ -62,8 +60,7 @@ impl Webhooks {
 /// A node's access to the tree.
 pub(super) struct TotalsTree {
     router: Router,
-    connections: Connections,
-    gossip: Gossip,
+    transport: NodeTransport,
 }
 
 impl TotalsTree {
@@ -95,8 +92,9 @@ impl TotalsTree {
             let queries = (range.from..range.to).map(|shard| (ShardId(shard), QueuesQuery {})).collect();
             self.router.ask_each(queries, deadline).await.into_iter().map(Result::ok).collect()
         } else {
+            let statuses = self.transport.handler().gossip().statuses();
             let nodes: Vec<NodeId> =
-                self.gossip.statuses().into_values().filter(|status| status.ready).map(|status| status.node).collect();
+                statuses.into_values().filter(|status| status.ready).map(|status| status.node).collect();
             let calls: Vec<_> = divide(&range).into_iter().map(|part| self.delegate(&nodes, part, deadline)).collect();
             join_all(calls).await
         };
@@ -105,11 +103,13 @@ impl TotalsTree {
     }
 
     async fn delegate(&self, nodes: &[NodeId], range: WebhookTotalsRequest, deadline: Instant) -> Option<Queues> {
-        let (owner, body) = (endpoint_owner(), range.to_wire());
+        let (user, body) = (endpoint_owner(), range.to_wire());
         // A stable choice reuses the links of the previous check.
         let node = nodes[(xxh3_64(&body) as usize).checked_rem(nodes.len())?];
-        let response = self.connections.call(&owner, (node, ENDPOINT), body.into(), deadline).await;
-        Queues::decode_from(response.ok()?).ok()
+        let deadline_ms = u32::try_from(deadline.saturating_duration_since(Instant::now()).as_millis()).ok()?;
+        let call = NodeCall::CallEndpoint(CallEndpoint { user, connection: ENDPOINT, body: body.into(), deadline_ms });
+        let response = self.transport.request(node, call, deadline).await.ok()?;
+        Queues::decode_from(Handover::decode_from(response).ok()?.reply?).ok()
     }
 }
 
