@@ -137,10 +137,12 @@ test("a new device gets the messages by the recovery key", async () => {
   await openBackup(fresh);
   await fresh.getByRole("button", { name: "Turn off backup" }).click();
   // If the first device uploaded between the two backups, it would report that the backup was turned off.
-  const replaced = fresh.getByRole("dialog", { name: "Backup is on" }).waitFor();
+  let resumeUploads;
+  const replaced = new Promise((resolve) => (resumeUploads = resolve));
   await page.route(/\/v1\/users\/me\/data/, (route) => replaced.then(() => route.continue()));
   await fresh.getByRole("dialog", { name: "Delete the backup?" }).getByRole("button", { name: "Delete" }).click();
   const next = await beginBackup(fresh);
+  resumeUploads();
   assert.notEqual(next, key);
   await send(page, "for the other backup");
   const told = page.getByRole("status").filter({ hasText: "Your backup was replaced on another device." });
