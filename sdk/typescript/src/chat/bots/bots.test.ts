@@ -214,3 +214,10 @@ test("an assistant frame changes only the parts that it has, and is ignored in a
   const status = { text: "is busy", loading: [], at: Date.parse(AT) };
   expect((await engine.loadBots()).assistants).toEqual([{ thread: "town", root: ID, bot: "bot", title: "Plan", status }]);
 });
+
+test("private messages that are late or repeated after a failover keep their order and their updates", async () => {
+  const { take, privateTexts } = await start();
+  const second = privately("created", "second", { at: new Date(Date.parse(AT) + 1000).toISOString() });
+  await take(second, privately("updated", "second", { content: "edited" }), privately("created", "first"), second);
+  expect(privateTexts()).toEqual(["first", "edited"]);
+});

@@ -114,11 +114,13 @@ export class Bots {
     const all = this.privateMessages;
     const message: PrivateMessage = { id, thread, sender, rootId: root_id ?? undefined, at: Date.parse(at), text: content, card, state };
     const known = all.find((other) => other.id === id && other.sender === sender);
+    // After a failover, a message can arrive twice, or after a newer one.
+    if (known && op === "created") return;
     this.engine.people.want([sender]);
     if (op === "deleted") this.#setPrivate(all.filter((other) => other !== known));
     // An update keeps its position, and does not bring back a message that the user has dismissed.
     else if (known) this.#setPrivate(all.map((other) => (other === known ? { ...message, at: known.at } : other)));
-    else if (op === "created") this.#setPrivate([...all, message].slice(-PRIVATE_MAX));
+    else if (op === "created") this.#setPrivate([...all, message].slice(-PRIVATE_MAX).sort((a, b) => a.at - b.at));
   }
 
   #takeAssistant(frame: BotFrame & { t: "assistant" }): void {
