@@ -6,7 +6,7 @@ import { upload } from "#sdk/files/upload";
 import { Tasks } from "#sdk/integrations/tasks";
 import type { Task } from "messenger-sdk";
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { locale, t } from "../../../i18n";
 import { tg } from "../../../i18n/start";
 import { api } from "../../../state/api";
@@ -92,6 +92,12 @@ export function Import(): JSX.Element {
     return Promise.resolve();
   });
   const isRunning = task?.state === "running";
+  const isUploading = uploaded !== undefined;
+  // On a small screen, the progress and the report are below the visible area.
+  const status = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (isUploading || task) status.current?.scrollIntoView({ block: "nearest" });
+  }, [isUploading, task?.state]);
   const done = uploaded ?? (task?.progress.total ? task.progress.done / task.progress.total : 0);
   return (
     <>
@@ -114,8 +120,8 @@ export function Import(): JSX.Element {
           {tg().start}
         </button>
       </form>
-      <div role="status">
-        {isRunning || uploaded !== undefined ? (
+      <div role="status" ref={status}>
+        {isRunning || isUploading ? (
           <label class="field">
             <span>{isRunning ? tg().importing : tg().uploading}</span>
             <progress value={done} />
