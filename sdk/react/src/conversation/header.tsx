@@ -19,18 +19,23 @@ export const Status = /* @__PURE__ */ replaceable("Status", function Status({ th
   const status = useStore(chat.presence, (presence) => presence.get(partner(thread) ?? ""));
   if (writing.length > 0) return <span className="clip typing">{thread.group ? t.typingWho(writing.map(nameOf)) : t.typing}</span>;
   if (chat.connection.peek() === "connecting") return <span className="clip">{t.connecting}</span>;
-  if (thread.group)
+  if (thread.group) {
+    const about = thread.channel && thread.about;
+    // The description is truncated separately, because its direction can differ from the page's.
     return (
-      <span className="clip">
-        {t.members(thread.channel?.count ?? thread.members.length)}
-        {thread.channel && thread.about && (
-          <>
-            {" "}
-            · <bdi title={thread.about}>{thread.about}</bdi>
-          </>
+      <>
+        <span className="clip">
+          {t.members(thread.channel?.count ?? thread.members.length)}
+          {about && " · "}
+        </span>
+        {about && (
+          <span className="clip grow" dir="auto" title={about}>
+            {about}
+          </span>
         )}
-      </span>
+      </>
     );
+  }
   if (status === undefined) return null;
   if (status.status === "online") return <span className="clip">{t.online}</span>;
   if (status.status === "away") return <span className="clip">{t.away}</span>;

@@ -43,7 +43,7 @@ function Preview({ thread }: { thread: Thread }): ReactElement {
   if (thread.draft !== "") {
     return (
       <span className="clip">
-        <span className="draft">{t.draft}</span> {summary(thread.draft)}
+        <span className="draft">{t.draft}</span> <bdi>{summary(thread.draft)}</bdi>
       </span>
     );
   }
