@@ -340,9 +340,9 @@ def split(run: Run) -> None:
 
 
 def sends_while_offloading(run: Run, started: Cluster, messages: int) -> dict[str, list[Any]]:
-    at_rest = run.size(10, 2)
+    at_rest = 10
     windows: list[Any] = []
-    load = ["--pairs", run.size(500, 10), *PAIRS_ONLY, "--rate", run.size(1000, 10), "--connections", run.size(512, 8)]
+    load = ["--pairs", run.size(500, 10), *PAIRS_ONLY, "--rate", run.size(1000, 30), "--connections", run.size(512, 8)]
     target = ["--server", f"http://127.0.0.1:{started.port}", "--data", started.directory]
     for report in run.reports("chat", *target, *load, "--warmup", run.seconds(5), "--seconds", "1s", "--rounds", 1000):
         windows.append(report)
@@ -356,7 +356,7 @@ def sends_while_offloading(run: Run, started: Cluster, messages: int) -> dict[st
 
 def cold(run: Run) -> None:
     """Uses one shard on five nodes, so that two nodes can be replaced."""
-    count, length = run.size(400, 8), 500
+    count, length = run.size(400, 32), 500
     old, directory = length * 9 // 10, run.directory / "cold"
     with ThreadPoolExecutor(32) as pool, contextlib.ExitStack() as servers:
         servers.callback(shutil.rmtree, directory, ignore_errors=True)
