@@ -220,4 +220,6 @@ test("private messages that are late or repeated after a failover keep their ord
   const second = privately("created", "second", { at: new Date(Date.parse(AT) + 1000).toISOString() });
   await take(second, privately("updated", "second", { content: "edited" }), privately("created", "first"), second);
   expect(privateTexts()).toEqual(["first", "edited"]);
+  await take(privately("deleted", "second"), second, privately("deleted", "third"), privately("created", "third"));
+  expect(privateTexts()).toEqual(["first"]);
 });

@@ -19,6 +19,7 @@ import type { BotCall } from "../tabs/handlers.js";
 import { Streams } from "./streams.js";
 
 const PRIVATE_MAX = 50;
+const SEEN_MAX = 1000;
 const FORMS_MAX = 10;
 const ASSISTANTS_MAX = 50;
 /** The server waits up to three seconds for the bot. */
@@ -35,6 +36,8 @@ export class Bots {
   privateMessages: readonly PrivateMessage[] = [];
   assistants: readonly AssistantThread[] = [];
   #forms: readonly OpenForm[] = [];
+  /** The latest private messages, including those that were deleted or dismissed. */
+  #seen: readonly string[] = [];
 
   constructor(private readonly engine: Engine) {
     this.streams = new Streams(engine);
@@ -115,7 +118,9 @@ export class Bots {
     const message: PrivateMessage = { id, thread, sender, rootId: root_id ?? undefined, at: Date.parse(at), text: content, card, state };
     const known = all.find((other) => other.id === id && other.sender === sender);
     // After a failover, a message can arrive twice, or after a newer one.
-    if (known && op === "created") return;
+    const key = `${sender} ${id}`;
+    if (op === "created" && (known || this.#seen.includes(key))) return;
+    if (op !== "updated") this.#seen = [...this.#seen, key].slice(-SEEN_MAX);
     this.engine.people.want([sender]);
     if (op === "deleted") this.#setPrivate(all.filter((other) => other !== known));
     // An update keeps its position, and does not bring back a message that the user has dismissed.
