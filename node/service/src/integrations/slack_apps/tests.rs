@@ -101,8 +101,10 @@ proptest! {
     #[test]
     fn a_damaged_manifest_is_rejected_or_stable(at in 0..YAML.len(), removed in 0_usize..8, added in "[ -~\n]{0,4}") {
         let text = format!("{}{added}{}", &YAML[..at], &YAML[(at + removed).min(YAML.len())..]);
-        if let Ok((manifest, _)) = Manifest::parse(&text) {
-            prop_assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, Vec::new())));
+        if let Ok((manifest, mut warnings)) = Manifest::parse(&text) {
+            // A misspelled scope is kept, so its warning recurs.
+            warnings.retain(|it| it.starts_with("The scope ") && !it.contains(" was added"));
+            prop_assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, warnings)));
         }
     }
 }
