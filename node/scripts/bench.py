@@ -11,6 +11,7 @@ import json
 import math
 import os
 import pathlib
+import re
 import resource
 import shutil
 import signal
@@ -25,6 +26,7 @@ from typing import Any
 
 import bench_cold
 import bench_counts
+import bench_endurance
 import bench_s3
 import bench_tables
 from bench_servers import (
@@ -42,6 +44,8 @@ SCRIPTS = pathlib.Path(__file__).resolve().parent
 PAIRS_ONLY = ["--groups", "0", "--no-read"]
 # Beyond half of the default range of local ports, Linux takes much longer to find a free one for the same address.
 SOCKETS_PER_NODE = 14_000
+# A user's first request to each node verifies the token and reads the device's status. This is long enough for most of those requests.
+WARMUP_SECONDS = 8
 
 
 def say(text: str) -> None:
@@ -111,7 +115,7 @@ def pids(of: list[int]) -> list[str]:
 def chat_load(run: Run, key: str, name: str, *arguments: object) -> None:
     """The closed loop, and then the search for the highest rate within the latency limits."""
     size = ["--pairs", run.size(2000, 20), "--senders", run.size(256, 4), "--connections", run.size(1024, 8)]
-    window = ["--warmup", run.seconds(3), "--seconds", run.seconds(15)]
+    window = ["--warmup", run.seconds(WARMUP_SECONDS), "--seconds", run.seconds(15)]
     search = ["--mode", "open", "--steps", run.size(5, 2), "--step-seconds", run.seconds(4)]
     for report in run.reports(*arguments, *size, *window, *search):
         run.results.setdefault(key, {"name": name, "closed": report, "steps": []})["steps"].append(report)
@@ -165,13 +169,13 @@ def ratio(run: Run) -> None:
     """Alternates between new clusters of the two binaries, so that a change in the machine's speed affects both."""
     if not run.options.baseline:
         return
-    many = ["--senders", run.size(256, 4)]
+    many = ["--senders", run.size(256, 4), "--warmup", run.seconds(WARMUP_SECONDS)]
     loads: dict[str, list[object]] = {
         "1:1, 256 senders": [*PAIRS_ONLY, *many],
         "With groups and read markers, 256 senders": ["--groups", run.size(100, 2), *many],
-        "1:1, one sender": [*PAIRS_ONLY, "--senders", 1],
+        "1:1, one sender": [*PAIRS_ONLY, "--senders", 1, "--warmup", "1s"],
     }
-    common = ["--pairs", run.size(2000, 20), "--warmup", run.seconds(2), "--seconds", run.seconds(6)]
+    common = ["--pairs", run.size(2000, 20), "--seconds", run.seconds(6)]
     builds = ["current", "baseline"]
     times: dict[str, dict[str, list[float]]] = {name: {build: [] for build in builds} for name in loads}
     for _ in range(run.size(4, 1)):
@@ -181,6 +185,22 @@ def ratio(run: Run) -> None:
                     times[name][build].append(run.report("chat", *started.target(), *pids(started.pids), *common, *load)["server_cpu_us"])
         builds.reverse()
     run.results["ratio"] = times
+
+
+def endurance(run: Run) -> None:
+    binary, directory, port = run.options.binary, run.directory / "endurance", run.options.port
+    with contextlib.ExitStack() as servers:
+        servers.callback(shutil.rmtree, directory, ignore_errors=True)
+        with cluster(binary, directory, port, 3, "--shards", "6") as started:
+            started.operate("auto-split", "off")
+            for path in directory.glob("node-*/node.toml"):
+                path.write_text(re.sub(r"store_bytes = \d+", f"store_bytes = {bench_endurance.STORE_BYTES}", path.read_text()))
+        started = servers.enter_context(cluster(binary, directory, port, 3))
+        windows: list[dict[str, float]] = []
+        for window in bench_endurance.windows(started, run.size(50_000, 20), run.size(20, 2), run.size(60, 2)):
+            windows.append(window)
+            run.results["endurance"] = {"cache_bytes": bench_endurance.CACHE_BYTES, "windows": windows}
+            say(f"endurance: window {len(windows)} had {window['messages']:,.0f} messages")
 
 
 def backup(run: Run) -> None:
@@ -484,6 +504,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "over-socket": (over_socket, 120),
     "mixed": (mixed, 240),
     "ratio": (ratio, 1500),
+    "endurance": (endurance, 1800),
     "backup": (backup, 900),
     "cost": (cost, 180),
     "channel": (channel, 300),

@@ -22,6 +22,7 @@ METRICS = {
     "syncs": r"messenger_store_sync_seconds_count\b",
     "rows_written": r"messenger_store_rows_written_total\b",
     "row_reads": r"messenger_store_row_reads_total\b",
+    "file_reads": r"messenger_store_file_reads_total\b",
     "cold_reads": r"messenger_cold_reads_total\b",
     "snapshot_bytes": r"messenger_snapshot_sent_bytes_total\b",
     "peer_calls": r'messenger_peer_calls_total\{.*direction="outbound"',

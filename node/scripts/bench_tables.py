@@ -87,6 +87,24 @@ def ratio(results: Any) -> str:
     return table(["Server CPU per message", "Current", "Baseline", "Ratio", "Range"], (row(*of) for of in results["ratio"].items()))
 
 
+def endurance(results: Any) -> str:
+    windows, cache = results["endurance"]["windows"], results["endurance"]["cache_bytes"]
+
+    def row(minute: int, of: Any) -> list[object]:
+        costs = [micros(1e6 * of[key] / of["messages"]) for key in ("seconds", "load_seconds")]
+        misses = f"{of['file_reads'] / of['messages']:.1f}"
+        return [minute, of["messages"] / of["elapsed"], *costs, misses, f"{of['bytes'] / cache:.1f}", size(of["resident_bytes"])]
+
+    head = ["Minute", "Messages per second", "Server CPU per message", "Load generator CPU", "Cache misses", "Data ÷ cache", "Memory of a node"]
+    rows = [row(minute, of) for minute, of in enumerate(windows, 1) if minute in (1, len(windows)) or minute % 5 == 0]
+    first, last = (of["seconds"] / of["messages"] for of in (windows[0], windows[-1]))
+    failed, missing = (sum(of[key] for of in windows) for key in ("failed", "missing"))
+    return (
+        f"{table(head, rows, 0)}\n\nA message costs {last / first:.2f} times as much in the last minute as in the first.\n"
+        f"Failed attempts: {failed:,}. Accepted but not delivered: {missing:,}."
+    )
+
+
 def backup(results: Any) -> str:
     def row(name: str, key: str) -> list[object]:
         ratios = [on[key] / off[key] for on, off in zip(results["backup"]["on"], results["backup"]["off"], strict=True)]
@@ -284,7 +302,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    chat = (ratio, backup, closed_loop, open_loop, light_load, counts, scale_ratio)
+    chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio)
     for make in (*chat, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:

@@ -1,0 +1,74 @@
+"""Measures how the cost of a message changes while a saturated cluster's data outgrows its caches."""
+
+import contextlib
+import json
+import math
+import subprocess
+import time
+from collections.abc import Iterator
+
+import bench_counts
+from bench_servers import (
+    BenchError,
+    Cluster,
+    processor_seconds,
+    resident_bytes,
+    running,
+)
+
+STORE_BYTES = 256 << 20
+# The block cache and the row cache; see node/src/boot/sizing.rs.
+CACHE_BYTES = STORE_BYTES * 3 // 8
+# Each process needs a file for each of its receivers.
+GENERATORS = 4
+
+
+def database_bytes(cluster: Cluster) -> int:
+    total = 0
+    for path in (cluster.directory / "node-1").rglob("*.sst"):
+        # A compaction can delete a file at any time.
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size
+    return total
+
+
+def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[dict[str, float]]:
+    """Yields the figures of consecutive windows, starting when all users are online. The generators' rounds are not aligned, so the
+    nodes count the messages."""
+    each = pairs // GENERATORS
+    load = ["--groups", "0", "--no-read", "--pairs", str(each), "--senders", str(min(64, each)), "--warmup", "0s"]
+    rounds = ["--seconds", f"{math.ceil(seconds / 4)}s", "--rounds", "1000", "--output", "json"]
+    command = [cluster.binary, "bench", "chat", *cluster.target(), *load, *rounds]
+    outputs = [cluster.directory / f"load-{number}.jsonl" for number in range(GENERATORS)]
+    with contextlib.ExitStack() as stack:
+        generators = [stack.enter_context(running(command, stdout=stack.enter_context(path.open("w")))) for path in outputs]
+
+        def sample() -> dict[str, float]:
+            require_running(generators)
+            reports = [json.loads(line) for path in outputs for line in path.read_text().split("\n")[:-1]]
+            totals = bench_counts.totals(cluster)
+            return {
+                **{name: totals[name] for name in (bench_counts.MESSAGES, "seconds", "row_reads", "file_reads")},
+                "elapsed": time.monotonic(),
+                "load_seconds": processor_seconds([generator.pid for generator in generators]),
+                "failed": sum(sum(report["errors"].values()) for report in reports),
+                "missing": sum(report["missing"] for report in reports),
+            }
+
+        # The part's time limit bounds this wait.
+        while not all(path.stat().st_size for path in outputs):
+            require_running(generators)
+            time.sleep(1)
+        before = sample()
+        for _ in range(count):
+            time.sleep(seconds)
+            after = sample()
+            sizes = {"bytes": database_bytes(cluster), "resident_bytes": resident_bytes(cluster.pids[:1])}
+            yield {**{name: after[name] - before[name] for name in after}, **sizes}
+            before = after
+
+
+def require_running(generators: list[subprocess.Popen[str]]) -> None:
+    for generator in generators:
+        if generator.poll() is not None:
+            raise BenchError(f"a load generator exited with status {generator.returncode}")
