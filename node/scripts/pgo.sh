@@ -42,8 +42,10 @@ trap 'exit 130' INT TERM
 train() {
   local binary=$1
   rm -rf "${dir:?}/counts" "$dir/data"
-  LLVM_PROFILE_FILE="$dir/counts/%p.profraw" "$binary" dev --nodes 3 --shards 6 --data "$dir/data" --base-port "$port" \
-    >"$dir/dev.log" 2>&1 9>&- &
+  # A node ends with _exit, which would skip the handler that writes the counts.
+  cc -shared -fPIC -xc - -o "$dir/exit.so" <<<'void exit(int); void _exit(int status) { exit(status); }'
+  LD_PRELOAD="$dir/exit.so" LLVM_PROFILE_FILE="$dir/counts/%p.profraw" \
+    "$binary" dev --nodes 3 --shards 6 --data "$dir/data" --base-port "$port" >"$dir/dev.log" 2>&1 9>&- &
   cluster=$!
   local servers="http://127.0.0.1:$port,http://127.0.0.1:$((port + 1)),http://127.0.0.1:$((port + 2))"
   load() {
@@ -92,14 +94,19 @@ build() {
 }
 
 profile=$dir/messenger.profdata
-build "-Cprofile-generate=$dir/counts"
+# LLVM adds the counters early, so skipping LTO and late inlining does not change their names or positions. Do not also select LLVM's
+# fast code generator (-fast-isel, -optimize-regalloc=0): at this optimization level, the resulting binary crashes.
+quick=(-Clto=off -Clinker-plugin-lto=no -Cembed-bitcode=no -Cllvm-args=-inline-threshold=0 -Cllvm-args=-inlinehint-threshold=0)
+build "-Cprofile-generate=$dir/counts ${quick[*]}"
 # A new profile would make Cargo compile everything again, so it is kept while the binary and the loads are unchanged.
 inputs="$(cat "$built" node/scripts/pgo.sh | cksum) $seconds"
 if ! [ -s "$profile" ] || [ "$(cat "$dir/inputs" 2>/dev/null)" != "$inputs" ]; then
   rm -f "$dir/inputs"
   train "$built"
-  # One file from `messenger dev`, and one from each node. A node that was killed leaves an empty one.
-  [ "$(find "$dir/counts" -name '*.profraw' -size +0 | wc -l)" -ge 4 ] || fail "a node exited without writing its counts"
+  nodes=$(grep -oP '  process \K\d+' "$dir/dev.log") || fail "$dir/dev.log lists no nodes"
+  for node in $nodes; do
+    [ -s "$dir/counts/$node.profraw" ] || fail "node process $node exited without writing its counts; see $dir/dev.log"
+  done
   # With --sparse, functions that never ran, such as password hashing and image decoding, have no profile instead of a cold one.
   "$profdata" merge --sparse -o "$profile" "$dir"/counts/*.profraw
   rm -rf "${dir:?}/counts"
