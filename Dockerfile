@@ -20,7 +20,7 @@ WORKDIR /src
 COPY . .
 # For `messenger --version`: docker build --build-arg SOURCE_COMMIT=$(git rev-parse HEAD) .
 ARG SOURCE_COMMIT
-# 0 omits profile-guided optimization, which halves the build time.
+# 0 omits profile-guided optimization, so the server is compiled only once.
 ARG PGO=1
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     --mount=type=cache,target=/target,sharing=locked \

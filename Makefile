@@ -19,7 +19,7 @@ endif
 
 MESSENGER := $(CARGO_TARGET_DIR)/debug/messenger
 OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
-# The build that is packaged and measured. PGO=0 omits profile-guided optimization, which halves the build time.
+# The build that is packaged and measured. PGO=0 omits profile-guided optimization, so the server is compiled only once.
 SHIPPED := $(if $(filter 0,$(PGO)),release,release-pgo)
 
 # Names this clone, because the binary may have been built in another one that no longer exists.

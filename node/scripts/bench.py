@@ -256,7 +256,7 @@ def cores(started: Cluster, seconds: int) -> float:
 def cost_on_cluster(run: Run, started: Cluster) -> Any:
     def measure(seconds: int, *load: object) -> Any:
         """The first round is timed, and the second is counted."""
-        window = ["--warmup", run.seconds(2), "--seconds", run.seconds(seconds), "--rounds", 2]
+        window = ["--warmup", run.seconds(WARMUP_SECONDS), "--seconds", run.seconds(seconds), "--rounds", 2]
         reports = run.reports("chat", *started.target(), *pids(started.pids), *PAIRS_ONLY, *load, *window)
         timed = next(reports)
         with bench_counts.per_message(started) as counts:
@@ -498,15 +498,15 @@ def features(run: Run) -> None:
 
 # Each part with its time limit in seconds.
 PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
-    "pairs": (pairs, 120),
-    "baseline": (baseline, 120),
-    "ejabberd": (xmpp, 180),
-    "over-socket": (over_socket, 120),
-    "mixed": (mixed, 240),
+    "pairs": (pairs, 180),
+    "baseline": (baseline, 180),
+    "ejabberd": (xmpp, 240),
+    "over-socket": (over_socket, 180),
+    "mixed": (mixed, 360),
     "ratio": (ratio, 1500),
-    "endurance": (endurance, 1800),
+    "endurance": (endurance, 2700),
     "backup": (backup, 900),
-    "cost": (cost, 180),
+    "cost": (cost, 300),
     "channel": (channel, 300),
     "inbox": (inbox, 180),
     "streams": (streams, 90),

@@ -19,7 +19,7 @@ from bench_servers import (
 STORE_BYTES = 256 << 20
 # The block cache and the row cache; see node/src/boot/sizing.rs.
 CACHE_BYTES = STORE_BYTES * 3 // 8
-# Each process needs a file for each of its receivers.
+# Each process needs a file descriptor for each of its receivers.
 GENERATORS = 4
 
 
@@ -33,7 +33,7 @@ def database_bytes(cluster: Cluster) -> int:
 
 
 def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[dict[str, float]]:
-    """Yields the figures of consecutive windows, starting when all users are online. The generators' rounds are not aligned, so the
+    """Yields the figures of consecutive windows, starting when all receivers are online. The generators' rounds are not aligned, so the
     nodes count the messages."""
     each = pairs // GENERATORS
     load = ["--groups", "0", "--no-read", "--pairs", str(each), "--senders", str(min(64, each)), "--warmup", "0s"]
@@ -46,20 +46,21 @@ def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[
         def sample() -> dict[str, float]:
             require_running(generators)
             reports = [json.loads(line) for path in outputs for line in path.read_text().split("\n")[:-1]]
+            if any(report["missing"] or "receiver_lost" in report["errors"] for report in reports):
+                raise BenchError("a receiver lost its connection, or an accepted message was not delivered")
             totals = bench_counts.totals(cluster)
             return {
-                **{name: totals[name] for name in (bench_counts.MESSAGES, "seconds", "row_reads", "file_reads")},
+                **{name: totals[name] for name in (bench_counts.MESSAGES, "seconds", "file_reads")},
                 "elapsed": time.monotonic(),
                 "load_seconds": processor_seconds([generator.pid for generator in generators]),
                 "failed": sum(sum(report["errors"].values()) for report in reports),
-                "missing": sum(report["missing"] for report in reports),
             }
 
         # The part's time limit bounds this wait.
         while not all(path.stat().st_size for path in outputs):
             require_running(generators)
             time.sleep(1)
-        before = sample()
+        before = sample() | {"failed": 0}
         for _ in range(count):
             time.sleep(seconds)
             after = sample()

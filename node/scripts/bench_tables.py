@@ -95,13 +95,14 @@ def endurance(results: Any) -> str:
         misses = f"{of['file_reads'] / of['messages']:.1f}"
         return [minute, of["messages"] / of["elapsed"], *costs, misses, f"{of['bytes'] / cache:.1f}", size(of["resident_bytes"])]
 
-    head = ["Minute", "Messages per second", "Server CPU per message", "Load generator CPU", "Cache misses", "Data ÷ cache", "Memory of a node"]
+    head = ["Minute", "Messages per second", "Server CPU per message", "Load generator CPU", "Block cache misses per message"]
+    head += ["Data ÷ cache", "Memory of a node"]
     rows = [row(minute, of) for minute, of in enumerate(windows, 1) if minute in (1, len(windows)) or minute % 5 == 0]
-    first, last = (of["seconds"] / of["messages"] for of in (windows[0], windows[-1]))
-    failed, missing = (sum(of[key] for of in windows) for key in ("failed", "missing"))
+    times = [of["seconds"] / of["messages"] for of in windows]
+    # The first minute includes users' first requests to each node, so it need not be the cheapest.
     return (
-        f"{table(head, rows, 0)}\n\nA message costs {last / first:.2f} times as much in the last minute as in the first.\n"
-        f"Failed attempts: {failed:,}. Accepted but not delivered: {missing:,}."
+        f"{table(head, rows, 0)}\n\nA message costs {times[-1] / times[0]:.2f} times as much in the last minute as in the first, "
+        f"and {times[-1] / min(times):.2f} times as much as in the cheapest.\nFailed attempts: {sum(of['failed'] for of in windows):,}."
     )
 
 
