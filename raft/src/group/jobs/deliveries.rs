@@ -114,6 +114,12 @@ fn batch_interval(count: usize, elapsed: Duration) -> Duration {
     }
 }
 
+/// The number of deliveries to read, including those in flight. Waiting for admission builds a backlog, which would otherwise be
+/// sent in full batches while sends are delayed.
+fn read_limit(background: &Background, in_flight: usize) -> usize {
+    (background.batch_size(BATCH_MAX).max(BATCH_TARGET as usize) + in_flight).min(BATCH_MAX)
+}
+
 impl Deliveries<'_> {
     /// Sends batches until no attempt is in flight, and returns when the next batch may begin.
     async fn send(&self, id: WebhookId) -> Instant {
@@ -158,9 +164,14 @@ impl Deliveries<'_> {
         if !wait.is_zero() {
             return none(wait.min(WAIT_MAX));
         }
+        let mut limit = BATCH_MAX;
         // Admission control must not cause a queue to overflow and drop events.
         if !webhooks::is_half_full(&self.reader.view(), &webhook)? {
             self.background.admit(WorkKind::Webhooks).await;
+            // A Slack app's events are ordered by thread, so a short read could find only events that must wait.
+            if webhook.slack.is_none() {
+                limit = read_limit(self.background, in_flight.len());
+            }
         }
         if self.gate.pass().await != Readable::Yes {
             return none(PAUSE_FAILED);
@@ -173,12 +184,12 @@ impl Deliveries<'_> {
             let source = |block: &ColdBlock| blocks.get(block).or_else(|| blocks.fetch_blocking(block));
             let reads = ColdReads::new(&source);
             let tables = ColdTables::open(&view, &reads)?;
-            let parcels = webhooks::due_parcels(&tables, &webhook, BATCH_MAX, now);
+            let parcels = webhooks::due_parcels(&tables, &webhook, limit, now);
             let Some(parcels) = cold::optional(&tables, parcels)? else { return Ok(None) };
             Ok::<_, TableError>(Some((Arc::new(webhook), parcels, webhooks::pending(&view, id)?)))
         });
         let Some((webhook, parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
-        let has_more = parcels.len() == BATCH_MAX || parcels.len() < waiting;
+        let has_more = parcels.len() == limit || parcels.len() < waiting;
         let idle = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| !in_flight.contains(&it.id));
         let new = || idle().filter(|it| it.status == DeliveryStatus::Pending);
         let elapsed_ms = new().next().map_or(0, |oldest| now.0.saturating_sub(oldest.id.queued_at().0));
@@ -218,6 +229,19 @@ impl Deliveries<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn batches_are_small_only_while_sends_are_delayed() {
+        let (background, second) = (Background::default(), Duration::from_secs(1));
+        background.set_minimum_share(10);
+        let limits = || [0, 40].map(|in_flight| read_limit(&background, in_flight));
+        assert_eq!(limits(), [128, 128]);
+        background.record_sends([(second, 1)].into_iter(), Duration::ZERO);
+        sleep(second).await;
+        assert_eq!(limits(), [32, 72]);
+        sleep(2 * second).await;
+        assert_eq!(limits(), [128, 128]);
+    }
 
     #[test]
     fn a_busy_shard_sends_small_batches_often_and_a_quiet_one_waits() {
