@@ -8,7 +8,7 @@ use super::{keys, manifest};
 use crate::setting::Setting;
 use messenger_proto::version::Versions;
 use rocksdb::{
-    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode, Env, LogLevel, Options,
+    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode, LogLevel, Options,
     WriteBufferManager,
 };
 use std::fmt;
@@ -166,11 +166,6 @@ impl StoreOptions {
     pub(crate) fn database(&self, create: bool) -> Options {
         let mut options =
             Options::default().get_options_from_string(manifest::options()).expect("the database knows these options");
-        if let Ok(mut env) = Env::new() {
-            // What sorts files can wait; whoever waits for an answer should not.
-            env.lower_thread_pool_cpu_priority();
-            options.set_env(&env);
-        }
         options.create_if_missing(create);
         options.create_missing_column_families(create);
         // A torn tail is what a crash leaves, so recovery ends there; every prefix of the log is a valid state.
@@ -254,5 +249,28 @@ impl StoreOptions {
         }
         options.set_block_based_table_factory(&table);
         options
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+    use rocksdb::compaction_filter::Decision;
+
+    /// At a low priority, compaction falls behind on busy processors, and the node then rejects writes for seconds at a time.
+    #[test]
+    fn compaction_runs_at_the_priority_of_the_node() {
+        let priority = || rustix::process::getpriority_process(None).unwrap();
+        let (report, reported) = std::sync::mpsc::sync_channel(1);
+        let mut options = StoreOptions::default().database(true);
+        options.set_compaction_filter("priority", move |_: u32, _: &[u8], _: &[u8]| {
+            let _ = report.try_send(priority());
+            Decision::Keep
+        });
+        let directory = tempfile::tempdir().unwrap();
+        let db = rocksdb::DB::open(&options, directory.path()).unwrap();
+        db.put("key", "value").unwrap();
+        db.compact_range(None::<&[u8]>, None::<&[u8]>);
+        assert_eq!(reported.try_recv(), Ok(priority()));
     }
 }
