@@ -115,9 +115,10 @@ fn batch_interval(count: usize, elapsed: Duration) -> Duration {
 }
 
 /// The number of deliveries to read, including those in flight. Waiting for admission builds a backlog, which would otherwise be
-/// sent in full batches while sends are delayed.
+/// sent in full batches while sends are delayed. New events and retries each get half of a read, and all deliveries in flight can be
+/// in the same half.
 fn read_limit(background: &Background, in_flight: usize) -> usize {
-    (background.batch_size(BATCH_MAX).max(BATCH_TARGET as usize) + in_flight).min(BATCH_MAX)
+    (background.batch_size(BATCH_MAX).max(BATCH_TARGET as usize) + 2 * in_flight).min(BATCH_MAX)
 }
 
 impl Deliveries<'_> {
@@ -238,7 +239,8 @@ mod tests {
         assert_eq!(limits(), [128, 128]);
         background.record_sends([(second, 1)].into_iter(), Duration::ZERO);
         sleep(second).await;
-        assert_eq!(limits(), [32, 72]);
+        assert_eq!(limits(), [32, 112]);
+        assert!((0..BATCH_MAX / 2).all(|in_flight| read_limit(&background, in_flight) / 2 > in_flight));
         sleep(2 * second).await;
         assert_eq!(limits(), [128, 128]);
     }
