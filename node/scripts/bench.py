@@ -199,8 +199,8 @@ def endurance(run: Run) -> None:
         windows: list[dict[str, float]] = []
         for window in bench_endurance.windows(started, run.size(50_000, 20), run.size(20, 2), run.size(60, 2)):
             windows.append(window)
-            run.results["endurance"] = {"cache_bytes": bench_endurance.CACHE_BYTES, "windows": windows}
             say(f"endurance: window {len(windows)} had {window['messages']:,.0f} messages")
+        run.results["endurance"] = {"cache_bytes": bench_endurance.CACHE_BYTES, "windows": windows}
 
 
 def backup(run: Run) -> None:
@@ -278,6 +278,12 @@ def cost(run: Run) -> None:
     if run.options.baseline:
         with run.baseline_cluster() as started:
             run.results["cost"]["baseline"] = cost_on_cluster(run, started)
+
+
+def webhooks(run: Run) -> None:
+    with run.cluster(3) as started:
+        load = ["--rounds", run.size(3, 1), "--clients", run.size(128, 2), "--warmup", "1s", "--seconds", run.seconds(4)]
+        run.results["webhooks"] = run.report("webhooks", *started.target(), *load)
 
 
 def channel(run: Run) -> None:
@@ -488,7 +494,6 @@ def features(run: Run) -> None:
             "deliver": ["--rate", run.size(1000, 10), "--pairs", run.size(64, 2), *window],
             "encrypted-group": [*members, "--devices", 1],
             "fan-out": [*members, *pids(started.pids), *window],
-            "webhooks": ["--rounds", 1, "--clients", run.size(128, 2), *window],
             "read": ["--messages", run.size(20_000, 100), "--threads", run.size(1000, 5), "--reads", run.size(200, 3)],
             "search": ["--messages", run.size(100_000, 500), "--queries", run.size(200, 3), "--rounds", 0],
         }
@@ -507,6 +512,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "endurance": (endurance, 2700),
     "backup": (backup, 900),
     "cost": (cost, 300),
+    "webhooks": (webhooks, 400),
     "channel": (channel, 300),
     "inbox": (inbox, 180),
     "streams": (streams, 90),

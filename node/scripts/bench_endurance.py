@@ -1,5 +1,6 @@
 """Measures how the cost of a message changes while a saturated cluster's data outgrows its caches."""
 
+import collections
 import contextlib
 import json
 import math
@@ -48,24 +49,28 @@ def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[
             reports = [json.loads(line) for path in outputs for line in path.read_text().split("\n")[:-1]]
             if any(report["missing"] or "receiver_lost" in report["errors"] for report in reports):
                 raise BenchError("a receiver lost its connection, or an accepted message was not delivered")
+            errors: collections.Counter[str] = collections.Counter()
+            for report in reports:
+                errors.update(report["errors"])
             totals = bench_counts.totals(cluster)
             return {
                 **{name: totals[name] for name in (bench_counts.MESSAGES, "seconds", "file_reads")},
                 "elapsed": time.monotonic(),
                 "load_seconds": processor_seconds([generator.pid for generator in generators]),
-                "failed": sum(sum(report["errors"].values()) for report in reports),
+                "failed": errors.total(),
+                **{f"failed with {code}": count for code, count in errors.items()},
             }
 
         # The part's time limit bounds this wait.
         while not all(path.stat().st_size for path in outputs):
             require_running(generators)
             time.sleep(1)
-        before = sample() | {"failed": 0}
+        before = {name: value for name, value in sample().items() if not name.startswith("failed")}
         for _ in range(count):
             time.sleep(seconds)
             after = sample()
             sizes = {"bytes": database_bytes(cluster), "resident_bytes": resident_bytes(cluster.pids[:1])}
-            yield {**{name: after[name] - before[name] for name in after}, **sizes}
+            yield {**{name: after[name] - before.get(name, 0) for name in after}, **sizes}
             before = after
 
 

@@ -147,6 +147,18 @@ def counts(results: Any) -> str:
     return table(["Per message", *columns], rows)
 
 
+def webhooks(results: Any) -> str:
+    def row(number: int, of: Any) -> list[object]:
+        events = of["with"]
+        before, during = of["without"]["p99_ms"], events["sends"]["p99_ms"]
+        return [number, ms(before), ms(during), f"{during / before:.2f}", ms(events["delay"]["p99_ms"]), events["messages"] - events["received"]]
+
+    of = results["webhooks"]
+    head = ["Round", "Send p99 without webhooks", "With webhooks", "Ratio", "Event delay p99", "Missing events"]
+    rows = [row(number, each) for number, each in enumerate(of["rounds"], 1)]
+    return f"{table(head, rows, 0)}\n\nThe median ratio is {of['p99_ratio']:.2f}, at {of['top_per_s'] / 2:,.0f} sends a second."
+
+
 def channel(results: Any) -> str:
     def row(members: int, name: str, cost: Any) -> list[object]:
         times = [ms(cost[part][rank]) for part in ("response", "reached_all") for rank in ("p50_ms", "p99_ms")]
@@ -261,11 +273,6 @@ def features(results: Any) -> str:
             first, later = of[key]["first_message"], of[key]["next_message"]
             what = f"Encrypted group of {of['members']}, {name}: time for the first message, upload for a later one"
             rows.append([what, f"{ms(1000 * first['seconds'])}, {size(later['uploaded_bytes'])}"])
-    if of := results.get("webhooks"):
-        events = of["rounds"][0]["with"]
-        what = f"Send p99 at {of['top_per_s'] / 2:,.0f} a second with a healthy and a dead webhook, against none"
-        rows.append([what, f"{of['p99_ratio']:.2f} times"])
-        rows.append(["The same: events that the healthy webhook received", f"{events['received']:,} of {events['messages']:,}"])
     if of := results.get("read"):
         rows.append([f"Read 50 messages anywhere in a thread of {of['messages']:,}: p99", ms(of["middle_of_long"]["p99_ms"])])
         rows.append([f"First page of a list of {of['threads']:,} threads: p99", ms(of["list"]["p99_ms"])])
@@ -303,7 +310,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio)
+    chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, webhooks)
     for make in (*chat, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
