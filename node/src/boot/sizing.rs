@@ -19,10 +19,12 @@ pub(super) struct Sizing {
     pub(super) store_threads: usize,
     store_open_files: usize,
     store_bytes: usize,
+    resources: Resources,
 }
 
 impl Sizing {
-    pub(super) fn new(config: &LimitsConfig, Resources { cores, memory_bytes, open_files }: Resources) -> Self {
+    pub(super) fn new(config: &LimitsConfig, resources: Resources) -> Self {
+        let Resources { cores, memory_bytes, open_files } = resources;
         let choose = |configured: u64, derived: usize| if configured == 0 { derived } else { configured as usize };
         let memory = memory_bytes as usize;
         // Consensus and applying are slightly more than half of the work of a message.
@@ -37,6 +39,7 @@ impl Sizing {
             store_open_files: choose(config.store_open_files.into(), (open_files / 16).clamp(512, 65_536) as usize),
             // The page cache uses the memory that remains, and holds the same blocks compressed.
             store_bytes: choose(config.store_bytes, (memory / 4).clamp(32 * MIB, 512 * MIB).max(memory / 8)),
+            resources,
         }
     }
 
@@ -51,6 +54,23 @@ impl Sizing {
             store_bytes,
             "resource limits"
         );
+        for (setting, available) in self.oversized() {
+            tracing::warn!(
+                setting,
+                available,
+                "a setting leaves no memory or files for the rest of the node; lower it"
+            );
+        }
+    }
+
+    /// The settings that claim all of a resource, each with the available amount.
+    fn oversized(self) -> impl Iterator<Item = (&'static str, u64)> {
+        [
+            ("limits.store_bytes", self.store_bytes, self.resources.memory_bytes),
+            ("limits.store_open_files", self.store_open_files, self.resources.open_files),
+        ]
+        .into_iter()
+        .filter_map(|(setting, value, available)| (value as u64 >= available).then_some((setting, available)))
     }
 
     /// Divides the store's memory. Buffers and queues grow with the cores, which bound the write rate, and caches get the rest.
@@ -102,6 +122,14 @@ mod tests {
             );
             assert_eq!(store.concurrent_writes, cores == 32);
         }
+    }
+
+    #[test]
+    fn settings_that_exceed_the_machine_are_reported() {
+        let config = LimitsConfig { store_bytes: 100 << 30, store_open_files: 100_000, ..LimitsConfig::default() };
+        let oversized = |resources| Sizing::new(&config, resources).oversized().collect::<Vec<_>>();
+        assert_eq!(oversized(Resources::SMALL), [("limits.store_bytes", 4 << 30), ("limits.store_open_files", 1_024)]);
+        assert_eq!(oversized(machine(32, 128)), []);
     }
 
     #[test]
