@@ -157,6 +157,8 @@ export function VirtualList<T extends Row>({
   const scrolled = (): void => {
     // The browser can deliver a scroll event after the list was unmounted.
     if (!scroller.current?.clientWidth) return;
+    // The event for a position that the list set arrives a frame later. A row that grew meanwhile must not release the anchor.
+    if (scroller.current.scrollTop === stood.current.scrollTop) return;
     look();
     follow();
   };
