@@ -162,7 +162,7 @@ void test("a message that its own frame removed from the queue counts as sent, u
   const encryption = { queue: () => ++last, deliver: () => null, history: () => stored } as unknown as Encryption;
   const token = `e30.${btoa(JSON.stringify({ sub: "ann", did: "d" }))}.x`;
   const ann = await Messenger.withTokens({ servers: "http://127.0.0.1", encryption: () => Promise.resolve(encryption) }, () => token);
-  t.mock.method(ann.api, "get", () => Promise.resolve({ participants: [] }));
+  t.mock.method(globalThis, "fetch", () => Promise.resolve(Response.json({ participants: [] })));
   assert.equal((await ann.thread("one").send("a")).clientSeq, 1);
   await assert.rejects(ann.thread("one").send("a"), { code: "aborted" });
 });
