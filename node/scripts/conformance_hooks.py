@@ -98,6 +98,13 @@ class Failure(Protocol):
     code: str
 
 
+class Case(Protocol):
+    """The generated request."""
+
+    method: str
+    path: str
+
+
 class Response(Protocol):
     """What the node answered."""
 
@@ -105,11 +112,25 @@ class Response(Protocol):
     content: bytes
 
 
-def filter_failure(_context: object, failure: Failure, _case: object, response: Response) -> bool:
+def is_unknown_token(case: Case, response: Response) -> bool:
+    """Whether a 410 response is the documented rejection of a token that the server did not issue."""
+    operation = f"{case.method.upper()} {case.path}"
+    if operation == "POST /v1/interactions":
+        try:
+            return bool(json.loads(response.content)["code"] == "interaction_expired")
+        except (ValueError, KeyError):
+            return False
+    # These return an HTML page, which has no error code.
+    return operation in ("GET /v1/notifications/unsubscribe", "POST /v1/notifications/unsubscribe")
+
+
+def filter_failure(_context: object, failure: Failure, case: Case, response: Response) -> bool:
     """Whether a failure counts."""
     if failure.code == BAD_DATA_ACCEPTED and response.status_code == 207:
         # A batch rejects an invalid item in that item's result.
         return not any(item["status"] in (400, 413) for item in json.loads(response.content)["items"])
+    if failure.code == GOOD_DATA_REFUSED and response.status_code == 410:
+        return not is_unknown_token(case, response)
     if failure.code != GOOD_DATA_REFUSED or response.status_code != 400:
         return True
     try:

@@ -140,7 +140,7 @@ def schemas_page(schemas: Json) -> Iterator[str]:
         if name == "ErrorCode":
             yield "One of the [error codes](errors.md)."
         elif any("properties" in one for one in alternatives):
-            yield from variant_sections(name, alternatives)
+            yield from variant_sections(name, [resolve({"components": {"schemas": schemas}}, one) for one in alternatives])
         elif any("description" in one for one in alternatives):
             yield table(["Value", "Description"], ([type_of(one), prose(one.get("description", ""))] for one in alternatives))
         else:

@@ -105,3 +105,27 @@ fn names_given_twice(document: &Value) -> Vec<String> {
 fn no_schema_has_the_name_of_a_part_of_another() {
     assert_eq!(names_given_twice(&document()), Vec::<String>::new());
 }
+
+/// Locations where a named union refers to itself. openapi-python-client omits such a union and every schema that uses it.
+fn self_references_of_unions(schemas: &Value) -> Vec<String> {
+    let mut found = Vec::new();
+    for (name, schema) in schemas.as_object().unwrap() {
+        let target = json!(format!("#/components/schemas/{name}"));
+        for keyword in ["oneOf", "anyOf"] {
+            each(&format!("{name}/{keyword}"), &schema[keyword], &mut |at, inner| {
+                if inner.get("$ref") == Some(&target) {
+                    found.push(at.to_owned());
+                }
+            });
+        }
+    }
+    found
+}
+
+#[test]
+fn recursive_variants_of_unions_are_named_schemas() {
+    assert_eq!(self_references_of_unions(&document()["components"]["schemas"]), Vec::<String>::new());
+    let inline =
+        json!({ "Tree": { "oneOf": [{ "properties": { "child": { "$ref": "#/components/schemas/Tree" } } }] } });
+    assert_eq!(self_references_of_unions(&inline), ["Tree/oneOf/0/properties/child"]);
+}

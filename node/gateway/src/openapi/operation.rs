@@ -152,6 +152,9 @@ impl Operation {
             let content = kinds.iter().map(|kind| ((*kind).to_owned(), json!({ "schema": schema(kind) })));
             described["requestBody"] = json!({ "required": self.verb != Verb::Post || kinds.len() > 1, "content": content.collect::<Map<_, _>>() });
         }
+        if self.id == "receiveSamlResponse" {
+            described["requestBody"] = saml_form();
+        }
         described
     }
 
@@ -280,6 +283,19 @@ impl Operation {
         }
         responses
     }
+}
+
+/// The request body of the SAML HTTP-POST binding.
+fn saml_form() -> Value {
+    let schema = json!({
+        "type": "object",
+        "required": ["SAMLResponse"],
+        "properties": {
+            "SAMLResponse": { "type": "string", "description": "The identity provider's response, in base64." },
+            "RelayState": { "type": "string", "description": "The `RelayState` of the sign-in request, unchanged." },
+        },
+    });
+    json!({ "required": true, "content": { "application/x-www-form-urlencoded": { "schema": schema } } })
 }
 
 fn ulid(_: &mut SchemaGenerator) -> Schema {

@@ -43,7 +43,19 @@ fn gathered() -> Map<String, Value> {
     let mut all = written();
     all.extend(read());
     frames::complete(&mut all);
+    name_card_group(&mut all);
     all
+}
+
+/// Moves the `group` variant of `CardBlock` to a named schema. `schemars` inlines tagged variants, and openapi-python-client
+/// cannot process a union whose inline variant refers to the union.
+fn name_card_group(all: &mut Map<String, Value>) {
+    let variants = all.get_mut("CardBlock").and_then(|block| block["oneOf"].as_array_mut());
+    let group = variants.into_iter().flatten().find(|variant| variant["properties"]["type"]["enum"][0] == "group");
+    if let Some(group) = group {
+        let schema = std::mem::replace(group, to("CardGroup"));
+        all.insert("CardGroup".into(), schema);
+    }
 }
 
 /// What nodes write.
