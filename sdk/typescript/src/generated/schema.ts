@@ -5074,15 +5074,7 @@ export interface components {
             id?: string;
             /** @enum {string} */
             type: "actions";
-        } | {
-            /** @description Any blocks except groups and inputs. */
-            blocks: components["schemas"]["CardBlock"][];
-            color?: string | null;
-            /** @description Unique within the card or form. */
-            id?: string;
-            /** @enum {string} */
-            type: "group";
-        } | {
+        } | components["schemas"]["CardGroup"] | {
             /** @description Any element except a button. */
             element: components["schemas"]["CardElement"];
             hint?: string | null;
@@ -5210,6 +5202,16 @@ export interface components {
             title?: string | null;
             /** @description Uses both columns. */
             wide?: boolean;
+        };
+        /** @description Blocks beside a colored bar. Only at the top level of a card. */
+        CardGroup: {
+            /** @description Any blocks except groups and inputs. */
+            blocks: components["schemas"]["CardBlock"][];
+            color?: string | null;
+            /** @description Unique within the card or form. */
+            id?: string;
+            /** @enum {string} */
+            type: "group";
         };
         /**
          * @description How the options of a menu are displayed. `feedback` has two options: a thumb up, then a thumb down.
@@ -9573,6 +9575,7 @@ export type CardContextItem = components['schemas']['CardContextItem'];
 export type CardElement = components['schemas']['CardElement'];
 export type CardEmphasis = components['schemas']['CardEmphasis'];
 export type CardField = components['schemas']['CardField'];
+export type CardGroup = components['schemas']['CardGroup'];
 export type CardMenuLayout = components['schemas']['CardMenuLayout'];
 export type CardOption = components['schemas']['CardOption'];
 export type CardPickerKind = components['schemas']['CardPickerKind'];
@@ -12357,7 +12360,16 @@ export interface operations {
             };
             cookie?: never;
         };
-        requestBody?: never;
+        requestBody: {
+            content: {
+                "application/x-www-form-urlencoded": {
+                    /** @description The `RelayState` of the sign-in request, unchanged. */
+                    RelayState?: string;
+                    /** @description The identity provider's response, in base64. */
+                    SAMLResponse: string;
+                };
+            };
+        };
         responses: never;
     };
     getSamlMetadata: {
