@@ -289,6 +289,8 @@ impl Operation {
 fn saml_form() -> Value {
     let schema = json!({
         "type": "object",
+        // Without a title, openapi-generator gives this type the same name as the operation's parameters.
+        "title": "SamlResponseForm",
         "required": ["SAMLResponse"],
         "properties": {
             "SAMLResponse": { "type": "string", "description": "The identity provider's response, in base64." },
