@@ -283,7 +283,7 @@ def cost(run: Run) -> None:
 def webhooks(run: Run) -> None:
     with run.cluster(3) as started:
         load = ["--rounds", run.size(3, 1), "--clients", run.size(128, 2), "--warmup", "1s", "--seconds", run.seconds(4)]
-        run.results["webhooks"] = run.report("webhooks", *started.target(), *load)
+        run.results["webhooks"] = run.report("webhooks", "--data", started.directory, *load)
 
 
 def channel(run: Run) -> None:
