@@ -125,7 +125,9 @@ async fn a_dead_server_is_passed_over() {
 async fn a_call_ends_by_its_deadline_and_says_whether_it_may_have_had_effects() {
     let cluster = FakeCluster::start(1).await;
     let mut config = RestConfig::new(cluster.servers(), minted("alice"));
-    config.deadline = Duration::from_millis(200);
+    // The first pause takes 1 to 2 seconds, and the next would exceed the deadline. So no attempt starts just before it.
+    config.pause = Pause { first: Duration::from_secs(2), ceiling: Duration::from_secs(4) };
+    config.deadline = Duration::from_secs(3);
     let rest = Rest::new(config);
     for _ in 0..100 {
         cluster.fault(Fault::Refuse(503, "unavailable"));

@@ -41,7 +41,7 @@ async fn send(world: &World, thread: &str, key: &str, client_seq: u64) -> String
     answer.expect(202)["id"].as_str().unwrap().to_owned()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn each_write_leaves_a_record_and_no_word_of_what_it_says() {
     let data = tempfile::tempdir().unwrap();
     let audit = audit(data.path());

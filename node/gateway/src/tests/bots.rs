@@ -205,7 +205,7 @@ async fn each_webhook_has_the_send_limit_of_a_device() {
     assert_ok(&post(&world, &other, &[], "x").await);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn no_error_repeats_the_secret_of_a_url() {
     let world = world();
     let ann = world.client("ann");

@@ -240,7 +240,7 @@ async fn bodies_and_headers_are_bounded() {
     alice.request(Method::GET, "/v1/threads", &[("x-filler", &fitting)], Body::empty()).await.expect(200);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn what_shards_do_not_answer_is_503_and_says_whether_it_may_have_been_done() {
     let world = world();
     let alice = world.client("alice");

@@ -48,7 +48,7 @@ pub(super) const START: u64 = 1_780_162_931_000;
 /// The one origin whose pages may use the API.
 pub(super) const ORIGIN: &str = "https://chat.example";
 
-/// What becomes of the next calls.
+/// What happens to the next calls. A failed call is retried until its deadline, so pause the clock in a test that waits for that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
     None,
@@ -417,7 +417,7 @@ fn made(
         rates: rates.clone(),
         clock: now,
         phase: phase_watch,
-        deadline: Duration::from_millis(400),
+        deadline: crate::DEADLINE,
         admission,
         origins: Origins::new(&[ORIGIN.into()]),
         audit,

@@ -206,7 +206,7 @@ async fn a_deleted_device_has_no_keys_and_its_token_is_refused() {
     assert_eq!(one_time(&alice, "/v1/users/bob/prekeys").await, 1);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn what_is_tried_again_on_the_way_takes_one_key() {
     let world = world();
     let (alice, phone) = (world.client("alice"), world.device("bob", "phone"));

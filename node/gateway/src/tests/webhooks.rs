@@ -108,7 +108,7 @@ async fn only_admins_and_keys_with_the_scope_manage_webhooks() {
     assert_eq!(admin_key.get(ROOT).await.expect(200)["webhooks"], json!([]), "they receive all threads");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn another_owners_webhook_is_missing_except_for_an_admin() {
     let world = world();
     let (owner, other) = (bot(&world, "helper").await, bot(&world, "rival").await);
@@ -296,7 +296,7 @@ async fn the_log_loses_the_text_of_a_deleted_message() {
     assert!(log.contains("message.created") && !log.contains("regretted") && !log.contains("seen</b>"), "{log}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_listener_exists_while_it_reports() {
     let world = world();
     let helper = bot(&world, "helper").await;

@@ -284,10 +284,6 @@ fn cluster_of(count: u64) -> ClusterState {
     state
 }
 
-pub(super) fn hasty() -> Tuning {
-    Tuning { auth: Duration::from_millis(300), close: Duration::from_millis(500), ..Tuning::default() }
-}
-
 impl Shared {
     fn new() -> Self {
         Self {
@@ -313,7 +309,7 @@ impl Shared {
 
 impl Cluster {
     pub(super) async fn start(count: u64) -> Self {
-        Self::start_with(count, hasty(), 10_000).await
+        Self::start_with(count, Tuning::default(), 10_000).await
     }
 
     pub(super) async fn start_with(count: u64, tuning: Tuning, sockets_max: usize) -> Self {

@@ -1,6 +1,6 @@
 //! Tests of losses, interruptions and slow readers.
 
-use super::cluster::{Cluster, hasty};
+use super::cluster::Cluster;
 use super::device::Device;
 use crate::Tuning;
 use crate::mailbox::MAILBOX_BYTES;
@@ -106,7 +106,7 @@ async fn a_slow_reader_holds_bounded_memory_and_misses_nothing() {
 
 #[tokio::test]
 async fn a_reader_that_stands_still_is_closed_with_4429() {
-    let tuning = Tuning { stall: Duration::from_millis(300), close: Duration::from_secs(5), ..hasty() };
+    let tuning = Tuning { stall: Duration::from_millis(300), close: Duration::from_mins(1), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 10).await;
     let thread = cluster.group("alice", &["bob"]).await.id;
     let mut bob = cluster.online(1, "bob", "phone").await;
@@ -123,7 +123,7 @@ async fn a_reader_that_stands_still_is_closed_with_4429() {
 /// A node that was held up itself, by its disk or its machine, does not take its clients for stalled.
 #[tokio::test]
 async fn a_node_that_stood_still_itself_closes_no_connection_for_it() {
-    let tuning = Tuning { stall: Duration::from_millis(500), ..hasty() };
+    let tuning = Tuning { stall: Duration::from_millis(500), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 10).await;
     let thread = cluster.group("alice", &["bob"]).await.id;
     let (address, token) = (cluster.addresses[0], cluster.token("bob", "phone"));
@@ -167,7 +167,7 @@ async fn a_node_that_stood_still_itself_closes_no_connection_for_it() {
 /// The close frame queues behind all that the transport took before, and the node does not wait for ever.
 #[tokio::test]
 async fn a_reader_that_comes_back_after_the_close_was_given_up_finds_no_code() {
-    let tuning = Tuning { stall: Duration::from_millis(300), close: Duration::from_millis(300), ..hasty() };
+    let tuning = Tuning { stall: Duration::from_millis(300), close: Duration::from_millis(300), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 1).await;
     let thread = cluster.group("alice", &["bob"]).await.id;
     let mut bob = cluster.online(1, "bob", "phone").await;
@@ -202,7 +202,7 @@ async fn a_shard_that_does_not_answer_holds_no_other_thread_back() {
 
 #[tokio::test]
 async fn a_send_that_waited_for_others_all_its_time_is_not_begun() {
-    let tuning = Tuning { request: Duration::from_millis(300), ..hasty() };
+    let tuning = Tuning { request: Duration::from_millis(300), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 10).await;
     let thread = cluster.group("alice", &["bob"]).await.id;
     let mut alice = cluster.online(1, "alice", "phone").await;

@@ -1,6 +1,6 @@
 //! Tests of the handshake and of malformed frames.
 
-use super::cluster::{Cluster, hasty};
+use super::cluster::Cluster;
 use super::device::{Device, PATIENCE, request};
 use crate::Tuning;
 use futures_util::SinkExt;
@@ -113,6 +113,9 @@ async fn a_first_frame_that_does_not_authenticate_closes_with_4401() {
         assert_eq!(device.next().await["t"], "error", "{frame}");
         assert_eq!(device.closed().await, Some(4401), "{frame}");
     }
+    let tuning = Tuning { auth: Duration::from_millis(300), ..Tuning::default() };
+    let impatient = Cluster::start_with(1, tuning, 10).await;
+    let address = impatient.addresses[0];
     let mut silent = Device::open_with(address, request(address, "", &[])).await.unwrap();
     assert_eq!(silent.next().await["code"], "unauthenticated");
     assert_eq!(silent.closed().await, Some(4401));
@@ -212,7 +215,8 @@ async fn a_token_without_the_right_to_write_reads() {
 
 #[tokio::test]
 async fn silence_ends_a_connection_and_pongs_keep_it() {
-    let tuning = Tuning { ping: Duration::from_millis(100), pong_timeout: Duration::from_millis(450), ..hasty() };
+    let tuning =
+        Tuning { ping: Duration::from_millis(300), pong_timeout: Duration::from_millis(1_350), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 10).await;
     let mut silent = cluster.online(1, "alice", "silent").await;
     let mut lively = cluster.online(1, "alice", "lively").await;
@@ -228,7 +232,7 @@ async fn silence_ends_a_connection_and_pongs_keep_it() {
 
 #[tokio::test]
 async fn a_node_holds_so_many_connections_and_no_more() {
-    let cluster = Cluster::start_with(1, hasty(), 2).await;
+    let cluster = Cluster::start_with(1, Tuning::default(), 2).await;
     let good = format!("Bearer {}", cluster.token("alice", "c"));
     let one = cluster.online(1, "alice", "a").await;
     let _two = cluster.online(1, "alice", "b").await;

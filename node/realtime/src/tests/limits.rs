@@ -1,7 +1,8 @@
 //! Tests of rate limits for frames.
 
-use super::cluster::{Cluster, hasty};
+use super::cluster::Cluster;
 use super::device::{Device, request};
+use crate::Tuning;
 use futures_util::SinkExt;
 use messenger_base::config::{ClassLimits, FailedAuthLimits, RateLimitsConfig};
 use serde_json::{Value, json};
@@ -13,7 +14,7 @@ fn class(per_user: u32, per_device: u32) -> ClassLimits {
 }
 
 async fn cluster(limits: &RateLimitsConfig) -> Cluster {
-    Cluster::start_limited(1, hasty(), 10_000, limits).await
+    Cluster::start_limited(1, Tuning::default(), 10_000, limits).await
 }
 
 async fn say(device: &mut Device, frame: Value) {

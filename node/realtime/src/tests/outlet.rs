@@ -1,6 +1,6 @@
 //! Tests of sessions that feed an HTTP response.
 
-use super::cluster::{Cluster, hasty};
+use super::cluster::Cluster;
 use crate::Tuning;
 use crate::mailbox::MAILBOX_BYTES;
 use messenger_base::api::error::ApiError;
@@ -51,7 +51,7 @@ async fn a_slow_reader_catches_up_from_storage_and_nothing_is_acknowledged_for_i
 
 #[tokio::test]
 async fn a_reader_that_stops_is_closed_with_4429() {
-    let cluster = Cluster::start_with(1, Tuning { stall: Duration::from_millis(300), ..hasty() }, 10).await;
+    let cluster = Cluster::start_with(1, Tuning { stall: Duration::from_millis(300), ..Tuning::default() }, 10).await;
     let thread = cluster.group("alice", &["bob"]).await.id;
     for client_seq in 1..=20 {
         cluster.say(thread, "alice", client_seq, MESSAGE_BYTES).await;
@@ -63,7 +63,8 @@ async fn a_reader_that_stops_is_closed_with_4429() {
 
 #[tokio::test]
 async fn a_stream_needs_no_pong() {
-    let tuning = Tuning { ping: Duration::from_millis(20), pong_timeout: Duration::from_millis(50), ..hasty() };
+    let tuning =
+        Tuning { ping: Duration::from_millis(20), pong_timeout: Duration::from_millis(50), ..Tuning::default() };
     let cluster = Cluster::start_with(1, tuning, 10).await;
     let mut bob = subscribe(&cluster, "bob", Frames::All).await.unwrap();
     let mut pings = 0;
@@ -74,7 +75,7 @@ async fn a_stream_needs_no_pong() {
 
 #[tokio::test]
 async fn a_session_counts_toward_the_connection_limit_until_its_subscriber_leaves() {
-    let cluster = Cluster::start_with(1, hasty(), 1).await;
+    let cluster = Cluster::start_with(1, Tuning::default(), 1).await;
     let bob = subscribe(&cluster, "bob", Frames::All).await.unwrap();
     assert_eq!(subscribe(&cluster, "carol", Frames::Stored).await.unwrap_err().code(), ErrorCode::Overloaded);
     drop(bob);

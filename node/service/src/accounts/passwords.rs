@@ -118,7 +118,12 @@ mod tests {
     async fn who_comes_when_too_many_wait_is_turned_away() {
         let passwords = Passwords::new(1);
         let all = (0..=WAITING).map(|_| passwords.verify(password("x"), None));
-        let answers = futures_util::future::join_all(all).await;
+        let mut all = Box::pin(futures_util::future::join_all(all));
+        // No hash may finish and free its slot before the last request has arrived.
+        let turn = passwords.turns.acquire().await.unwrap();
+        assert!(futures_util::poll!(&mut all).is_pending());
+        drop(turn);
+        let answers = all.await;
         let turned_away = answers.iter().filter(|answer| answer.is_err()).count();
         assert_eq!(turned_away, 1);
         assert_eq!(answers.last().unwrap().as_ref().unwrap_err().code, ErrorCode::Overloaded);

@@ -291,7 +291,7 @@ async fn three_with_clocks(directory: &std::path::Path) -> (Vec<Node>, Vec<(Arc<
         let clock = HybridClock::with_source(source.clone());
         clocks.push((source, clock.clone()));
         let world = World { clock, ..World::default() };
-        nodes.push(Node::start_with(id, directory, &addresses, Timing::default(), world).await);
+        nodes.push(Node::start_with(id, directory, &addresses, super::fixture::stall_tolerant(), world).await);
     }
     (nodes, clocks)
 }

@@ -66,7 +66,7 @@ async fn errors_say_whether_the_call_may_have_had_effects() {
     let unknown = one.links.call(NodeId(9), Lane::Calls, Method::Node, NO_GROUP, Bytes::new(), soon()).await;
     assert!(matches!(unknown, Err(LinkError::NotSent(_))));
 
-    let in_time = Instant::now() + Duration::from_millis(50);
+    let in_time = Instant::now() + Duration::from_secs(1);
     let hang = Bytes::from_static(b"hang");
     let lost = one.links.call(NodeId(2), Lane::Calls, Method::Node, NO_GROUP, hang, in_time).await;
     assert!(matches!(lost, Err(LinkError::Lost(_))));

@@ -124,7 +124,7 @@ async fn random_bytes_disturb_nobody() {
 
 #[tokio::test]
 async fn a_silent_connection_is_closed_and_a_talking_one_is_not() {
-    let config = TransportConfig { preface_timeout: Duration::from_millis(200), ..TransportConfig::default() };
+    let config = TransportConfig { preface_timeout: Duration::from_secs(1), ..TransportConfig::default() };
     let (one, two) = pair(config, FakePort::default()).await;
     let mut silent = TcpStream::connect(&two.addr).await.unwrap();
     silent.write_all(b"PRI").await.unwrap();

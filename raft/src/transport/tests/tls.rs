@@ -60,7 +60,7 @@ async fn node(id: u64, tls: &PeerTls) -> Node {
     Node::start(identity(id), with(tls)).await
 }
 
-/// Whether node 1 comes to be linked with `two`.
+/// Whether node 1 connects to `two` within a short time. Use it only where the connection must fail.
 async fn links(one: &Node, two: &Node) -> bool {
     one.list(2, &two.addr);
     one.links.wait_connected(NodeId(2), true, Instant::now() + Duration::from_millis(700)).await
@@ -101,7 +101,8 @@ async fn a_peer_of_another_authority_another_name_or_another_time_is_not_believe
     let plain = Node::start(identity(2), TransportConfig::default()).await;
     assert!(!links(&one, &plain).await, "none at all");
     let good = node(2, &tls(2, own(&ours, 2))).await;
-    assert!(links(&one, &good).await);
+    one.list(2, &good.addr);
+    assert!(one.links.wait_connected(NodeId(2), true, soon()).await);
 }
 
 #[tokio::test]
@@ -137,7 +138,8 @@ async fn who_shows_nothing_or_speaks_no_tls_is_turned_away_and_disturbs_nobody()
         let ended = tokio::time::timeout(Duration::from_secs(20), socket.read_to_end(&mut answer)).await;
         assert!(ended.is_ok(), "closed at once or after the patience");
     }
-    assert!(links(&one, &two).await);
+    one.list(2, &two.addr);
+    assert!(one.links.wait_connected(NodeId(2), true, soon()).await);
 }
 
 #[test]

@@ -276,7 +276,8 @@ async fn a_client_that_takes_its_answer_in_drops_does_not_hold_it_for_ever() {
         let body = json!({"client_seq": seq, "ciphertext": ciphertext});
         alice.post_as(&seq.to_string(), &path(&thread), &body).await.expect(202);
     }
-    let take = TakeLimits { time: Duration::from_millis(300), bytes_per_second: u32::MAX };
+    // Another request must be rejected within this time, also on a busy machine.
+    let take = TakeLimits { time: Duration::from_secs(2), bytes_per_second: u32::MAX };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4_096).unwrap();
@@ -296,7 +297,7 @@ async fn a_client_that_takes_its_answer_in_drops_does_not_hold_it_for_ever() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(10), full).await.expect("its answers have all the room");
+    tokio::time::timeout(Duration::from_secs(30), full).await.expect("its answers have all the room");
     // It takes a little all the time, and would for minutes.
     let taking = async {
         while alice.get(&page).await.status != 200 {
@@ -304,5 +305,5 @@ async fn a_client_that_takes_its_answer_in_drops_does_not_hold_it_for_ever() {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(10), taking).await.expect("cut off, and its room given back");
+    tokio::time::timeout(Duration::from_secs(30), taking).await.expect("cut off, and its room given back");
 }

@@ -101,7 +101,7 @@ async fn a_thread_that_was_left_is_gone() {
     assert_eq!(page(&alice, 5, None).await.0, [thread]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_list_with_a_shard_missing_is_no_list() {
     let world = world();
     let alice = world.client("alice");
