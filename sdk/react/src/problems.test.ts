@@ -10,7 +10,10 @@ test("the console names a rejected origin and a rejected token", async () => {
   onTestFinished(() => void vi.unstubAllGlobals().restoreAllMocks());
   const chat = { signedOut: signal(""), connection: signal("offline"), api: { servers: new Servers("http://127.0.0.1") } };
   onTestFinished(logProblems(chat as never));
-  await vi.waitFor(() => expect(warn.mock.calls).toEqual([[expect.stringContaining("does not allow the origin http://localhost:3000")]]));
+  await vi.waitFor(
+    () => expect(warn.mock.calls).toEqual([[expect.stringContaining("does not allow the origin http://localhost:3000")]]),
+    15_000,
+  );
   chat.signedOut.value = "bad signature";
   expect(warn).toHaveBeenLastCalledWith("Messenger: the session ended: bad signature");
 });

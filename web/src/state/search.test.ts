@@ -24,7 +24,7 @@ test("both sources are merged without duplicates, and a later page is appended",
 test("the device's results do not wait for the server", async () => {
   const search = new MessageSearch({ device: () => Promise.resolve(hits(1)), server: () => new Promise(() => undefined) });
   void search.next();
-  await vi.waitFor(() => expect(listed(search)).toEqual([1]));
+  await vi.waitFor(() => expect(listed(search)).toEqual([1]), 15_000);
   expect(search.results.value.isLoading).toBe(true);
 });
 

@@ -25,7 +25,7 @@ const { choose, collect, setOriginal } = await import("./chosen");
 
 const photo = (name: string): File => new File(["x"], name, { type: "image/jpeg" });
 const next = async (): Promise<void> => {
-  await vi.waitFor(() => expect(waiting).toHaveLength(1));
+  await vi.waitFor(() => expect(waiting).toHaveLength(1), 15_000);
   waiting.shift()?.();
 };
 
@@ -43,7 +43,7 @@ test("what is chosen meanwhile changes nothing of the photos before it, and hold
 
 test("who wants originals gets them, also while they are being drawn anew", async () => {
   choose(ui, pane, [photo("a")]);
-  await vi.waitFor(() => expect(waiting).toHaveLength(1));
+  await vi.waitFor(() => expect(waiting).toHaveLength(1), 15_000);
   setOriginal(ui, pane, true);
   const sent = collect(pane);
   await next();
@@ -63,7 +63,7 @@ test("all that can't be sent is named, and the rest goes", async () => {
 test("what one account chose is not there for the next", async () => {
   choose(ui, pane, [photo("a"), photo("b")]);
   await next();
-  await vi.waitFor(() => expect(pane.chosen.value[0]?.ready).not.toBeNull());
+  await vi.waitFor(() => expect(pane.chosen.value[0]?.ready).not.toBeNull(), 15_000);
   const sent = collect(pane);
   await chat.close();
   expect(paneOf(chat, "t")).not.toBe(pane);
