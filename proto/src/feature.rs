@@ -161,6 +161,8 @@ features! {
         SlackPosts: "Posts of Slack apps keep their original payload, name and icon, and new Slack apps get shorter channel ids.",
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
+    11 => {
+    }
 }
 
 impl Version {

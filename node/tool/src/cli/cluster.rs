@@ -262,7 +262,7 @@ fn finalized_text(Finalized { version }: &Finalized) -> String {
     format!("version {version} is active{}\n\n{EARLIER_FEATURES}", features(Version(*version)))
 }
 
-/// A paragraph that lists what a version enables; empty for a version that this program does not know.
+/// A paragraph that lists what a version enables; empty if this program knows no feature of it.
 fn features(version: Version) -> String {
     let list = version.additions().collect::<Vec<_>>().join("\n  ");
     if list.is_empty() { list } else { format!("\n\nVersion {version} enables:\n  {list}") }
