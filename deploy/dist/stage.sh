@@ -28,12 +28,5 @@ find docs -path docs/site -prune -o -type f -exec cp --parents --no-preserve=mod
 install -m 0644 -t "$docs" LICENSE {README,ARCHITECTURE,BENCHMARKS,CHAOS,SECURITY}.md
 gzip -9n <CHANGELOG.md >"$docs/changelog.gz"
 
-products=(server)
-if have_node; then
-  .ci/npm web
-  products+=(web)
-else
-  # A binary that is built on such a machine has no web client either.
-  echo "warning: Node.js is not installed, so the licences of the web client's dependencies are omitted" >&2
-fi
-deploy/dist/components.py licenses "${products[@]}" >"$docs/THIRD-PARTY-LICENSES.txt"
+.ci/npm web
+deploy/dist/components.py licenses server web >"$docs/THIRD-PARTY-LICENSES.txt"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the tools that the named parts of a release need. System packages are installed only with apt-get, as root.
+# Installs the tools that the named parts of a release need.
 # Usage: tools.sh PART...; see build.sh for the parts. Python tools go into ~/.cache/messenger/dist.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -13,21 +13,11 @@ if wants image && [ -z "${BASE_IMAGE:-}" ] && [ "$(id -u)" -ne 0 ]; then
   exit 1
 fi
 
-missing=()
-have readelf || missing+=(binutils)
-python3 -c 'import ensurepip, pip' 2>/dev/null || missing+=(python3-venv python3-pip)
-! wants deb || have dpkg-shlibdeps || missing+=(dpkg-dev)
-! wants rpm || have rpmbuild || missing+=(rpm)
-! wants maven || have jar || missing+=(default-jdk-headless)
-! wants maven || have mvn || missing+=(maven)
-if [ ${#missing[@]} -gt 0 ]; then
-  if ! have apt-get || [ "$(id -u)" -ne 0 ]; then
-    echo "error: install these packages, or your system's equivalents: ${missing[*]}" >&2
-    exit 1
-  fi
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
-fi
+required=(strip python3 pip venv)
+! wants deb || required+=(dpkg-shlibdeps)
+! wants rpm || required+=(rpmbuild)
+! wants maven || required+=(javac mvn)
+.ci/need "${required[@]}"
 
 ! wants 'archive|deb|rpm|image|sbom' || .ci/npm web
 ! wants 'npm|sbom' || .ci/npm sdk/typescript sdk/react

@@ -4,8 +4,6 @@
 # DEBIAN_MIRROR replaces debootstrap's default mirror. Security updates come from the same URL with "-security" appended.
 set -euo pipefail
 umask 022
-# shellcheck source=deploy/image/lib.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 cache=$HOME/.cache/messenger/image
 archive=$cache/bookworm.tar
 mkdir -p "$cache"
@@ -17,7 +15,7 @@ if [ -z "$(find "$archive" -mtime -7 2>/dev/null)" ]; then
     echo "error: debootstrap requires root; run this command as root, or name a base image: BASE_IMAGE=debian:bookworm-slim" >&2
     exit 1
   fi
-  need debootstrap /usr/share/keyrings/debian-archive-keyring.gpg:debian-archive-keyring
+  "$(dirname "${BASH_SOURCE[0]}")/../../.ci/need" debootstrap debian-archive-keyring
   echo "Creating a Debian root with debootstrap. The log is $archive.log." >&2
   root=$cache/root
   trap 'rm -rf --one-file-system "$root" "$archive.partial"' EXIT

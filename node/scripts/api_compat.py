@@ -13,7 +13,7 @@ import json
 import sys
 import urllib.request
 from collections.abc import Iterator
-from datetime import UTC, datetime
+from datetime import datetime, timezone
 from pathlib import Path
 
 from api_schemas import Comparison, Json, resolve
@@ -176,7 +176,7 @@ def main() -> int:
     except (OSError, ValueError) as error:
         print(f"Cannot read the API documents of {arguments.url}: {error}", file=sys.stderr)
         return 2
-    today = datetime.now(UTC).date().isoformat()
+    today = datetime.now(timezone.utc).date().isoformat()
     found = problems(baseline(), served, json.loads(ACCEPTED.read_text()), today)
     if found:
         print("Breaking changes since the last release (see docs/apps/api-lifecycle.md):", *found, sep="\n  ")

@@ -6,7 +6,7 @@ input=$(realpath "$1")
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source tests/install/lib.sh
 
-need podman runc iptables /usr/lib/podman/netavark:netavark /usr/lib/podman/aardvark-dns:aardvark-dns
+.ci/need podman runc iptables netavark aardvark-dns
 conda_tool docker-compose 5.5.1 || have docker-compose || fail "this test needs docker-compose 2 or newer, or a conda client to install it"
 
 if [[ $input = *.tar ]]; then

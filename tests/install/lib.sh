@@ -7,8 +7,8 @@ source deploy/image/lib.sh
 fail() { echo "error: $1" >&2 && exit 1; }
 
 [ "$(id -u)" -eq 0 ] || fail "this test starts containers, so it must run as root"
-have_node || fail "this test needs Node.js 20.19 or newer"
-need ip:iproute2
+.ci/need ip
+.ci/node
 umask 022
 WORK=$(mktemp -d)
 export WORK

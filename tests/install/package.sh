@@ -9,7 +9,7 @@ previous=$(realpath "$2")
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source tests/install/lib.sh
 
-need systemd-nspawn:systemd-container pebble chromium certutil:libnss3-tools dpkg-shlibdeps:dpkg-dev openssl curl pgrep:procps
+.ci/need systemd-nspawn pebble chromium certutil dpkg-shlibdeps openssl curl pgrep
 .ci/npm web
 
 # A server is the image's base with systemd and D-Bus.
@@ -37,7 +37,8 @@ build_package() {
 build_package current . "$binary"
 if [ "${FILTER:-}" != setup ]; then
   mkdir "$WORK/source"
-  git archive cb330720 deploy docs README.md CHANGELOG.md | tar --extract --directory "$WORK/source"
+  [[ $("$previous" --version) =~ \(([0-9a-f]+)\)$ ]] || fail "$previous does not report its commit; build it with .ci/previous"
+  git archive "${BASH_REMATCH[1]}" | tar --extract --directory "$WORK/source"
   # The tilde makes this an upgrade even if both binaries have the same version.
   DEB_VERSION="$("$previous" --version | cut -d ' ' -f 2)-1~previous" build_package previous "$WORK/source" "$previous"
 fi

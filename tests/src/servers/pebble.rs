@@ -21,7 +21,7 @@ impl Pebble {
     /// Starts an authority that validates names on `tls_port`. Returns `None` if the test is skipped.
     pub async fn start(tls_port: u16, validity_seconds: u32) -> Option<Self> {
         if Command::new("pebble").arg("-h").output().is_err() {
-            missing::skip("Pebble is not installed (apt-get install pebble)");
+            missing::skip("Pebble is not installed (run .ci/setup ci)");
             return None;
         }
         let files = tempfile::tempdir().expect("a temporary directory can be created");

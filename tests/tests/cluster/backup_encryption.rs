@@ -31,7 +31,7 @@ fn assert_age_opens(directory: &Path, key: &str) {
     let mut contents = String::new();
     for path in below(directory) {
         let Ok(output) = Command::new("age").args(["--decrypt", "--identity", key]).arg(path).output() else {
-            return missing::skip("age is not installed (apt-get install age)");
+            return missing::skip("age is not installed (run .ci/setup ci)");
         };
         contents += &stdout(&output);
     }

@@ -75,7 +75,7 @@ const MARKUP: &str = r#"(async () => {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_signs_in_and_sees_the_cluster() {
     let Some(mut browser) = Browser::open().await else {
-        return missing::skip("Chromium is not installed (apt-get install chromium)");
+        return missing::skip("Chromium is not installed (run .ci/setup ci)");
     };
     let cluster = std::sync::Arc::new(Cluster::start(Size::default()));
     let origin = format!("http://{}/", cluster.admin_addr(1));
@@ -136,7 +136,7 @@ async fn act(browser: &mut Browser, script: &str, notice: &str) {
 async fn an_operator_manages_a_webhook_in_the_console() {
     const EVIL: &str = "<img src=x><b class=evil>";
     let Some(mut browser) = Browser::open().await else {
-        return missing::skip("Chromium is not installed (apt-get install chromium)");
+        return missing::skip("Chromium is not installed (run .ci/setup ci)");
     };
     let (cluster, receiver) = (Cluster::start(Size { nodes: 1, shards: 2 }), Receiver::start());
     let origin = format!("http://{}/", cluster.admin_addr(1));

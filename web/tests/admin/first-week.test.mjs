@@ -69,7 +69,7 @@ async function checkChat(page, title, texts) {
 }
 
 test("a team's first week: history survives a second browser and a cleared one, and no warning stays", async (week) => {
-  if (!all) return week.skip(missing(week.name, "Pebble is not installed (apt-get install pebble)"));
+  if (!all) return week.skip(missing(week.name, "Pebble is not installed (run .ci/need pebble)"));
   const admin = await visit(all.site.adminLink);
   const invitation = await setUpWorkspace(admin);
   const [ann, ben] = await Promise.all([join(invitation, "Ann Smith", "ann"), join(invitation, "Ben Okafor", "ben")]);

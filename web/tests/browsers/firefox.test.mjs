@@ -37,7 +37,7 @@ async function send(page, text, recipient) {
 
 test("two users chat in a normal and a private Firefox window, and keep their messages across a reload", async (context) => {
   const executablePath = process.env.FIREFOX ?? (await found("firefox-esr")) ?? (await found("firefox"));
-  if (executablePath === undefined) return context.skip(missing(context.name, "Firefox is not installed (apt-get install firefox-esr)"));
+  if (executablePath === undefined) return context.skip(missing(context.name, "Firefox is not installed (run .ci/need firefox)"));
   const cluster = await startCluster();
   const site = await serve(cluster.ports);
   const browsers = [];
