@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { found } from "../../web/tests/harness.mjs";
+import { findChromium } from "../../web/tests/harness.mjs";
 import { start } from "../../web/tests/support/cleanup.mjs";
 import { WAIT_MS } from "../../web/tests/support/limits.mjs";
 import { eventually, run, WORK } from "./support.mjs";
@@ -81,7 +81,7 @@ export async function openPage(context, root) {
   const certutil = (...args) => run("certutil", "-d", `sql:${home}/.pki/nssdb`, ...args);
   await certutil("-N", "--empty-password");
   await certutil("-A", "-n", "test", "-t", "C,,", "-i", root);
-  const executablePath = process.env.CHROMIUM ?? (await found("chromium-headless-shell")) ?? (await found("chromium"));
+  const executablePath = await findChromium();
   const browser = await chromium.launch({ executablePath, env: { PATH: process.env.PATH, HOME: home } });
   context.after(() => browser.close());
   const page = await browser.newPage({ locale: "en-GB", reducedMotion: "reduce", serviceWorkers: "block" });

@@ -17,8 +17,9 @@ use tokio::net::TcpStream;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-/// Names that Chromium goes by.
-const PROGRAMS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
+/// Program names in order of preference. Chrome precedes Chromium, which on Ubuntu is a snap with a private `/tmp`.
+const PROGRAMS: [&str; 6] =
+    ["google-chrome", "google-chrome-stable", "chrome", "chromium", "chromium-browser", "chromium-headless-shell"];
 
 /// The subdirectory for user data.
 const DATA: &str = "data";

@@ -27,6 +27,15 @@ export async function found(name) {
   return undefined;
 }
 
+/** Returns the browser's path. The headless shell is the fastest, but has no notifications. On Ubuntu, Chromium is a confined snap. */
+export async function findChromium({ notifications = false } = {}) {
+  const programs = ["google-chrome", "google-chrome-stable", "chrome", "chromium", "chromium-browser"];
+  if (!notifications) programs.unshift("chromium-headless-shell");
+  const path = process.env.CHROMIUM || (await Promise.all(programs.map(found))).find(Boolean);
+  assert.ok(path, "Chromium is not installed (run .ci/need chromium, or set CHROMIUM)");
+  return path;
+}
+
 /** The browser contexts that are closed when the current test ends. */
 const opened = new Set();
 
@@ -99,9 +108,7 @@ export function stage({ nodes = 1, s3, serviceWorker, animations, notifications,
   const all = { cluster: undefined, site: undefined, browser: undefined, defaults, problems: [], neighbours: [] };
   let store;
   const setUp = async () => {
-    const programs = [...(notifications ? [] : ["chromium-headless-shell"]), "chromium", "google-chrome"];
-    const executablePath = process.env.CHROMIUM ?? (await Promise.all(programs.map(found))).find(Boolean);
-    assert.ok(executablePath, "Chromium is not installed; CHROMIUM can name it");
+    const executablePath = await findChromium({ notifications });
     if (s3) store = await startStore();
     if (!startSite) all.cluster = await startCluster({ nodes, store });
     all.site = await (startSite ? startSite() : serve(all.cluster.ports));

@@ -15,9 +15,9 @@ declare function runStep(name: string, step: number, addresses: Addresses, note:
 /** `CHROMIUM`, or what the PATH has. */
 function findChromium(): string | undefined {
   if (process.env["CHROMIUM"]) return process.env["CHROMIUM"];
-  for (const name of ["chromium", "chromium-browser", "google-chrome"]) {
+  for (const name of ["google-chrome", "google-chrome-stable", "chrome", "chromium", "chromium-browser", "chromium-headless-shell"]) {
     try {
-      return execFileSync("which", [name], { encoding: "utf8" }).trim();
+      return execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim();
     } catch {
       // It has another name, or is not here.
     }
