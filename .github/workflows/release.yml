@@ -27,6 +27,11 @@ jobs:
     container:
       image: python:3.11-bookworm
       options: --init --privileged
+      volumes:
+        - /usr/local/lib/android:/unused/android
+        - /usr/local/.ghcup:/unused/haskell
+        - /usr/share/dotnet:/unused/dotnet
+        - /usr/share/swift:/unused/swift
     env:
       # The checkout belongs to the runner's user.
       GIT_CONFIG_COUNT: 1
@@ -36,6 +41,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/free-disk
       # Published files are built without caches, so that they depend only on the tagged sources.
       - uses: ./.github/actions/toolchains
       - run: make version TAG="$GITHUB_REF_NAME"
