@@ -8,9 +8,9 @@ ARG BINARY_STAGE=source
 FROM node:22-bookworm-slim AS node
 
 FROM rust:1.95-slim-bookworm AS source
-# RocksDB is compiled from source and linked statically.
+# Python downloads the prebuilt RocksDB.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends g++ libclang-dev make \
+ && apt-get install -y --no-install-recommends g++ libclang-dev make python3-pip \
  && rm -rf /var/lib/apt/lists/*
 # For the web client, which becomes part of the binary.
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
@@ -20,18 +20,13 @@ WORKDIR /src
 COPY . .
 # For `messenger --version`: docker build --build-arg SOURCE_COMMIT=$(git rev-parse HEAD) .
 ARG SOURCE_COMMIT
-# 0 omits profile-guided optimization, so the server is compiled only once.
-ARG PGO=1
+# `dev` selects the unoptimized build of `make run`, which compiles much faster.
+ARG BUILD_PROFILE=release
+# 1 adds profile-guided optimization, which compiles the server twice.
+ARG PGO=0
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
-    --mount=type=cache,target=/target,sharing=locked \
-    export CARGO_TARGET_DIR=/target \
- && CI=true .ci/web \
- && if [ "$PGO" = 0 ]; then cargo build --locked --release --workspace --bin messenger; \
-    else PGO_CARGO=cargo node/scripts/pgo.sh; fi \
- && install -D -m 0755 --strip /target/release/messenger /out/messenger \
- && install -d /out/lib /out/doc \
- && install -d -m 0700 /out/data \
- && install -d -m 0750 /out/secrets
+    --mount=type=cache,target=/root/.cache/messenger,sharing=locked \
+    CARGO_INCREMENTAL=0 deploy/image/compile.sh /out
 
 FROM scratch AS prebuilt
 COPY . /out
@@ -46,7 +41,7 @@ RUN dpkg --status ca-certificates libstdc++6 >/dev/null 2>&1 \
    && apt-get install -y --no-install-recommends ca-certificates libstdc++6 \
    && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /out/messenger /usr/local/bin/messenger
-# Licences, in the image of a release.
+# The image of a release also has the third-party licences.
 COPY --from=build /out/doc /usr/local/share/doc/messenger
 # Empty, except for a development binary that links a shared RocksDB.
 COPY --from=build /out/lib /usr/local/lib

@@ -1,6 +1,7 @@
 # Three nodes in three zones on one machine, with Prometheus, Grafana and Jaeger. For evaluation only, not for production.
 #
-#   docker compose up
+#   docker compose up                         # unoptimized; builds in about the time of `make run`
+#   BUILD_PROFILE=release docker compose up   # optimized; the build takes more than an hour on 2 cores
 #
 # The first start builds the image and generates the cluster's secrets in the `secrets` volume. Then open http://127.0.0.1:7401
 # and sign up, or in another terminal:
@@ -13,7 +14,8 @@
 # To use an image archive instead of building the image, see docs/operating/containers.md.
 
 x-node: &node
-  image: messenger
+  # A separate tag, so that the unoptimized build does not replace a production image.
+  image: messenger:compose
   pull_policy: never
   restart: on-failure
   stop_grace_period: 1m
@@ -39,7 +41,9 @@ services:
   node-1:
     <<: *node
     # Builds the image once, for all three nodes and make-secrets.
-    build: .
+    build:
+      context: .
+      args: { BUILD_PROFILE: "${BUILD_PROFILE:-dev}" }
     pull_policy: build
     environment:
       MESSENGER_HOST: node-1

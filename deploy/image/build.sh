@@ -21,11 +21,11 @@ case ${IMAGE_COMPRESSION:-gzip} in
 esac
 binary=$(realpath "$1")
 output=$(realpath --canonicalize-missing "$2")
-[[ $("$binary" --version) =~ ^messenger\ ([^ ]+)(\ \((.*)\))? ]] || usage "$1 is not a Messenger binary"
+[[ $("$binary" --version) =~ ^messenger\ ([^ ]+)(\ \(([0-9a-f]+)\))? ]] || usage "$1 is not a Messenger binary"
 version=${VERSION:-${BASH_REMATCH[1]}}
 commit=${SOURCE_COMMIT:-${BASH_REMATCH[3]}}
 timestamp=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2>/dev/null || date +%s)}
-need buildah jq strip:binutils
+"$here/../../.ci/need" buildah jq strip
 
 work=$(mktemp -d)
 # Temporary storage leaves the caller's images unchanged.
@@ -42,11 +42,7 @@ if [ -z "$base" ]; then
   base=$("${buildah[@]}" commit --quiet --rm --timestamp "$timestamp" "$container")
 fi
 
-install -D -m 0755 --strip "$binary" "$work/out/messenger"
-copy_libraries "$binary" "$work/out/lib"
-install -D -m 0644 -t "$work/out/doc" "$here/../../LICENSE" ${LICENSES:+"$LICENSES"}
-install -d -m 0700 "$work/out/data"
-install -d -m 0750 "$work/out/secrets"
+stage_image "$binary" "$work/out" ${LICENSES:+"$LICENSES"}
 # With --format oci, Buildah would drop the health check. Chroot isolation needs no container runtime.
 "${buildah[@]}" build --quiet --format docker --isolation chroot --timestamp "$timestamp" --file "$here/../../Dockerfile" --tag messenger \
   --build-arg BINARY_STAGE=prebuilt --build-arg BASE_IMAGE="$base" --build-arg VERSION="$version" --build-arg SOURCE_COMMIT="$commit" \

@@ -1,18 +1,13 @@
 # shellcheck shell=bash
 # Functions for building the image and for the installation tests.
 
-# need PROGRAM[:PACKAGE]...: installs the Debian packages of missing programs or absolute paths. Fails if that is not possible.
-need() {
-  local tool packages=()
-  for tool; do command -v "${tool%:*}" >/dev/null || [[ $tool = /* && -e ${tool%:*} ]] || packages+=("${tool#*:}"); done
-  [ ${#packages[@]} -gt 0 ] || return 0
-  if [ "$(id -u)" -eq 0 ] && command -v apt-get >/dev/null; then
-    apt-get update -qq >&2 || true
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=300 "${packages[@]}" >/dev/null &&
-      return
-  fi
-  echo "error: install these packages first: ${packages[*]}" >&2
-  return 1
+# stage_image BINARY DIRECTORY [LICENCE...]: writes the files that the last stage of the Dockerfile copies.
+stage_image() {
+  install -D -m 0755 --strip "$1" "$2/messenger"
+  copy_libraries "$1" "$2/lib"
+  install -D -m 0644 -t "$2/doc" "$(dirname "${BASH_SOURCE[0]}")/../../LICENSE" "${@:3}"
+  install -d -m 0700 "$2/data"
+  install -d -m 0750 "$2/secrets"
 }
 
 # copy_libraries BINARY DIRECTORY: copies the libraries that a development binary loads from outside the system's directories.

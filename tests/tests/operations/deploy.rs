@@ -119,13 +119,15 @@ fn the_compose_file_makes_three_nodes_in_three_zones_and_their_secrets() {
     first_start(directory.path(), compose, here);
     let config = directory.path().join("messenger/node.toml");
     let image = shipped("Dockerfile");
+    assert_eq!(compose["services"]["node-1"]["build"]["args"]["BUILD_PROFILE"], "${BUILD_PROFILE:-dev}");
+    assert!(image.contains("\nARG BUILD_PROFILE=release\n") && image.contains("\nARG PGO=0\n"), "{image}");
     for (node, name) in (1..=3).zip(["node-1", "node-2", "node-3"]) {
         let service = &compose["services"][name];
         // Several that build the same image at once get in each other's way.
-        assert_eq!(service["build"].as_str(), (node == 1).then_some("."), "{name}");
+        assert_eq!(service["build"]["context"].as_str(), (node == 1).then_some("."), "{name}");
         assert_eq!(
             (service["image"].as_str(), service["stop_grace_period"].as_str()),
-            (Some("messenger"), Some("1m")),
+            (Some("messenger:compose"), Some("1m")),
             "{name}"
         );
         assert_eq!(service["depends_on"]["make-secrets"]["condition"], "service_completed_successfully", "{name}");
