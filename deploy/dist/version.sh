@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints the version in Cargo.toml, and fails if a manifest, a lock file or the chart has another one.
-# Usage: version.sh [TAG]. A tag must be "v" followed by the version, and requires a dated section in the changelog.
+# Usage: version.sh [TAG]. A tag must be "v" followed by the version, and requires a dated changelog section and a frozen schema.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -32,5 +32,6 @@ expect 's/^(version|appVersion): "?([^" ]*).*/\2/p' deploy/helm/messenger/Chart.
 if [ -n "${1:-}" ]; then
   [ "$1" = "v$version" ] || problem "the tag is $1, but version $version requires v$version"
   grep -qE "^## ${version//./\\.} - [0-9]{4}-" CHANGELOG.md || problem "CHANGELOG.md has no section '## $version - DATE'"
+  node/scripts/wire_schema.py frozen || status=1
 fi
 [ "$status" -eq 0 ] && echo "$version"

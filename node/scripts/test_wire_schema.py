@@ -1,13 +1,25 @@
 #!/usr/bin/env python3
 """Tests of wire_schema.py. Each edits a small copy of the real sources."""
 
+import io
 import random
+import re
 import shutil
 import tempfile
 import unittest
+from contextlib import redirect_stderr
 from pathlib import Path
 
-from wire_schema import ROOT, Current, parse, read_releases, read_sources, render
+from wire_schema import (
+    ROOT,
+    UPGRADE_PAGE,
+    Current,
+    main,
+    parse,
+    read_releases,
+    read_sources,
+    render,
+)
 from wire_sources import Entry, SourceError, wire_types
 
 FEATURES = "proto/src/feature.rs"
@@ -68,10 +80,63 @@ class Changes(unittest.TestCase):
                 problems(edit)
 
 
+class Releases(unittest.TestCase):
+    """Runs the commands in a tree in which version 6 is frozen and version 7 is not."""
+
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.root = Path(directory.name)
+        self.write(FEATURES, '    6 => {\n        Core: "Core.",\n    }\n')
+        self.write("proto/schema/field_counts.in", "")
+        self.announce()
+        self.assertEqual(self.errors("release"), "")
+        self.write(FEATURES, (self.root / FEATURES).read_text() + "    7 => {\n    }\n")
+
+    def write(self, name: str, text: str) -> None:
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def announce(self, heading: str = "0.2.0 - Unreleased", commit: str = "", previous: str = "aaaaaaa") -> None:
+        self.write("CHANGELOG.md", f"## {heading}\n\n## 0.1.0 - 2000-01-01\n")
+        self.write(UPGRADE_PAGE, f"| 0.1.0 | `aaaaaaa` | 6 | 6 |\n| 0.2.0 | {commit} | 7 | 6 and 7 |\n")
+        self.write(".ci/previous", re.sub(r"\b[0-9a-f]{8}\b", previous, (ROOT / ".ci/previous").read_text()))
+
+    def errors(self, name: str) -> str:
+        with redirect_stderr(io.StringIO()) as output:
+            status = main(name, self.root)
+        self.assertEqual(status, 1 if output.getvalue() else 0)
+        return output.getvalue()
+
+    def test_every_release_needs_a_schema(self) -> None:
+        self.assertEqual(self.errors("check"), "")
+        for change, cause in [
+            ({"previous": "bbbbbbb"}, "release bbbbbbb is missing from the table"),
+            ({"heading": "0.3.0 - 2000-01-02"}, "release 0.3.0 is missing from the table"),
+            ({"heading": "0.2.0 - 2000-01-02"}, "release 0.2.0 has no proto/schema/7.txt"),
+            ({"commit": "`bbbbbbb`"}, "release 0.2.0 has no proto/schema/7.txt"),
+        ]:
+            self.announce(**change)
+            self.assertIn(cause, self.errors("check"))
+        self.assertEqual(self.errors("release") + self.errors("check"), "")
+
+    def test_a_tag_needs_the_current_schema_to_be_frozen(self) -> None:
+        self.assertIn("version 7 is not frozen", self.errors("frozen"))
+        self.assertEqual(self.errors("release") + self.errors("frozen"), "")
+        self.write("proto/src/wave.rs", "wire_struct! { pub struct Wave { 1 => height: u32 } }")
+        self.assertIn("version 7 is not frozen", self.errors("frozen"))
+
+    def test_the_committed_schemas_reject_a_renumbered_command_of_version_10(self) -> None:
+        self.write(FEATURES, (ROOT / FEATURES).read_text())
+        self.write(COMMANDS, re.sub(r"\d+ => SetColdPolicy", "9000 => SetColdPolicy", (ROOT / COMMANDS).read_text()))
+        found = Current(read_sources(self.root)).problems(read_releases(ROOT))
+        self.assertRegex("\n".join(line for line in found if "Op." in line), r"Op.SetColdPolicy was renumbered from \d+ to 9000")
+
+
 class Parsers(unittest.TestCase):
     def test_committed_schemas_round_trip(self) -> None:
         releases = read_releases(ROOT)
-        self.assertLessEqual({6, 7, 8, 9}, set(releases))
+        self.assertLessEqual({6, 7, 8, 9, 10}, set(releases))
         for schema in releases.values():
             self.assertCountEqual(map(repr, parse(render(schema))), map(repr, schema))
 
