@@ -16,6 +16,8 @@ pub const SECOND: &str = "b0a0832";
 pub const THIRD: &str = "cb330720";
 /// Release 0.3.0; its data is of version 9.
 pub const FOURTH: &str = "10548a96";
+/// Release 0.4.0; its data is of version 10.
+pub const FIFTH: &str = "559b8c6c";
 
 /// The folder of a release's samples.
 #[must_use]
@@ -38,8 +40,8 @@ pub fn unpack(release: &str, archive: &str, into: &Path) {
 fn settle(folder: &Path, root: &str) {
     for entry in fs::read_dir(folder).expect("it was unpacked there").flatten() {
         let path = entry.path();
-        // The JSON files of the search index are not plain text.
-        if path.is_dir() && !path.ends_with("search") {
+        // The JSON files of the search index and of encrypted backups are not plain text.
+        if path.is_dir() && !path.ends_with("search") && !path.ends_with("backups") {
             settle(&path, root);
         } else if path.extension().is_some_and(|extension| extension == "toml" || extension == "json") {
             let text = fs::read_to_string(&path).expect("settings are text");

@@ -112,6 +112,16 @@ impl Cluster {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place, "--at", time], |_, _| Environment::new())
     }
 
+    /// The same for the end of an encrypted continuous backup.
+    ///
+    /// # Panics
+    /// If the cluster does not start.
+    #[must_use]
+    pub fn restored_encrypted(size: Size, place: &str, key_file: &str) -> Self {
+        let arguments = ["--restore", place, "--at", "latest", "--key-file", key_file];
+        Self::launch(size, ports::free_base(size.nodes), &arguments, |_, _| Environment::new())
+    }
+
     /// The same with existing file storage.
     ///
     /// # Panics

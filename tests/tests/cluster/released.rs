@@ -1,5 +1,6 @@
 //! Tests of data from released versions: it opens whole, and reads answer what they did then.
 
+use crate::moderation::compliance::sha256;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
@@ -97,6 +98,53 @@ async fn data_of_the_fourth_release_gives_the_same_responses_and_accepts_writes(
     opens_and_accepts_writes(released::FOURTH).await;
 }
 
+#[tokio::test]
+async fn data_of_the_fifth_release_gives_the_same_responses_and_accepts_writes() {
+    opens_and_accepts_writes(released::FIFTH).await;
+}
+
+#[tokio::test]
+async fn an_encrypted_backup_of_the_fifth_release_is_restored_with_its_log() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    released::unpack(released::FIFTH, "backup", directory.path());
+    let path = |name: &str| directory.path().join(name).display().to_string();
+    let recorded = std::fs::read(path("answers.json")).expect("responses were recorded");
+    let recorded: Value = serde_json::from_slice(&recorded).expect("they are JSON");
+    let (expected, people) = (&recorded["answers"], &recorded["ids"]["people"]);
+    let threads: [String; 2] = serde_json::from_value(recorded["ids"]["threads"].clone()).expect("two threads");
+    let files: [String; 3] = serde_json::from_value(people["files"].clone()).expect("three files");
+    let cluster = Cluster::restored_encrypted(Size { nodes: 1, shards: 4 }, &path("backups"), &path("backup.key"));
+
+    let mut found = Vec::new();
+    for thread in &threads {
+        let mut history = cluster.device(1, "ann", "phone").history(thread).await;
+        history.reverse();
+        let mut messages = expected[thread].as_array().expect("a list").clone();
+        // One message disappears on 2028-01-01, so its content is not compared.
+        for message in messages.iter_mut().filter(|message| message["expires_at"].is_string()) {
+            *message = json!({"id": message["id"], "expires_at": message["expires_at"]});
+        }
+        differences(thread, &Value::Array(messages), &Value::Array(history), &mut found);
+    }
+    assert!(found.is_empty(), "{found:#?}");
+    assert_cold_history_was_read(&cluster);
+
+    // These accounts and their files exist only in the log.
+    for name in ["zoë", "yusuf"] {
+        let device = sign_in(&cluster, name).await;
+        assert_eq!(device.user, text(&people["users"], name));
+        for file in &files {
+            let (key, response) = (format!("{name} {file}"), device.get(file).await);
+            assert_eq!(sha256(&response.body), text(expected, &key), "{key}: {}", response.status);
+        }
+    }
+}
+
+fn assert_cold_history_was_read(cluster: &Cluster) {
+    let has_read = |node| super::backup::metric(cluster, node, "messenger_cold_reads_total{outcome=\"done\"}") > 0.0;
+    assert!(cluster.nodes().any(has_read), "no node has read a block from file storage");
+}
+
 async fn opens_and_accepts_writes(release: &str) {
     let _ports = PORTS.lock().await;
     let cluster = Cluster::released(release);
@@ -104,6 +152,8 @@ async fn opens_and_accepts_writes(release: &str) {
     compare(&cluster, release).await;
     if release == released::FOURTH {
         slack_app_keeps_its_channel_ids(&cluster).await;
+    } else if release == released::FIFTH {
+        assert_cold_history_was_read(&cluster);
     }
 
     let ann = cluster.device(2, "ann", "new-phone");

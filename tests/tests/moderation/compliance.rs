@@ -15,7 +15,7 @@ use std::io::Read;
 
 const EXPORTS: &str = "/v1/admin/compliance-exports";
 
-fn sha256(bytes: &[u8]) -> String {
+pub fn sha256(bytes: &[u8]) -> String {
     Sha256::digest(bytes).iter().fold(String::new(), |mut hex, byte| {
         let _ = write!(hex, "{byte:02x}");
         hex
