@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 const SINGLE: Size = Size { nodes: 1, shards: 1 };
 
-fn cold(cluster: &Cluster, arguments: &[&str]) -> String {
+pub(super) fn cold(cluster: &Cluster, arguments: &[&str]) -> String {
     stdout(&run(cluster, &[&["cluster", "cold-history"], arguments].concat()))
 }
 
@@ -22,7 +22,7 @@ fn fails(cluster: &Cluster, arguments: &[&str], reason: &str) {
 }
 
 /// Turns the feature on once all messages are old enough, so that one pass writes them to one segment.
-fn offload(cluster: &Cluster, messages: u64) {
+pub(super) fn offload(cluster: &Cluster, messages: u64) {
     let sent = std::time::Instant::now();
     wait::until("the messages are old", wait::PATIENCE, || (sent.elapsed().as_millis() > 1_100).then_some(()));
     cold(cluster, &["on", "--after", "1s"]);
@@ -50,7 +50,7 @@ fn wait_erased(media: &Path, content: &str) {
 }
 
 /// A new readable group with Bob, and its three messages. The first two can be offloaded.
-async fn conversation(sender: &Device, word: &str) -> (String, Vec<Value>) {
+pub(super) async fn conversation(sender: &Device, word: &str) -> (String, Vec<Value>) {
     let thread = sender.readable_group("old", &["bob"]).await;
     for number in 0..3 {
         let _sent = sender.send_text(&thread, &format!("{word}{number}")).await;

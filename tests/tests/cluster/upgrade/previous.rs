@@ -2,6 +2,7 @@
 
 use super::version_9::{SHARED_TITLE, Team, ok, public_channel, verify, work};
 use super::{finalize, replicas_agree};
+use crate::cluster::cold_history::{cold, conversation, offload};
 use crate::imports::support::{ids_of, import, jsonl};
 use crate::messages::later::in_seconds;
 use crate::moderation::administration::with_role;
@@ -78,6 +79,31 @@ async fn import_posts(cluster: &Cluster, admin: &Device, node: u16, posts: u64) 
     ids_of(&output, "thread", &text(thread, "source_id"))
 }
 
+/// Creates one thread per node, and moves its messages to cold history, which version 10 added.
+async fn cold_threads(cluster: &Cluster) -> Vec<(String, Vec<Value>)> {
+    let ann = cluster.device(1, "ann", "phone");
+    let threads =
+        vec![conversation(&ann, "apple").await, conversation(&ann, "pear").await, conversation(&ann, "plum").await];
+    offload(cluster, 6);
+    // Later messages stay on the nodes.
+    cold(cluster, &["on", "--after", "3650d"]);
+    threads
+}
+
+/// Reads a cold thread through every node, and then recalls its messages with a reaction.
+async fn read_and_recall(cluster: &Cluster, thread: &str, history: &[Value]) {
+    let ann = |node| cluster.device(node, "ann", "phone");
+    let contents = |messages: &[Value]| messages.iter().map(|message| text(message, "content")).collect::<Vec<_>>();
+    for node in cluster.nodes() {
+        assert_eq!(contents(&ann(node).history(thread).await), contents(history), "node {node}");
+    }
+    let reactions = format!("/v1/messages/{}/reactions", text(&history[0], "id"));
+    ok(&ann(1), Method::POST, &reactions, json!({"emoji": "👍"})).await;
+    let recalled = ann(3).history(thread).await;
+    assert_eq!(contents(&recalled), contents(history));
+    assert_eq!(recalled[0]["reactions"][0]["emoji"], "👍");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalized() {
     let named = |variable| PathBuf::from(std::env::var_os(variable).unwrap_or_else(|| panic!("{variable} is not set")));
@@ -85,19 +111,21 @@ async fn the_previous_release_runs_beside_this_one_until_the_upgrade_is_finalize
     binary::choose(named("MESSENGER_PREVIOUS_BIN"));
     let cluster = Cluster::start(Size { nodes: 3, shards: 6 });
     assert_eq!(cluster.status(1)["version"], Versions::SPOKEN.newest.0 - 1);
+    let offloaded = cold_threads(&cluster).await;
     let steady = Dialogue::start(&cluster, &[1, 2, 3]).await;
     let importer = with_role(&cluster, "admin").await;
     let threads = import_posts(&cluster, &importer, 1, 1).await;
     ok(&importer, Method::POST, "/v1/threads", public_channel(SHARED_TITLE)).await;
     let mut teams = vec![round(&cluster, 1).await];
 
-    for upgraded in cluster.nodes() {
+    for (upgraded, (thread, history)) in cluster.nodes().zip(&offloaded) {
         cluster.terminate(upgraded);
         cluster.wait_gone(upgraded);
         cluster.start_node_from(&current, upgraded, &[]);
         cluster.wait_node_ready(upgraded);
         // Both releases lead shards, and both accept requests.
         cluster.wait_for_each_preferred_leader();
+        read_and_recall(&cluster, thread, history).await;
         for node in [1, 3] {
             teams.push(round(&cluster, node).await);
         }
