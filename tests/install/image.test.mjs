@@ -64,7 +64,7 @@ async function startConversation() {
 
 test("the archive contains a versioned image with a health check", async () => {
   const [, name, version] = /Loaded image.*: (\S*messenger:(\S+))/.exec(await podman("load", "--input", ARCHIVE));
-  await podman("tag", name, "messenger:compose");
+  await podman("tag", name, "messenger", "messenger:compose");
   assert.equal((await podman("run", "--rm", "--network", "none", name, "--version")).split(" ")[1], version);
   const read = async (file) => JSON.parse(await run("tar", "--extract", "--to-stdout", "--file", ARCHIVE, file));
   const { config } = await read((await read("manifest.json"))[0].Config);
