@@ -176,7 +176,7 @@ def main() -> int:
     except (OSError, ValueError) as error:
         print(f"Cannot read the API documents of {arguments.url}: {error}", file=sys.stderr)
         return 2
-    today = datetime.now(timezone.utc).date().isoformat()
+    today = datetime.now(timezone.utc).date().isoformat()  # noqa: UP017 (Python 3.10 lacks datetime.UTC)
     found = problems(baseline(), served, json.loads(ACCEPTED.read_text()), today)
     if found:
         print("Breaking changes since the last release (see docs/apps/api-lifecycle.md):", *found, sep="\n  ")
