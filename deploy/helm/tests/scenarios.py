@@ -199,6 +199,24 @@ def lifecycle(cluster: Cluster) -> None:
     restore(cluster)
 
 
+def upgrade(cluster: Cluster) -> None:
+    """Installs the chart and binary of an earlier release, upgrades both, and activates the new cluster version."""
+    commit = re.search(r"\(([0-9a-f]+)\)", run("messenger", "--version"))
+    assert commit, "the previous binary does not report its commit; build it with .ci/previous"
+    chart = Path("previous.tgz").resolve()
+    run("git", "-C", str(REPOSITORY), "archive", f"--output={chart}", f"{commit[1]}:deploy/helm", "messenger")
+    run("helm", "install", "messenger", str(chart), "--values=values.yaml", "--set=image.tag=previous")
+    cluster.expect_nodes(1, 2, 3)
+    secrets = cluster.secrets()
+    helm("upgrade")
+    assert run("sh", f"{CHART}/rollout.sh").count("replacing") == 3
+    cluster.expect_nodes(1, 2, 3)
+    assert cluster.secrets() == secrets
+    newest = max(node["versions"][1] for node in json.loads(cluster.execute("cluster status --output json"))["nodes"])
+    assert f"version {newest} is active" in cluster.execute("cluster finalize")
+    cluster.expect_nodes(1, 2, 3)
+
+
 def migration(cluster: Cluster) -> None:
     """Installs the manifest and binary of 0.2.0, then runs the commands in the manual."""
     for name in ["messenger.yaml", "certificates.sh"]:
@@ -243,8 +261,9 @@ def main() -> None:
         kubelet = Kubelet(ControlPlane(work, binary), {"current": binary, "previous": previous})
         threading.Thread(target=kubelet.run, daemon=True).start()
         kubectl("run unrestricted --image=messenger", error="violates PodSecurity")
-        scenarios = {"lifecycle": lifecycle, "migration": migration}
-        for name in sys.argv[4:] or scenarios:
+        scenarios = {"lifecycle": lifecycle, "upgrade": upgrade, "migration": migration}
+        has_chart = " 0.2.0 " not in run(previous, "--version")
+        for name in sys.argv[4:] or ["lifecycle", "upgrade" if has_chart else "migration"]:
             with start_store():
                 cluster = Cluster(kubelet)
                 scenarios[name](cluster)
