@@ -50,6 +50,7 @@ name=messenger-$version-linux-$machine
 reported=$("$binary" --version | sed -n 1p)
 [[ "$reported " = "messenger $version "* ]] || fail "$binary reports '$reported', but the sources have version $version"
 [ -n "$debug" ] || deploy/dist/portable.sh "$binary"
+[[ -n $debug || ! -e .git || $reported != *"unknown commit"* ]] || fail "$binary names no commit; build it with make release, or set SOURCE_COMMIT"
 deploy/dist/tools.sh "$@"
 
 mkdir -p "${destination%/*}"

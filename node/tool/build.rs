@@ -1,4 +1,4 @@
-//! Build script of the command: finds the commit for `messenger --version`, and links RocksDB like the other crates.
+//! Build script of the command: finds the commit of an optimized build for `messenger --version`, and links RocksDB like the other crates.
 
 use std::path::Path;
 use std::process::Command;
@@ -26,7 +26,10 @@ fn main() {
     messenger_link::database();
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=SOURCE_COMMIT");
-    let commit = std::env::var("SOURCE_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);
+    let named = std::env::var("SOURCE_COMMIT").ok().filter(|commit| !commit.is_empty());
+    // A development build omits the commit, because each commit would compile this crate and its dependents again.
+    let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    let commit = named.or_else(|| if is_release { checked_out() } else { None });
     let commit = commit.map_or_else(|| "unknown commit".to_owned(), |commit| commit.chars().take(8).collect());
     println!("cargo::rustc-env=BUILD_COMMIT={commit}");
 }

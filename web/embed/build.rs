@@ -26,7 +26,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let web = PathBuf::from(env::var("CARGO_MANIFEST_DIR")?);
     let out = PathBuf::from(env::var("OUT_DIR")?);
     let mut dist = web.join("dist");
-    println!("cargo::rerun-if-changed={}", dist.display());
+    println!("cargo::rerun-if-changed=dist");
     // Cargo treats a path that does not exist as changed in every build.
     let _exists = fs::create_dir_all(&dist);
     if !dist.join("index.html").exists()
@@ -39,9 +39,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         files(&dist, &mut found)?;
     }
     let mut table = String::from("&[\n");
-    for path in found {
+    for (index, path) in found.iter().enumerate() {
         let name = path.strip_prefix(&dist)?.to_str().ok_or("a file name is not UTF-8")?.replace('\\', "/");
-        let path = path.to_str().ok_or("a directory name is not UTF-8")?;
+        // The crate embeds a copy, so that it names no file of this clone and other clones can reuse it.
+        let copy = out.join(format!("file-{index}"));
+        fs::copy(path, &copy)?;
+        let path = copy.to_str().ok_or("a directory name is not UTF-8")?;
         writeln!(table, "    ({name:?}, include_bytes!({path:?})),")?;
     }
     table.push(']');

@@ -262,7 +262,7 @@ fn verify_unit(unit: &str) {
     fs::write(&path, lines.join("\n") + "\n").expect("it is writable");
     match Command::new("systemd-analyze").arg("verify").arg(&path).output() {
         Ok(verified) => assert!(verified.status.success() && verified.stderr.is_empty(), "{verified:?}"),
-        Err(_) => missing::skip("systemd-analyze is not installed (apt-get install systemd)"),
+        Err(_) => missing::skip("systemd-analyze is not installed (run .ci/setup ci)"),
     }
 }
 
@@ -358,11 +358,14 @@ async fn a_debug_bundle_has_what_is_there_and_neither_secrets_nor_names() {
 }
 
 #[test]
-fn the_version_names_the_release_and_the_commit() {
+fn the_version_names_the_release_and_only_an_optimized_build_names_the_commit() {
     let output = Command::new(binary::messenger()).arg("--version").output().expect("the binary starts");
     let printed = String::from_utf8(output.stdout).expect("it is UTF-8");
     let commit = printed.strip_prefix(concat!("messenger ", env!("CARGO_PKG_VERSION"), " ("));
     let commit = commit.and_then(|rest| rest.strip_suffix(")\n")).unwrap_or_else(|| panic!("{printed}"));
+    if binary::messenger().ends_with("debug/messenger") && std::env::var_os("SOURCE_COMMIT").is_none() {
+        return assert_eq!(commit, "unknown commit");
+    }
     if !workspace::root().join(".git").exists() {
         return missing::skip("the sources are not a git checkout");
     }
