@@ -5,7 +5,7 @@ SHELL := /bin/bash
 
 # Outside the clone, so that dependencies are compiled once per machine.
 export CARGO_TARGET_DIR ?= $(HOME)/.cache/messenger/target
-export PATH := $(PATH):$(HOME)/.cargo/bin
+export PATH := $(HOME)/.cache/messenger/node/bin:$(PATH):$(HOME)/.cargo/bin
 
 # Use ccache if it is installed, unless the caller has chosen a compiler.
 ifneq ($(shell command -v ccache 2>/dev/null),)
@@ -17,19 +17,21 @@ export CXX := ccache g++
 endif
 endif
 
+# Shares unoptimized crates between clones.
+CARGO := .ci/artifacts.py cargo
 MESSENGER := $(CARGO_TARGET_DIR)/debug/messenger
 OPTIMISED := $(CARGO_TARGET_DIR)/release/messenger
-# The build that is packaged and measured. PGO=0 omits profile-guided optimization, so the server is compiled only once.
-SHIPPED := $(if $(filter 0,$(PGO)),release,release-pgo)
+# The build for `make deb` and the benchmarks. PGO=1 adds profile-guided optimization, which compiles the server twice.
+SHIPPED := $(if $(filter 1,$(PGO)),release-pgo,release)
 
 # Names this clone, because the binary may have been built in another one that no longer exists.
 CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messenger-chaos"
 
 # For the end-to-end tests that only `make test-all` runs. Each test has 15 minutes. Without --lib, Cargo compiles dependencies again.
-SLOW_TESTS := cargo test --locked --lib --tests --package messenger-tests --package messenger-features \
+SLOW_TESTS := $(CARGO) test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -38,11 +40,14 @@ help: ## list the targets
 setup:
 	@.ci/setup
 
+setup-test setup-check setup-ci setup-release:
+	@.ci/setup $(@:setup-%=%)
+
 web: ## build the web client, which is embedded in the binary
 	@.ci/web
 
 build: setup web ## build the unoptimized binary
-	@cargo build --locked --workspace --bin messenger
+	@$(CARGO) build --locked --workspace --bin messenger
 
 ifeq ($(RELEASE),1)
 run: release
@@ -54,14 +59,14 @@ run: build ## build and start a local cluster of three nodes (RELEASE=1: the opt
 endif
 
 # The scripts run without a terminal's input, so `setup` comes first, in case it has to ask for a password.
-check: setup ## before a commit: format, lint, and test what the changes affect (BASE=commit: since that commit)
+check: setup-check ## before a commit: format, lint, and test what the changes affect (BASE=commit: since that commit)
 	@.ci/check
 
-test: setup $(if $(CRATE)$(FILTER),web) ## run the quick tier of tests (CRATE=gateway FILTER=pins: those Rust tests instead)
-	@exec $(if $(CRATE)$(FILTER),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test quick)
+test: setup-test $(if $(CRATE)$(FILTER),web) ## run the quick tier of tests (CRATE=gateway FILTER=pins: those Rust tests instead)
+	@exec $(if $(CRATE)$(FILTER),.ci/rust-tests $(CRATE) -- $(FILTER),.ci/test --fresh quick)
 
-test-all: setup ## run every suite and linter (SUITE=browser: only that one; RESUME=1: omit those that have passed)
-	@set -f; .ci/test --record "$(CARGO_TARGET_DIR)/passed-suites" $(if $(filter 1,$(RESUME)),--resume) $(SUITE)
+test-all: $(if $(SUITE),setup-test,setup-ci) ## run every suite that has not passed on these sources (SUITE=browser: only that one; FRESH=1: even if it has passed)
+	@set -f; .ci/test $(SUITE)
 
 test-clients: setup ## test the TypeScript SDK, the components and the web client, in Node.js, Chromium and Firefox
 	@.ci/test typescript-units typescript react web-units browser examples
@@ -77,7 +82,7 @@ test-sdks: setup ## test the Python and Kotlin SDKs, and run the conformance sui
 	@.ci/test python kotlin sdk-conformance sdk-installs
 
 test-upgrade: setup web ## upgrade a cluster of the previous release node by node (PREVIOUS=path: its binary; otherwise it is built)
-	@previous="$(or $(PREVIOUS),$$(.ci/previous))"; cargo build --locked --workspace --bin messenger; \
+	@previous="$(or $(PREVIOUS),$$(.ci/previous))"; $(CARGO) build --locked --workspace --bin messenger; \
 	  MESSENGER_PREVIOUS_BIN="$$previous" MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) \
 	  --features messenger-tests/previous-release -- upgrade::previous
 
@@ -101,7 +106,7 @@ test-cold: build ## test cold history while leaders die, shards split and an S3 
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
 	  -- cold:: --test-threads=1
 
-lint: setup ## check formatting, lints, types, links, licences and security advisories
+lint: setup-check ## check formatting, lints, types, links, licences and security advisories
 	@.ci/test 'lint-*'
 
 format: ## format the Rust sources, and the TypeScript and JavaScript files that .prettierignore does not list
@@ -119,43 +124,40 @@ generate: build ## regenerate the SDK's API types and notification tables, and t
 	@MESSENGER_BIN="$(MESSENGER)" npm --silent --prefix sdk/typescript run generate
 
 chaos: setup ## inject faults into nodes, disks, clocks and networks for about ten minutes, and check every invariant
-	@cargo build --locked --workspace --bins
+	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 6m
 
 chaos-long: setup ## the same for two hours
-	@cargo build --locked --workspace --bins
+	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 2h
 
 prove: setup ## inject known bugs, and check that the fault tests detect each one
-	@cargo build --locked --workspace --bins
+	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) prove
 
 grow: setup ## grow a cluster from 3 to 16 processes under load, stop a zone, and check every invariant
-	@cargo build --locked --workspace --bins
+	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) grow
 
 scale: setup ## compare a node's work in simulated clusters of 3, 12 and 48 nodes; options go in ARGS
-	@cargo build --locked --workspace --bin messenger-chaos
+	@$(CARGO) build --locked --workspace --bin messenger-chaos
 	@$(CHAOS) scale $(ARGS)
 
-build-measure: web ## build the optimized binary and the simulator, with the settings of a release
-	@.ci/setup release
+build-measure: setup-release web ## build the optimized binary and the simulator, with the settings of a release
 	@.ci/release-cargo build --locked --release --workspace --bins
 	@echo "built $(OPTIMISED)"
 
 day: build-measure ## simulate a day with failures and an upgrade, and report the service levels; options go in ARGS
 	@CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/release/messenger-chaos" day $(ARGS)
 
-release: web ## build the optimized binary, with RocksDB and libstdc++ linked statically
-	@.ci/setup release
+release: setup-release web ## build the optimized binary, with RocksDB and libstdc++ linked statically
 	@.ci/release-cargo build --locked --release --workspace --bin messenger
 	@echo "built $(OPTIMISED)"
 
-release-pgo: web ## the same with profile-guided optimization, as in packages and benchmarks; compiles twice
-	@.ci/setup release
+release-pgo: setup-release web ## the same with profile-guided optimization, as in `make dist`; compiles twice
 	@node/scripts/pgo.sh
 
-deb: $(if $(BINARY),,$(SHIPPED)) ## build a Debian package (BINARY=path: from an existing binary)
+deb: $(if $(BINARY),,$(SHIPPED)) ## build a Debian package (BINARY=path: from an existing binary; PGO=1: as in a release)
 	@deploy/debian/build.sh "$(or $(BINARY),$(OPTIMISED))" "$(CARGO_TARGET_DIR)/debian"
 
 ci: ## run everything that continuous integration checks
@@ -168,22 +170,22 @@ version: ## print the version, and check that all packages have it (TAG=v1.2.3: 
 dist-tools:
 	@deploy/dist/tools.sh $(or $(PARTS),archive deb rpm image chart npm python maven sbom)
 
-dist: dist-tools $(if $(BINARY),,$(SHIPPED)) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
+dist: dist-tools $(if $(BINARY),,$(if $(filter 0,$(PGO)),release,release-pgo)) ## build all release files (BINARY=path: from an existing binary); see docs/internals/releasing.md
 	@deploy/dist/build.sh $(if $(filter 1,$(DEBUG)),--debug) $(if $(filter built,$(SDKS)),--built-sdks) \
 	  "$(or $(BINARY),$(OPTIMISED))" "$(or $(DIST),$(CARGO_TARGET_DIR)/dist)" $(PARTS)
 
 publish: ## publish a GitHub release (TAG=v1.2.3, FROM=the dist directories of both architectures)
 	@deploy/dist/publish.sh "$${TAG:-}" $(FROM)
 
-test-helm: $(if $(BINARY),,build) ## test the Helm chart against a real Kubernetes API server (BINARY=path, PREVIOUS=path: existing binaries)
-	@previous="$(or $(PREVIOUS),$$(.ci/previous cb330720))"; $(if $(BINARY),,cargo build --locked --workspace --bin messenger;) \
-	  deploy/helm/tests/run "$(or $(BINARY),$(MESSENGER))" "$$previous"
+test-helm: $(if $(BINARY),,build) ## test the Helm chart against a real Kubernetes API server (BINARY=path, PREVIOUS=path: existing binaries; OLD=commit: upgrade from it)
+	@previous="$(or $(PREVIOUS),$$(.ci/previous $(OLD)))"; $(if $(BINARY),,$(CARGO) build --locked --workspace --bin messenger;) \
+	  deploy/helm/tests/run "$(or $(BINARY),$(MESSENGER))" "$$previous" $(FILTER)
 
 test-image: $(if $(BINARY),,build) ## run docker-compose.yml in containers, as root (BINARY=path: a binary or an image archive)
 	@tests/install/image.sh "$(or $(BINARY),$(MESSENGER))"
 
 test-install: $(if $(BINARY),,build) ## install and upgrade the Debian package in a fresh root, as root (BINARY=path PREVIOUS=path FILTER=setup|upgrade)
-	@previous="$(or $(PREVIOUS),$$(.ci/previous cb330720))"; $(if $(BINARY),,cargo build --locked --workspace --bin messenger;) \
+	@previous="$(or $(PREVIOUS),$$(.ci/previous $(OLD)))"; $(if $(BINARY),,$(CARGO) build --locked --workspace --bin messenger;) \
 	  tests/install/package.sh "$(or $(BINARY),$(MESSENGER))" "$$previous"
 
 test-dist: setup ## build the release files from the unoptimized binary, and install them

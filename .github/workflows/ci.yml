@@ -74,7 +74,8 @@ jobs:
           LIMIT: ${{ inputs.target && '330m' || '90m' }}
           FRESH: ${{ inputs.target && '1' || '0' }}
           CARGO_INCREMENTAL: 0
-      - if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
+      # The caches of pull requests would evict that of the main branch, so they are saved only if none was restored.
+      - if: ${{ !cancelled() && steps.cache.outcome == 'success' && (github.ref_name == 'main' || !steps.cache.outputs.cache-matched-key) }}
         uses: actions/cache/save@v4
         with:
           key: ${{ steps.cache.outputs.cache-primary-key }}

@@ -28,6 +28,8 @@ fn the_scripts_fail_in_ci_and_otherwise_end_with_the_list() {
         .unwrap();
     let run = |ci: &str| {
         let mut runner = Command::new(workspace::root().join(".ci/test"));
+        // The second variable keeps this run from setting the modification times of the sources.
+        runner.arg("--fresh").env("CARGO_TARGET_DIR", directory.path()).env("LOCKED_TARGET_DIR", directory.path());
         let output = runner.args(["--free-gib=0", "--suites"]).arg(&suites).env("CI", ci).output().unwrap();
         (output.status.success(), String::from_utf8(output.stdout).unwrap())
     };

@@ -9,6 +9,7 @@ import { run } from "node:test";
 import { spec } from "node:test/reporters";
 import { fileURLToPath } from "node:url";
 import { FILE_MS } from "./support/limits.mjs";
+import { reportTime } from "./support/report.mjs";
 
 /** The longest files start first, so that none of them runs alone at the end. */
 const LONGEST = [
@@ -58,5 +59,6 @@ function reportFailure({ name, details: { error } }) {
 
 run({ files, concurrency, timeout: FILE_MS, signal: ending.signal })
   .on("test:fail", reportFailure)
+  .on("test:pass", ({ name, details }) => reportTime("browser", name, details.duration_ms))
   .compose(new spec())
   .pipe(process.stdout);

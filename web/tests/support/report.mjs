@@ -1,0 +1,16 @@
+// Adds the durations of tests to the final report of .ci/test. The default export is a Vitest reporter.
+
+import { appendFileSync } from "node:fs";
+import { basename, join } from "node:path";
+
+export function reportTime(file, name, milliseconds) {
+  if (!process.env.RUN_DIRECTORY) return;
+  const line = `${(milliseconds / 1000).toFixed(1)} ${basename(file)} ${name.replace(/[\s\p{C}]+/gu, " ")}\n`;
+  appendFileSync(join(process.env.RUN_DIRECTORY, "times"), line);
+}
+
+export default class Report {
+  onTestCaseResult(test) {
+    reportTime(test.module.moduleId, test.fullName, test.diagnostic()?.duration ?? 0);
+  }
+}
