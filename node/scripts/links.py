@@ -31,9 +31,28 @@ def moved_to(page: Path) -> Path | None:
     return (page.parent / forward[1]).resolve() if forward else None
 
 
+@cache
+def sources() -> list[str]:
+    """The files that git does not ignore. The result of the check must not depend on what has been built."""
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    listed = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True)
+    return [path for path in listed.stdout.split("\0") if path and (ROOT / path).is_file()]
+
+
+@cache
+def targets() -> frozenset[Path]:
+    """The source files and their directories."""
+    return frozenset(ROOT / target for path in map(Path, sources()) for target in (path, *path.parents))
+
+
 def is_current(file: Path) -> bool:
-    """Whether a file exists and is not a forwarding page."""
-    return file.exists() and not moved_to(file)
+    """Whether a path is among the sources and is not a forwarding page."""
+    return file.resolve() in targets() and not moved_to(file)
+
+
+def is_generated(name: str) -> bool:
+    """Whether git ignores a file or directory, which need not exist."""
+    return subprocess.run(["git", "check-ignore", name, f"{name}/"], cwd=ROOT, check=False, capture_output=True).returncode == 0
 
 
 @cache
@@ -74,7 +93,7 @@ def broken(path: str, folders: frozenset[str]) -> Iterator[str]:
         text = FENCE.sub("", text)
         yield from broken_links(file, text)
         for name in QUOTED.findall(text):
-            if name.split("/")[0] in folders and not is_current(ROOT / name):
+            if name.split("/")[0] in folders and not is_current(ROOT / name) and not is_generated(name):
                 yield name
     elif path == RELEASED:
         yield from (name for name in text.split() if not (ROOT / name).is_file())
@@ -83,9 +102,8 @@ def broken(path: str, folders: frozenset[str]) -> Iterator[str]:
 
 
 def main() -> int:
-    """Looks at every file that git knows."""
-    listed = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, check=True, capture_output=True, text=True)
-    paths = [path for path in listed.stdout.split("\0") if path and (ROOT / path).is_file()]
+    """Checks every source file."""
+    paths = sources()
     folders = frozenset(path.split("/")[0] for path in paths if "/" in path)
     found = [f"{path}: {name} is missing or has moved" for path in paths for name in sorted(set(broken(path, folders)))]
     print("\n".join(found), file=sys.stderr, end="\n" if found else "")
