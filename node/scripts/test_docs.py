@@ -1,5 +1,6 @@
 """Tests of the documentation site's scripts, and of forwarding pages in links.py. .ci/docs runs them."""
 
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -18,7 +19,9 @@ INDEX, OLD, NEW, SECTION, NESTED = (f"docs/{name}.md" for name in ("README", "ol
 
 class WithFiles(unittest.TestCase):
     def tree(self, files: dict[str, str]) -> Path:
-        root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        root = Path(directory.name).resolve()
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
@@ -65,10 +68,22 @@ class Checks(WithFiles):
         expected = ["../b.html#no has no such anchor", "https://a.test/x.js is loaded from the network", "no.png does not exist"]
         self.assertEqual(found, [f"a/a.html: {problem}" for problem in expected])
 
+    def broken_links(self, files: dict[str, str]) -> dict[str, list[str]]:
+        root = self.tree(files)
+        subprocess.run(["git", "init", "--quiet", root], check=True)
+        links.sources.cache_clear()
+        links.targets.cache_clear()
+        with mock.patch.object(links, "ROOT", root):
+            return {path: list(links.broken(path, frozenset({"web"}))) for path in files}
+
+    def test_built_files_do_not_change_the_result(self) -> None:
+        files = {".gitignore": "dist/\n", "a.md": "[a](web/dist/a) `web/dist` `web/other`"}
+        for tree in (files, files | {"web/dist/a": ""}):
+            self.assertEqual(self.broken_links(tree)["a.md"], ["web/dist/a", "web/other"])
+
     def test_only_the_released_list_may_name_a_forwarding_page(self) -> None:
         files = {OLD: FORWARD, NEW: "# New\n", links.RELEASED: f"{OLD}\n{NEW}\n{INDEX}\n", "a.rs": f"{OLD} {NEW}", "a.md": f"[a]({OLD})"}
-        with mock.patch.object(links, "ROOT", self.tree(files)):
-            found = {path: list(links.broken(path, frozenset())) for path in files}
+        found = self.broken_links(files)
         self.assertEqual(found, {OLD: [], NEW: [], links.RELEASED: [INDEX], "a.rs": [OLD], "a.md": [OLD]})
 
 
