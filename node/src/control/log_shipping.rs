@@ -11,7 +11,7 @@ use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::Host;
 use messenger_raft::group::replica::Replica;
 use messenger_service::cluster::backup::BackupStore;
-use messenger_service::cluster::backup::log::Shipper;
+use messenger_service::cluster::backup::log::{ShardLog, Shipper};
 use messenger_service::cluster::backup::manifest::Origin;
 use messenger_service::files::media::Media;
 use metrics::{counter, gauge};
@@ -112,8 +112,8 @@ impl Worker {
             return Ok(false);
         }
         let store = self.store.get_or_try_init(|| open_store(&self.config)).await?;
-        let shipment =
-            self.shipper.ship(store, &record, replicas, patience).await.map_err(|error| error.to_string())?;
+        let logs: Vec<&dyn ShardLog> = replicas.iter().map(|replica| replica as &dyn ShardLog).collect();
+        let shipment = self.shipper.ship(store, &record, &logs, patience).await.map_err(|error| error.to_string())?;
         counter!(BACKUP_LOG_BYTES).increment(shipment.bytes);
         if let Some(through) = shipment.through {
             gauge!(BACKUP_LOG_TIME).set(seconds(through));

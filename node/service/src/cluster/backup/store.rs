@@ -95,7 +95,7 @@ fn sweep_log(directory: &Path) -> std::io::Result<()> {
 }
 
 impl BackupStore {
-    fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
+    pub(super) fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
         let encryption = Arc::new(Encryption::new(Arc::clone(&store), Arc::clone(&name), key));
         Self { store, name, encryption }
     }

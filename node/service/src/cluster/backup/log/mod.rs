@@ -20,6 +20,7 @@ mod progress;
 mod replay;
 mod segments;
 mod ship;
+mod source;
 #[cfg(test)]
 mod tests;
 
@@ -27,6 +28,7 @@ pub use history::{History, Plan, Window, has_gap};
 pub use replay::replay;
 pub use segments::verify;
 pub use ship::{Shipment, Shipper};
+pub use source::ShardLog;
 
 use super::lease::Lease;
 use super::manifest::Origin;

@@ -10,6 +10,7 @@ use super::super::manifest::Origin;
 use super::super::store::{BackupStore, BackupStoreError};
 use super::progress::{Progress, Span, SplitPoint};
 use super::segments::{LogRun, LogSegment, new_place, seal};
+use super::source::{ShardLog, unreadable};
 use super::{CONCURRENCY, part_place};
 use crate::files::media::Media;
 use bytes::Bytes;
@@ -18,16 +19,14 @@ use messenger_machine::cold::codec;
 use messenger_proto::asset::AssetId;
 use messenger_proto::cold::SegmentId;
 use messenger_proto::command::{CommandBatch, Op};
-use messenger_proto::ids::{LogIndex, Millis, NodeId};
+use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::split::Split;
 use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
-use messenger_raft::group::replica::Replica;
 use rand::seq::SliceRandom;
 use std::collections::BTreeSet;
-use std::fmt::Display;
 use std::sync::{Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -36,8 +35,6 @@ use tokio::time::timeout;
 const SEGMENT_BYTES: usize = 16 << 20;
 /// The parts that can wait to be copied. Further ones are left to the next backup.
 const PENDING_MAX: usize = 20_000;
-/// How long a leader may take to confirm that it has all acknowledged entries.
-const CONFIRM_WITHIN: Duration = Duration::from_secs(2);
 /// How long a shipment waits for its segments of cold history.
 const COLD_WITHIN: Duration = Duration::from_secs(30);
 
@@ -80,10 +77,6 @@ struct Contents {
     parts: Vec<(AssetId, u64)>,
 }
 
-fn unreadable(error: impl Display) -> BackupStoreError {
-    BackupStoreError::Unusable(format!("cannot read the log: {error}"))
-}
-
 fn is_cold((file, part): &(AssetId, u64)) -> bool {
     SegmentId::of_part(*file, *part).is_some()
 }
@@ -112,10 +105,6 @@ fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
     Ok(contents)
 }
 
-async fn is_current(replica: &Replica) -> bool {
-    replica.leads() && timeout(CONFIRM_WITHIN, replica.is_current()).await.unwrap_or(false)
-}
-
 impl Shipper {
     /// A shipper that also copies new segments of cold history from `media`, and new files if `copies_files` is set.
     #[must_use]
@@ -134,12 +123,12 @@ impl Shipper {
     }
 
     /// This node and those that share a shard with it. Ignoring a former replica's progress can only cause duplicates.
-    fn peers(&self, record: &ClusterState, replicas: &[Replica]) -> Vec<u64> {
+    fn peers(&self, record: &ClusterState, replicas: &[&dyn ShardLog]) -> Vec<u64> {
         let mut nodes = BTreeSet::from([self.node]);
         for replica in replicas {
-            let Some(shard) = replica.group().shard() else { continue };
+            let Some(shard) = replica.shard() else { continue };
             nodes.extend(replica.leader());
-            if let Some(placed) = record.shards.get(shard.0 as usize) {
+            if let Some(placed) = record.shards.get(shard as usize) {
                 nodes.extend(placed.replicas.iter().copied());
             }
         }
@@ -154,7 +143,7 @@ impl Shipper {
         &self,
         store: &BackupStore,
         record: &ClusterState,
-        replicas: &[Replica],
+        replicas: &[&dyn ShardLog],
         patience: Duration,
     ) -> Result<Shipment, BackupStoreError> {
         let origin = Origin::of(record);
@@ -163,17 +152,17 @@ impl Shipper {
         let stored = nodes.remove(&self.node.0).unwrap_or_default();
         self.resume_pending.call_once(|| self.enqueue(stored.pending_parts.iter().map(|it| (AssetId(it.0), it.1))));
 
-        let mut shards: Vec<(u32, &Replica)> =
-            replicas.iter().filter_map(|replica| Some((replica.group().shard()?.0, replica))).collect();
+        let mut shards: Vec<(u32, &dyn ShardLog)> =
+            replicas.iter().filter_map(|replica| Some((replica.shard()?, *replica))).collect();
         // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
         shards.sort_by_key(|(shard, _)| known.through(*shard));
         let now = self.clock.agreed().0;
-        let confirmations: Vec<_> = shards.iter().map(|(_, replica)| is_current(replica)).collect();
+        let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
         let confirmations = join_all(confirmations).await;
         let (mut draft, mut own) =
             (Draft { progress: known.clone(), runs: Vec::new(), bytes: 0, cold: BTreeSet::new() }, stored.clone());
         for (&(shard, replica), is_current) in shards.iter().zip(confirmations) {
-            let applied = replica.applied_index().0;
+            let applied = replica.applied();
             let last = match known.spans(shard).last() {
                 Some(newest) if !is_current && Duration::from_millis(now.saturating_sub(newest.through)) < patience => {
                     newest.after.min(applied)
@@ -202,8 +191,8 @@ impl Shipper {
             own.write(store, origin, self.node).await?;
         }
         for &(shard, replica) in &shards {
-            if let Some((shipped, _)) = progress.first_missing(shard, replica.log_start().0, u64::MAX) {
-                replica.mark_shipped(LogIndex(shipped));
+            if let Some((shipped, _)) = progress.first_missing(shard, replica.start(), u64::MAX) {
+                replica.release(shipped);
             }
         }
         let through = shards.iter().map(|(shard, _)| progress.through(*shard)).min().unwrap_or(Some(now));
@@ -215,22 +204,22 @@ impl Shipper {
         &self,
         draft: &mut Draft,
         record: &ClusterState,
-        (shard, replica): (u32, &Replica),
+        (shard, replica): (u32, &dyn ShardLog),
         last: u64,
     ) -> Result<bool, BackupStoreError> {
-        while let Some((after, upto)) = draft.progress.first_missing(shard, replica.log_start().0, last) {
+        while let Some((after, upto)) = draft.progress.first_missing(shard, replica.start(), last) {
             if draft.bytes >= SEGMENT_BYTES {
                 return Ok(false);
             }
-            let batches = replica.applied_batches(LogIndex(after), LogIndex(upto), SEGMENT_BYTES - draft.bytes);
-            let run = LogRun { shard, after, batches: batches.await.map_err(unreadable)? };
+            let batches = replica.batches(after, upto, SEGMENT_BYTES - draft.bytes);
+            let run = LogRun { shard, after, batches: batches.await? };
             if run.batches.is_empty() {
                 return Ok(false);
             }
             let (contents, run) = blocking::run(move || (inspect(&run), run)).await.map_err(unreadable)?;
             let Contents { last_stamp, commits, parts } = contents?;
             // The log also has the commits of cancelled splits, which the shard rejected.
-            let newest = replica.extent().and_then(|extent| extent.committed);
+            let newest = replica.newest_split();
             for (split, point) in commits {
                 if newest == Some(split) || record.splits.contains(&split) {
                     draft.progress.add_split(split.child.0, point);

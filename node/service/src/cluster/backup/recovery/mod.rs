@@ -11,7 +11,7 @@ mod candidates;
 mod plan;
 mod survivors;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 mod write;
 
 pub use super::files::SurvivingFiles;

@@ -11,6 +11,7 @@ use messenger_machine::tables::{Direction, MemoryTables, Tables};
 use messenger_proto::command::{CommandBatch, Op};
 use messenger_proto::ids::{BackupId, LogIndex, Millis, NodeId, ShardId, Term, ThreadId};
 use messenger_proto::job::{JobKind, NewJob};
+use messenger_proto::meta::ClusterState;
 use messenger_proto::slot::{SLOT_COUNT, Slot};
 use messenger_proto::split::{CommitSplit, PrepareSplit, Split};
 use messenger_proto::version::Versions;
@@ -69,6 +70,24 @@ fn plan(replicas: Vec<SurvivingReplica>, fallback: Option<&Fallback>) -> Plan {
     record.shards.truncate(1);
     let empty = Survivors::new(record.cluster);
     Plan::new(&Survivors { record: Some(record), replicas, ..empty }, fallback, NOW).unwrap()
+}
+
+/// The complete disks of a single node, given the last index and the rows of each shard.
+pub(in super::super) fn survivors(record: ClusterState, shards: Vec<(u64, MemoryTables)>) -> Survivors {
+    let complete = |(shard, (index, rows)): (u32, (u64, MemoryTables))| {
+        let mut replica = SurvivingReplica { shard: ShardId(shard), ..replica(1, 1, &[]) };
+        replica.state.rows = Arc::new(rows);
+        replica.state.last.index = LogIndex(index);
+        replica.state.voters = vec![[NodeId(1)].into()];
+        replica
+    };
+    let empty = Survivors::new(record.cluster);
+    Survivors {
+        version: record.version,
+        record: Some(record),
+        replicas: (0..).zip(shards).map(complete).collect(),
+        ..empty
+    }
 }
 
 fn keys(rows: &dyn Tables, from: &[u8], to: &[u8], direction: Direction) -> Vec<Vec<u8>> {

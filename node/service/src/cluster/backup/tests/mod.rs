@@ -1,5 +1,7 @@
 //! Tests of backups in a directory, without a cluster.
 
+mod model;
+
 use super::chunks::{ChunkName, Chunker};
 use super::frames::{KnownChunk, NewChunk, ShardEnd, ShardFrame};
 use super::lease::{Job, Lease};
