@@ -2,5 +2,6 @@
 
 pub(crate) mod meta;
 pub(crate) mod restore;
+pub(crate) mod restore_confirmation;
 pub(crate) mod split;
 pub(crate) mod split_model;

@@ -49,8 +49,13 @@ fn loaded(result: CommandResult) -> (u64, bool) {
 
 /// A new shard at some time that took in what another one had.
 pub(crate) fn restored(tables: &MemoryTables, now: u64) -> Shard {
+    restored_into(Shard::new(), tables, now)
+}
+
+/// As [`restored`], with the cluster version of `empty`.
+pub(crate) fn restored_into(empty: Shard, tables: &MemoryTables, now: u64) -> Shard {
     // Nobody makes the same ids twice, as these shards would.
-    let mut shard = Shard { now, minted: u128::from(now) << 80, ..Shard::new() };
+    let mut shard = Shard { now, minted: u128::from(now) << 80, ..empty };
     let (parts, whole) = parts(tables, 3);
     let mut rows = 0;
     for part in parts {
