@@ -162,6 +162,7 @@ features! {
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
     11 => {
+        RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
     }
 }
 

@@ -149,6 +149,7 @@ shard_wide! {
     ClaimKey,
     member_snapshot::TellAccess,
     restore::LoadRows,
+    restore::ResumeDeletions,
     crate::account_upgrade::MarkUsernamesIndexed,
     webhook::CopyWebhooks,
     delivery::SweepDeliveries,

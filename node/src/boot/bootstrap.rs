@@ -38,6 +38,7 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
         version,
         restore,
         restored: None,
+        restore_unconfirmed: false,
         incarnation: Some(IncarnationId(rand::random())),
         signing_secrets: Vec::new(),
         splits: Vec::new(),

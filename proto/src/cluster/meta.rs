@@ -123,6 +123,8 @@ crate::wire_struct! {
         102 => concurrent_splits: Vec<Split>,
         /// The ACME account and certificate that all nodes share. Backups omit them. Since version 9.
         103 => acme: Option<Box<AcmeRevision>>,
+        /// The cluster was restored, and postpones deletions until [`MetaCommand::ConfirmRestore`].
+        1900 [RestoreConfirmation] => restore_unconfirmed: bool,
     }
 }
 
@@ -215,6 +217,8 @@ crate::wire_enum! {
         95 => BeginRestore(BeginRestore),
         /// All of it is in.
         96 => EndRestore(EndRestore),
+        /// Allows a restored cluster to delete data.
+        1900 [RestoreConfirmation] => ConfirmRestore(crate::restore::ConfirmRestore),
         /// A new secret to sign with; the one before the last is worth nothing any more.
         98 => AddSigningSecret(AddSigningSecret),
         /// Starts a split. This command and the next three require version 8: an older program cannot read them in its log.

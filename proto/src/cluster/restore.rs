@@ -56,6 +56,16 @@ crate::wire_struct! {
     }
 }
 
+crate::wire_struct! {
+    /// See [`crate::meta::MetaCommand::ConfirmRestore`].
+    pub struct ConfirmRestore {}
+}
+
+crate::wire_struct! {
+    /// Notifies a shard that its restore was confirmed. It has no effect on a shard that is not waiting.
+    pub struct ResumeDeletions {}
+}
+
 /// The digest of all rows up to this one.
 #[must_use]
 pub fn chain(digest: u64, key: &[u8], value: &[u8]) -> u64 {

@@ -184,6 +184,7 @@ pub(super) fn no_record() -> ClusterState {
         version: Version::FIRST,
         restore: None,
         restored: None,
+        restore_unconfirmed: false,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),

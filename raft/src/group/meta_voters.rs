@@ -89,6 +89,7 @@ mod tests {
             version: Version::FIRST,
             restore: None,
             restored: None,
+            restore_unconfirmed: false,
             incarnation: None,
             signing_secrets: Vec::new(),
             splits: Vec::new(),

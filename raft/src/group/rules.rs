@@ -79,7 +79,8 @@ impl Machine for ShardRules {
         if applied.omitted != Omitted::default() {
             self.news.omitted_events.store(true, Ordering::Relaxed);
         }
-        if messenger_machine::adds_timed_rows(tables.writes()) {
+        let resumes_jobs = batch.commands.iter().any(|command| matches!(command.op, Op::ResumeDeletions(_)));
+        if resumes_jobs || messenger_machine::adds_timed_rows(tables.writes()) {
             self.news.timed.store(true, Ordering::Relaxed);
         }
         if messenger_machine::webhooks::changes_queues(tables.writes()) {

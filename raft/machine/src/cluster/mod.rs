@@ -7,6 +7,7 @@ pub mod cold;
 pub mod meta;
 pub mod replay;
 pub(crate) mod restore;
+pub(crate) mod restore_confirmation;
 pub(crate) mod rows;
 pub mod split;
 #[cfg(test)]

@@ -43,6 +43,7 @@ use crate::threads::rows::user_thread::UserThreadKey;
 use crate::users::rows::user::{UserKey, UserRow};
 use messenger_proto::command::{AllBarrier, Command, OutboxBarrier, Reply, ReplyBody};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, Seq};
 use messenger_proto::restore::{LoadRows, Loaded, Row, Rows, Whole, chain};
 use messenger_proto::wire::Wire;
@@ -105,7 +106,7 @@ fn answer(load: &Load, waits: bool) -> Outcome {
 fn begin(step: &mut Step<'_>, op: &LoadRows) -> Load {
     let skip = numbers_since(op.made_at, step.now);
     step.shard.ahead = skip;
-    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false, assets_checked: None }
+    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false, assets_checked: None, unconfirmed: false }
 }
 
 /// No less than can have been counted of anything since then.
@@ -130,6 +131,7 @@ fn take_in(step: &mut Step<'_>, op: &LoadRows, load: &mut Load) -> Result<(), St
             return refuse(ErrorCode::Conflict, "the restored rows do not match the backup");
         }
         load.whole = true;
+        load.unconfirmed = step.has(Feature::RestoreConfirmation);
         crate::organization::groups::work::restored(step)?;
     }
     Ok(())

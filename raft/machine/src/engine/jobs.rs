@@ -18,6 +18,7 @@ use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
 use super::tables::{Direction, Overlay, TableError, Tables, Writes};
+use crate::cluster::restore_confirmation;
 use crate::messages::disappear::due_messages;
 use crate::messages::rows::due::DueKey;
 use messenger_proto::command::Command;
@@ -204,14 +205,16 @@ fn waiting_of(kind: &JobKind) -> KeyRange {
     KeyRange { from: KeyWriter::of::<JobKey>().part(kind).range().from, to: dead_of(kind).from }
 }
 
-/// The first jobs of a kind in order of their time, `limit` at most; none while the shard takes in a backup.
+/// The first jobs of a kind in order of their time, up to `limit`. Returns none while the shard loads a backup, or postpones the kind.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn first_jobs(tables: &dyn Tables, kind: &JobKind, limit: usize) -> Result<Vec<(JobKey, Job)>, TableError> {
     let first = rows::collect::<JobKey>(tables, &waiting_of(kind), Direction::Forward, limit)?;
-    let loads =
-        !first.is_empty() && rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|it| !it.whole);
+    if first.is_empty() || restore_confirmation::postpones(tables, kind)? {
+        return Ok(Vec::new());
+    }
+    let loads = rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|it| !it.whole);
     Ok(if loads { Vec::new() } else { first })
 }
 
@@ -257,7 +260,12 @@ pub fn job_counts(tables: &dyn Tables, now: Millis) -> Result<Vec<JobCounts>, Ta
         })?;
         range.from = KeyWriter::of::<JobKey>().part(&kind).range().to;
         let dead = rows::get(tables, &DeadJobsKey { kind: kind.clone() })?.unwrap_or_default().count;
-        all.push(JobCounts { dead: dead.into(), ..counted(kind, &times, now) });
+        let mut counts = JobCounts { dead: dead.into(), ..counted(kind, &times, now) };
+        if restore_confirmation::postpones(tables, &counts.kind)? {
+            // Postponed jobs are not late, and must not trigger that alert.
+            (counts.due, counts.oldest) = (0, None);
+        }
+        all.push(counts);
     }
     let messages = due_messages(tables, JOBS_COUNTED)?;
     if !messages.is_empty() {

@@ -4,8 +4,9 @@
 //! Must not know: who is a server admin, which the gateway checks.
 //! Invariants: a version is copied once, in the same write as its change, and the copy emits no event. Only the queries in this
 //! file and in [`super::compliance`] read the copies. Each copy keeps its files. The hold is checked when a batch is erased, so a
-//! new hold stops the erasure.
+//! new hold stops the erasure. Until a restore is confirmed, every thread preserves versions.
 
+use crate::cluster::restore_confirmation;
 use crate::devices::envelopes;
 use crate::devices::rows::version_envelopes::VersionEnvelopesKey;
 use crate::engine::apply::Outcome;
@@ -59,8 +60,19 @@ fn vacant_key(
     Ok(tables.get(&key.encode())?.is_none().then_some(key))
 }
 
+/// Whether a thread is held, or may have had a hold that a restore lost.
+fn preserves(step: &Step<'_>, thread: ThreadId) -> Result<bool, TableError> {
+    Ok(restore_confirmation::is_waiting(&step.shard) || is_held(&step.rows, thread)?)
+}
+
 fn store(step: &mut Step<'_>, key: PreservedVersionKey, version: &PreservedVersion) -> Result<(), Stop> {
     step.put(&key, version);
+    // The job runs after the confirmation, and erases the copies unless the thread is held by then.
+    if restore_confirmation::is_waiting(&step.shard)
+        && jobs::waiting(&step.rows, &key.thread.into(), &ERASE_PRESERVED)? == 0
+    {
+        schedule_erasure(step, key.thread, CommandId(key.thread.0))?;
+    }
     let message = (key.thread, version.message.id);
     named_assets::recount(step, message, &version.assets, |row| row.preserved = row.preserved.saturating_add(1))
 }
@@ -72,7 +84,7 @@ pub(crate) fn keep(
     row: &MessageRow,
     deletion: Option<DeletionReason>,
 ) -> Result<(), Stop> {
-    if !step.has(Feature::PreservedMessages) || !is_held(&step.rows, key.thread)? {
+    if !step.has(Feature::PreservedMessages) || !preserves(step, key.thread)? {
         return Ok(());
     }
     let message = row.clone().into_message(key);
@@ -118,7 +130,7 @@ pub(crate) fn keep(
 
 /// In a held thread, preserves streamed text that the thread's next event replaces without an edit.
 pub(crate) fn keep_superseded(step: &mut Step<'_>, key: MessageKey, row: &MessageRow, text: Bytes) -> Result<(), Stop> {
-    if !is_held(&step.rows, key.thread)? {
+    if !preserves(step, key.thread)? {
         return Ok(());
     }
     // The position of the original stays vacant for the final text.
@@ -168,6 +180,7 @@ pub(crate) fn schedule_erasure(step: &mut Step<'_>, thread: ThreadId, command: C
 
 impl Rule for ErasePreserved {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        restore_confirmation::require_confirmed(step)?;
         let (versions, more) = if is_held(&step.rows, self.thread)? {
             (Batch::new(), false)
         } else {

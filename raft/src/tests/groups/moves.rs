@@ -41,6 +41,7 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         version: Version::FIRST,
         restore: None,
         restored: None,
+        restore_unconfirmed: false,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),

@@ -271,6 +271,7 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         version: Version::FIRST,
         restore: None,
         restored: None,
+        restore_unconfirmed: false,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),

@@ -1,6 +1,6 @@
 //! State of a cluster that restores a backup.
 //!
-//! Owns: when it has its shards and its secret, and when it serves.
+//! Owns: when it has its shards and its secret, when it serves, and when it may delete data.
 //! Must not know: what is in the backup, or how it is taken in.
 //! Invariants: only a cluster that was made for it takes a backup in, and one alone; until that has ended no node serves
 //! anybody, so that no client sees a part of it; doing a step again changes nothing.
@@ -62,5 +62,15 @@ pub(super) fn end(step: &mut Step<'_>, op: &EndRestore) -> Result<Reply, Stop> {
         }
     }
     (state.restore, state.restored) = (None, Some(op.backup));
+    state.restore_unconfirmed = state.version.has(Feature::RestoreConfirmation);
+    save(step, state)
+}
+
+/// Records the operator's confirmation. The shards' leaders act on it afterward.
+pub(super) fn confirm(step: &mut Step<'_>) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    if !std::mem::take(&mut state.restore_unconfirmed) {
+        return Ok(Reply { replayed: true, ..done() });
+    }
     save(step, state)
 }

@@ -2,6 +2,7 @@
 
 mod acme;
 mod relocation;
+mod restore_confirmation;
 mod scale;
 mod signing;
 mod splits;
@@ -81,6 +82,7 @@ fn cluster(id: u8) -> ClusterState {
         version: Version::FIRST,
         restore: None,
         restored: None,
+        restore_unconfirmed: false,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),

@@ -1,6 +1,7 @@
 //! Tests of a restored shard that waits for the operator's confirmation.
 
 use super::restore::restored_into;
+use super::split::divide;
 use crate::engine::tests::*;
 use crate::files::tests::assets::{released, send_with};
 use crate::integrations::tests::deliveries::stores;
@@ -9,10 +10,12 @@ use crate::threads::tests::group_admin::{ask, group};
 use crate::{due_messages, first_jobs, job_counts};
 use messenger_proto::asset::{ASSET, AssetId, BeginAsset};
 use messenger_proto::leaving::{EraseMember, LeftMessages};
-use messenger_proto::preserved::{ErasePreserved, PreservedVersionsQuery};
+use messenger_proto::preserved::{ERASE_PRESERVED, ErasePreserved, PreservedVersionsQuery};
+use messenger_proto::restore::ResumeDeletions;
 use messenger_proto::retention::{
     CLUSTER_RETENTION, EraseOldMessages, SetClusterMaxAge, SetThreadMaxAge, THREAD_RETENTION,
 };
+use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::MaxAge;
 use messenger_proto::version::Versions;
 
@@ -83,4 +86,48 @@ fn a_hold_that_is_placed_again_has_everything_that_was_removed_since_the_restore
     assert_eq!(shard.refused(ErasePreserved { thread: GROUP }.into()), ErrorCode::Unavailable);
     shard.run(hold(true)).unwrap();
     assert_eq!((preserved(&shard), released(&shard)), (4, vec![]));
+
+    shard.run(ResumeDeletions {}.into()).unwrap();
+    shard.now += MONTH_MS;
+    shard.run(ErasePreserved { thread: GROUP }.into()).unwrap();
+    shard.run(erase_old()).unwrap();
+    assert_eq!((preserved(&shard), released(&shard)), (4, vec![]));
+}
+
+#[test]
+fn without_a_hold_the_confirmation_erases_what_was_preserved() {
+    let mut shard = changed_while_waiting();
+    assert!(first_jobs(&shard.tables, &ERASE_PRESERVED, 9).unwrap().is_empty());
+    shard.run(ResumeDeletions {}.into()).unwrap();
+    assert_eq!(first_jobs(&shard.tables, &ERASE_PRESERVED, 9).unwrap().len(), 1);
+    shard.run(ErasePreserved { thread: GROUP }.into()).unwrap();
+    assert!(!["bob 1", "bob 2", "cid 3"].iter().any(|text| stores(&shard, text)));
+    assert_eq!(released(&shard), [FILE]);
+}
+
+#[test]
+fn the_wait_survives_a_split_and_starts_again_with_every_restore() {
+    let waiting = restore(&original());
+    let mut confirmed = waiting.clone();
+    for _ in 0..2 {
+        confirmed.run(ResumeDeletions {}.into()).unwrap();
+        assert_jobs_run(&confirmed, true);
+    }
+    let [_, child] = divide(&waiting, Slot::of_thread(GROUP).get().into());
+    for mut shard in [child, restore(&waiting), restore(&confirmed)] {
+        assert_eq!(shard.refused(erase_old()), ErrorCode::Unavailable);
+        shard.run(ResumeDeletions {}.into()).unwrap();
+        shard.run(erase_old()).unwrap();
+        assert!(!stores(&shard, "bob 1"));
+    }
+}
+
+#[test]
+fn a_shard_that_was_restored_before_the_upgrade_does_not_wait() {
+    let old = original();
+    let mut shard = restored_into(Shard { version: Version::TEN, ..Shard::new() }, &old.tables, old.now + MONTH_MS);
+    shard.version = Versions::SPOKEN.newest;
+    shard.run(erase_old()).unwrap();
+    assert!(!stores(&shard, "bob 1"));
+    assert_jobs_run(&shard, true);
 }

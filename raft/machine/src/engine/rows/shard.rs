@@ -81,6 +81,8 @@ messenger_proto::wire_struct! {
         5 => whole: bool,
         /// The last file reference that was checked; see [`crate::files::asset_repair`].
         6 [AssetRepair] => assets_checked: Option<AssetReference>,
+        /// Deletions are postponed; see [`crate::cluster::restore_confirmation`].
+        7 [RestoreConfirmation] => unconfirmed: bool,
     }
 }
 
@@ -107,6 +109,7 @@ mod tests {
             let assets_checked = swept.map(|(ms, id)| AssetReference { thread: ThreadId(id), asset: AssetId(ms.into()) });
             let load = rows.map(|rows| Load {
                 backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0, assets_checked,
+                unconfirmed: rows % 3 == 0,
             });
             let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
