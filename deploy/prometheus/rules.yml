@@ -368,6 +368,15 @@ groups:
           summary: "Most {{ $labels.platform }} push notifications are failing"
           description: "Users see new messages only when they open the app. The nodes log the cause."
           runbook: docs/operating/push.md
+      - alert: MessengerRestoreUnconfirmed
+        expr: max(messenger_restore_unconfirmed{job="messenger"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A restored cluster is waiting for confirmation"
+          description: "It deletes no files and applies no maximum age. Place any lost legal holds again, then run `messenger cluster confirm-restore`."
+          runbook: docs/troubleshooting/unconfirmed-restore.md
       - alert: MessengerMovesPaused
         expr: max(messenger_moves_paused{job="messenger"}) == 1
         for: 1d

@@ -342,3 +342,20 @@ tests:
         expr: count by (alertname, operation) (ALERTS{alertstate="firing", alertname=~".*NotShared"})
         exp_samples:
           - { labels: '{alertname="MessengerRateLimitsNotShared"}', value: 1 }
+
+  - name: a restore is confirmed after half an hour
+    interval: 1m
+    input_series:
+      - series: 'messenger_restore_unconfirmed{job="messenger", instance="a"}'
+        values: 1x30 0x10
+    promql_expr_test:
+      - eval_time: 10m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
+        exp_samples: []
+      - eval_time: 20m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
+        exp_samples:
+          - { labels: '{alertname="MessengerRestoreUnconfirmed"}', value: 1 }
+      - eval_time: 35m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
+        exp_samples: []

@@ -188,6 +188,7 @@ async fn delete(
     let OrphanDeletion { files, older_than_seconds, exclusive } = body(request)?;
     check_count(files.len())?;
     let files: Vec<AssetId> = files.iter().map(|id| file_id(id)).collect::<Result<_, _>>()?;
+    media(&context)?.check_restore_confirmed()?;
     match sharing(&context).await? {
         Some(Sharing { reason, is_active: true }) => {
             return Err(conflict(format!(

@@ -19,7 +19,9 @@ use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{BackupSplit, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+use messenger_base::operator_api::{
+    BackupSplit, RestoreBegun, RestoreConfirmed, RestoreKnown, RestoreRequest, RowsTaken,
+};
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_proto::error::ErrorCode;
@@ -31,13 +33,14 @@ use messenger_proto::restore::{LoadRows, Loaded, Whole};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Versions;
 use messenger_router::placement;
-use messenger_service::cluster::cold;
+use messenger_service::cluster::{cold, restore_confirmation};
 use messenger_service::files::assets;
 use messenger_service::integrations::webhooks;
 
 pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/restore", methods: || get(known).merge(post(begin)), role: Role::Full, recorded: true },
     Route { path: "/admin/restore/end", methods: || post(end), role: Role::Full, recorded: true },
+    Route { path: "/admin/restore/confirm", methods: || post(confirm), role: Role::Full, recorded: true },
     // What lies between a beginning and an end that are recorded: one request for each chunk.
     Route {
         path: "/admin/restore/shards/{shard_id}",
@@ -124,7 +127,9 @@ pub(super) async fn begin(
 
 fn begun(backup: BackupId, record: &ClusterState) -> Result<Response, Problem> {
     let (backup_id, restored) = (backup.to_string(), record.restored == Some(backup));
-    json(&RestoreBegun { backup_id, nodes: record.nodes.len(), restored })
+    let will_wait = record.restore.is_some() && record.version.has(Feature::RestoreConfirmation);
+    let unconfirmed = will_wait || record.restore_unconfirmed;
+    json(&RestoreBegun { backup_id, nodes: record.nodes.len(), restored, unconfirmed })
 }
 
 /// What a query string says of rows.
@@ -225,4 +230,13 @@ pub(super) async fn end(State(context): State<Opaque<AdminContext>>, _: Named, u
         context.meta.decide(MetaCommand::EndRestore(EndRestore { backup }), AdminContext::deadline()).await?;
     }
     begun(backup, &record)
+}
+
+/// `POST /admin/restore/confirm`
+async fn confirm(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
+    let (deadline, mut local) = (AdminContext::deadline(), context.record.clone());
+    let was_waiting = restore_confirmation::confirm(&context.meta, deadline).await?;
+    // The operator's next request should see the change, but the confirmation is valid even if this node lags.
+    let _ = tokio::time::timeout_at(deadline, local.wait_for(|record| !record.restore_unconfirmed)).await;
+    json(&RestoreConfirmed { was_waiting })
 }

@@ -151,6 +151,7 @@ fn assemble(
         moves,
         splits: splits::summary(record, answers),
         differing,
+        restore_unconfirmed: record.restore_unconfirmed,
         settings: SettingsRow::default(),
         regions: RegionsRow::default(),
         shards: shards.collect(),

@@ -107,6 +107,8 @@ pub const CLUSTER_NODES: &str = "messenger_cluster_nodes";
 pub const NOT_SPREAD: &str = "messenger_shards_not_spread";
 /// 1 while an operator lets no shard begin to move.
 pub const MOVES_PAUSED: &str = "messenger_moves_paused";
+/// 1 while a restored cluster postpones deletions.
+pub const RESTORE_UNCONFIRMED: &str = "messenger_restore_unconfirmed";
 /// The number of shards in the cluster. It grows by one with each split.
 pub const CLUSTER_SHARDS: &str = "messenger_cluster_shards";
 /// For how long this node has seen the current split in progress; 0 if there is none.
@@ -318,6 +320,7 @@ fn describe_placement() {
     describe_gauge!(SPLIT_AGE_SECONDS, Unit::Seconds, "How long the current split has been in progress, or 0");
     describe_counter!(SPLITS, Unit::Count, "Shard splits that this node completed");
     describe_gauge!(MOVES_PAUSED, Unit::Count, "1 while shard moves are paused by an operator");
+    describe_gauge!(RESTORE_UNCONFIRMED, Unit::Count, "1 while a restore is waiting for an operator to confirm it");
 }
 
 #[cfg(test)]

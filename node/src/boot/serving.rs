@@ -118,6 +118,8 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(shared.ldap_schedule(node)));
     let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
     spawn(stop.clone().run_until_cancelled_owned(digests));
+    let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
+    spawn(stop.clone().run_until_cancelled_owned(confirmation));
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
     spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));

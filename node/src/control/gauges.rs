@@ -7,8 +7,8 @@ use super::sessions::NodeSessions;
 use messenger_base::metric_names::{
     ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, CLUSTER_SHARDS, DIFFERING, DISK_FREE_BYTES, DISK_STALLED,
     ENTRIES_BEHIND_MAX, FRAMES_REFUSED, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND, LEADERLESS,
-    MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS, RESULT, ROLE, SHORT_OF_DISK,
-    SPLIT_AGE_SECONDS, SPLITS,
+    MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS, RESTORE_UNCONFIRMED, RESULT,
+    ROLE, SHORT_OF_DISK, SPLIT_AGE_SECONDS, SPLITS,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::Sessions;
@@ -86,6 +86,7 @@ fn show(host: &Host, sessions: &NodeSessions, readiness: &Readiness) {
     gauge!(CLUSTER_SHARDS).set(record.shards.len() as u32);
     gauge!(NOT_SPREAD).set(not_spread(&record).len() as u32);
     gauge!(MOVES_PAUSED).set(u8::from(record.moves_paused));
+    gauge!(RESTORE_UNCONFIRMED).set(u8::from(record.restore_unconfirmed));
 }
 
 /// Looks for as long as its task runs.

@@ -23,6 +23,7 @@ pub(crate) mod node_stats;
 pub(crate) mod peers;
 pub(crate) mod pools;
 pub(crate) mod rate_sharing;
+pub(crate) mod restore_confirmation;
 pub(crate) mod sessions;
 pub(crate) mod settings;
 pub(crate) mod splits;

@@ -129,6 +129,32 @@ async fn scheduled_backups_copy_files_to_an_object_store_and_prune_them() {
     assert!(has(&kept));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_cluster_keeps_deleted_files_until_it_is_confirmed() {
+    let cluster = Cluster::start(SMALL);
+    let (media, place) = (cluster.data().join("media"), cluster.directory().join("backups").display().to_string());
+    let id = upload(&cluster.device(1, "ann", "phone"), b"the only copy").await;
+    let _backup = cluster.back_up(&place);
+    assert_eq!(parsed(&run(&cluster, &["cluster", "confirm-restore", "--output", "json"]))["was_waiting"], false);
+
+    let restored = Cluster::restored_with_media(SMALL, &place, &media.to_string_lossy());
+    let _deleted = restored.device(1, "ann", "phone").delete(&format!("/v1/assets/{id}")).await.expect(204);
+    assert!(restored.dev_output().contains("messenger cluster confirm-restore"));
+    restored.kill(1);
+    restored.restart(1);
+    assert!(stdout(&run(&restored, &["cluster", "status"])).contains("waiting for confirmation"));
+    wait::until("the gauge is set", wait::PATIENCE, || {
+        restored.told(1, "/metrics").lines().any(|line| line == "messenger_restore_unconfirmed 1").then_some(())
+    });
+    assert!(folder(&media, &id).exists());
+
+    restored.confirm_restore();
+    restored.kill(1);
+    restored.restart(1);
+    assert_eq!(restored.status(1)["restore_unconfirmed"], false);
+    wait::until("the file leaves the store", wait::PATIENCE, || (!folder(&media, &id).exists()).then_some(()));
+}
+
 async fn key_status(cluster: &Cluster, key: &str) -> u16 {
     Device::new(cluster.client_addr(1), "bot", "key", key.to_owned()).get("/v1/threads").await.status.as_u16()
 }

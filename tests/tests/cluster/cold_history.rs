@@ -157,6 +157,7 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
 
     // A restored cluster that shares the store deletes only its own copy.
     let twin = Cluster::restored_with_media(SINGLE, place, media.to_str().expect("a UTF-8 path"));
+    twin.confirm_restore();
     cold(&twin, &["off", "--wait", "--timeout", "60s"]);
     assert_eq!(twin.device(1, "ann", "phone").history(&thread).await, history);
     drop(twin);

@@ -2,9 +2,12 @@
 
 use bytes::Bytes;
 use http::Method;
+use messenger_proto::asset::ASSET;
 use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::job::Job;
+use messenger_proto::preserved::ERASE_PRESERVED;
 use messenger_proto::restore::{Row, Rows, chain};
+use messenger_proto::retention::{CLUSTER_RETENTION, THREAD_RETENTION};
 use messenger_proto::slot::Slot;
 use messenger_proto::split::SlotTable;
 use messenger_proto::wire::Wire;
@@ -77,8 +80,11 @@ async fn admin(cluster: &Cluster, method: Method, path: &str, body: Vec<u8>) -> 
     wait::eventually(path, request).await.expect(200)
 }
 
+/// The jobs of a kind whose time has passed. Until the confirmation, those that delete data are reported only as waiting.
 fn due(jobs: &Value, kind: &str) -> u64 {
-    jobs["kinds"].as_array().expect("a list").iter().find(|row| row["kind"] == kind).map_or(0, |row| number(row, "due"))
+    let deletes = [ASSET, ERASE_PRESERVED, THREAD_RETENTION, CLUSTER_RETENTION].iter().any(|it| it.as_str() == kind);
+    let field = if deletes { "waiting" } else { "due" };
+    jobs["kinds"].as_array().expect("a list").iter().find(|row| row["kind"] == kind).map_or(0, |row| number(row, field))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -125,6 +131,7 @@ async fn attachments_survive_a_restore_with_every_job_due_and_each_shard_loaded_
 
         admin(&cluster, Method::POST, &format!("/admin/restore/end?{query}"), Vec::new()).await;
         cluster.wait_ready();
+        cluster.confirm_restore();
         wait::eventually("the attachments were checked", async || (due(&jobs().await, "asset") == 0).then_some(()))
             .await;
         let ben = cluster.device(1, "ben", "phone");

@@ -1,6 +1,7 @@
 // The console: who looks, and what is going on, asked for again and again.
 
 import { html, show } from "./dom.js";
+import * as restore from "./restore.js";
 import { Ring } from "./ring.js";
 import * as view from "./view.js";
 import * as webhooks from "./webhooks.js";
@@ -32,6 +33,7 @@ const draw = (overview) => {
   for (const part of ["verdict", "nodes", "moves", "threads"]) show(at(part), view[part](overview));
   show(at("live"), view.live(past));
   ring.draw(overview.cluster);
+  restore.draw(overview.cluster);
   if (at("all").open) show(at("shards"), view.shards(overview));
   const serious = overview.troubles.filter((trouble) => trouble.level !== "note").length;
   document.title = serious ? `(${serious}) Messenger` : "Messenger";

@@ -8,6 +8,7 @@
 
 mod live;
 mod overview_cache;
+mod restore;
 mod troubles;
 
 pub(super) use overview_cache::OverviewCache;
@@ -31,12 +32,13 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 
 /// The files: path, type, content.
-const FILES: [(&str, &str, &str); 10] = [
+const FILES: [(&str, &str, &str); 11] = [
     ("/", "text/html; charset=utf-8", include_str!("page.html")),
     ("/console/style.css", "text/css; charset=utf-8", concat!(include_str!("tokens.css"), include_str!("style.css"))),
     ("/console/icon.svg", "image/svg+xml", include_str!("icon.svg")),
     ("/console/main.js", JAVASCRIPT, include_str!("main.js")),
     ("/console/view.js", JAVASCRIPT, include_str!("view.js")),
+    ("/console/restore.js", JAVASCRIPT, include_str!("restore.js")),
     ("/console/ring.js", JAVASCRIPT, include_str!("ring.js")),
     ("/console/words.js", JAVASCRIPT, include_str!("words.js")),
     ("/console/dom.js", JAVASCRIPT, include_str!("dom.js")),

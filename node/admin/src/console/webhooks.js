@@ -22,7 +22,7 @@ const describe = (problem, status) => {
 };
 
 /** Sends a request, and returns its JSON or throws an error with a message for the operator. */
-const request = async (method, path, { body, key } = {}) => {
+export const request = async (method, path, { body, key } = {}) => {
   const credential = sessionStorage.getItem("credential");
   const headers = credential === null ? { "x-operator": "console" } : { authorization: `Bearer ${credential}` };
   if (body) headers["content-type"] = "application/json";

@@ -100,6 +100,16 @@ pub struct RestoreBegun {
     pub nodes: usize,
     /// All of it was taken in before: there is nothing left to do.
     pub restored: bool,
+    /// Whether an operator has yet to confirm this restore. Earlier releases omit it.
+    #[serde(default)]
+    pub unconfirmed: bool,
+}
+
+/// The response of `POST /admin/restore/confirm`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreConfirmed {
+    /// False if the cluster was not restored, or was already confirmed.
+    pub was_waiting: bool,
 }
 
 /// What `GET /admin/restore` says.

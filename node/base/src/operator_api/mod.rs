@@ -37,7 +37,9 @@ pub use accounts::{
 pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow};
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 pub use audit::{AuditEnd, AuditRecords};
-pub use backup::{BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+pub use backup::{
+    BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreConfirmed, RestoreKnown, RestoreRequest, RowsTaken,
+};
 pub use cold_history::{
     ColdDiscardReport, ColdDiscardRequest, ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus,
 };

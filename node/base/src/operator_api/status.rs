@@ -26,6 +26,9 @@ pub struct ClusterStatus {
     /// Shards whose replicas were found to hold different rows at the same applied index.
     #[serde(default)]
     pub differing: Vec<u32>,
+    /// Whether the cluster was restored, and postpones deletions until an operator confirms that.
+    #[serde(default)]
+    pub restore_unconfirmed: bool,
     /// How the nodes' settings differ.
     #[serde(default)]
     pub settings: SettingsRow,
@@ -192,6 +195,7 @@ mod tests {
             "splits": {"auto_split": true, "current": {"shard": 0, "child": 1, "at": 8_192, "state": "preparing",
                 "percent": 40, "waits_for": [1]}},
             "differing": [0],
+            "restore_unconfirmed": true,
             "regions": {"round_trip_ms": 150, "leader_zones": ["a"]},
             "settings": {"missing": [{"node": 1, "sections": ["mail"]}], "not_compared": [2],
                 "differences": [{"setting": "[mail]", "values": [{"value": null, "nodes": [1]}]}]},

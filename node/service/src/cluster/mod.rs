@@ -6,4 +6,5 @@
 pub mod acme;
 pub mod backup;
 pub mod cold;
+pub mod restore_confirmation;
 pub mod splits;

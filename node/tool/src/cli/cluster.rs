@@ -5,6 +5,7 @@
 //! operators say of moves (see [`super::moves`]).
 
 mod cold_history;
+mod confirm_restore;
 mod copies;
 mod drain;
 pub mod moves;
@@ -128,6 +129,9 @@ enum ClusterCommand {
     /// Replace the secret that signs the tokens, codes and links of built-in accounts
     #[command(after_help = rotate_secret::EXAMPLES)]
     RotateSecret(rotate_secret::RotateSecretArgs),
+    /// Allow a restored cluster to delete files and apply maximum ages
+    #[command(after_help = confirm_restore::EXAMPLES)]
+    ConfirmRestore(ChangeArgs),
 }
 
 #[derive(Debug, Args)]
@@ -208,6 +212,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         ClusterCommand::Split(args) => split::split(&args).await,
         ClusterCommand::AutoSplit(args) => split::auto_split(&args).await,
         ClusterCommand::RotateSecret(args) => rotate_secret::run(&args).await,
+        ClusterCommand::ConfirmRestore(args) => confirm_restore::run(&args).await,
         ClusterCommand::Pause(args) => change_moves(&args, "/admin/moves/pause").await,
         ClusterCommand::Resume(args) => change_moves(&args, "/admin/moves/resume").await,
     }

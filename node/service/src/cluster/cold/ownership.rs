@@ -83,6 +83,10 @@ pub async fn claim(router: &Router, media: &Media) -> Result<(), Refusal> {
 impl Pass {
     /// Whether no other copy of the cluster is known to need the objects that were listed before this call.
     pub(super) async fn may_delete(&self) -> Result<bool, Refusal> {
+        // The deletion would be rejected, and the job would count as failing. A later pass finds the objects again.
+        if self.media.check_restore_confirmed().is_err() {
+            return Ok(false);
+        }
         let (uptime, stored) = (self.node_started.elapsed(), self.media.heartbeat().await?);
         let own = self.router.ask(ColdHeartbeatQuery {}, deadline()).await?;
         if uptime < Duration::from_millis(own.period_ms.saturating_mul(STARTUP_PERIODS)) {

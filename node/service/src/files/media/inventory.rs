@@ -136,18 +136,12 @@ impl Media {
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`].
     pub async fn delete_object(&self, object: &StoredObject) -> Result<(), Refusal> {
-        self.check_fence().await?;
+        let deleter = self.deleter().await?;
         if let Some(part) = object.part {
-            return match self.0.store.delete(&Self::place(object.file, part)).await {
-                Ok(()) | Err(object_store::Error::NotFound { .. }) => Ok(()),
-                Err(error) => Err(refused(&error)),
-            };
+            return deleter.delete(&Self::place(object.file, part)).await.map(drop);
         }
         let Some(root) = self.local_root() else { return Ok(()) };
-        match tokio::fs::remove_file(root.join(&object.location)).await {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(unavailable(error)),
-            _ => {}
-        }
+        deleter.delete_temporary(&root.join(&object.location)).await?;
         // This fails while the folder has other objects.
         let _ = tokio::fs::remove_dir(root.join(Self::folder(object.file))).await;
         Ok(())

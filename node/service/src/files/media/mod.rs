@@ -15,6 +15,7 @@
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
+mod deletion;
 mod fence;
 pub mod file_type;
 mod forbidden;
@@ -305,28 +306,26 @@ impl Media {
         Ok(all.into())
     }
 
-    /// Drops a part that another one has replaced. If that fails, it goes with the asset.
+    /// Deletes a replaced part. If that fails or is not allowed, the part remains as an orphan until its file is deleted.
     pub async fn drop_part(&self, asset: AssetId, part: u64) {
-        if self.check_fence().await.is_ok()
-            && let Err(error) = self.0.store.delete(&Self::place(asset, part)).await
+        if let Ok(deleter) = self.deleter().await
+            && let Err(error) = deleter.delete(&Self::place(asset, part)).await
         {
             tracing::debug!(%error, "failed to delete a replaced part; it remains until its file is deleted");
         }
     }
 
-    /// Drops all that there is of an asset.
+    /// Deletes all parts of an asset.
     ///
     /// # Errors
-    /// [`ErrorCode::StorageUnavailable`]; what is left can be dropped again.
+    /// [`ErrorCode::StorageUnavailable`], or the error of [`Media::check_restore_confirmed`]. The call can be repeated.
     pub async fn drop_all(&self, asset: AssetId) -> Result<(), Refusal> {
-        self.check_fence().await?;
+        let deleter = self.deleter().await?;
         let folder = Place::from(Self::folder(asset));
         let all: Vec<_> = self.0.store.list(Some(&folder)).try_collect().await.map_err(|error| refused(&error))?;
         for object in all {
-            match self.0.store.delete(&object.location).await {
-                Ok(()) => metrics::counter!(MEDIA_DELETED).increment(object.size),
-                Err(object_store::Error::NotFound { .. }) => {}
-                Err(error) => return Err(refused(&error)),
+            if deleter.delete(&object.location).await? {
+                metrics::counter!(MEDIA_DELETED).increment(object.size);
             }
         }
         Ok(())

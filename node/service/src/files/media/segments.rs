@@ -247,16 +247,10 @@ impl Media {
     /// # Errors
     /// The store's error.
     pub async fn delete_segment(&self, object: &SegmentObject) -> Result<(), Refusal> {
-        self.check_fence().await?;
-        if let Some(path) = &object.temporary {
-            return match tokio::fs::remove_file(path).await {
-                Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(unavailable(error)),
-                _ => Ok(()),
-            };
-        }
-        match self.0.store.delete(&place(&self.history_root()?, object.segment)).await {
-            Ok(()) | Err(Error::NotFound { .. }) => Ok(()),
-            Err(error) => Err(refused(&error)),
+        let deleter = self.deleter().await?;
+        match &object.temporary {
+            Some(path) => deleter.delete_temporary(path).await,
+            None => deleter.delete(&place(&self.history_root()?, object.segment)).await.map(drop),
         }
     }
 }

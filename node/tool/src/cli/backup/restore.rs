@@ -109,12 +109,22 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     load(&store, &manifest, admin).await?;
     let revoked = if args.revoke_api_keys { Some(key::revoke_all(admin).await?.len()) } else { None };
     let end = of(&manifest).of("/admin/restore/end");
-    let _: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
+    let ended: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
     report(&manifest, files.as_ref(), revoked, args.place.output);
     // A backup that an earlier run built may be of `latest`, which has no cutoff.
     let has_cutoff = started.is_none() && args.at.is_some_and(|moment| moment != Moment::Latest);
     warn_of_undone_changes(&manifest, has_cutoff, revoked.is_some());
+    print_next_step(&ended);
     Ok(())
+}
+
+fn print_next_step(restore: &RestoreBegun) {
+    if restore.unconfirmed {
+        eprintln!(
+            "next: place any lost legal holds again, check the maximum ages, and run `messenger cluster confirm-restore`. \
+             Until then, the cluster deletes no files and applies no maximum age. Do not confirm a trial restore."
+        );
+    }
 }
 
 async fn restore_cold_history(store: &BackupStore, manifest: &Manifest, args: &RestoreArgs) -> Result<(), CliError> {

@@ -131,6 +131,7 @@ pub fn render(status: &ClusterStatus) -> String {
     if let Some(redundancy) = &status.redundancy {
         let _ = writeln!(text, "{}", super::replicas::status_text(redundancy));
     }
+    text.push_str(super::confirm_restore::status_text(status));
     text.push_str(&super::regions::text(status));
     text.push_str(&moves::text(&status.moves));
     let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
@@ -300,6 +301,7 @@ mod tests {
             splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![1],
             settings: SettingsRow::default(),
+            restore_unconfirmed: false,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: vec![
                 ShardRow { id: 0, slots: [0, 8_191], bytes: Some(3 << 20), leader: Some(1), replicas: first },

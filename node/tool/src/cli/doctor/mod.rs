@@ -13,6 +13,7 @@ mod process;
 mod public_url;
 mod redundancy;
 mod report;
+mod restore;
 mod services;
 mod settings;
 mod sign_in;
@@ -101,6 +102,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("certificates", |node| wait_for(certificates::check(node))),
     ("peers", |node| wait_for(cluster::peers(node))),
     ("redundancy", |node| wait_for(redundancy::check(node))),
+    ("restore", |node| wait_for(restore::check(node))),
     ("storage", |node| wait_for(services::storage(node))),
     ("mail", |node| wait_for(services::mail(node))),
     ("ldap", |node| wait_for(services::ldap(node))),
