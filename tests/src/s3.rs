@@ -31,6 +31,8 @@ pub struct Contents {
     pub refused: usize,
     /// Whether conditional puts and bulk deletes get status 501, as on some S3-compatible services.
     pub is_minimal: bool,
+    /// Whether a write must have a checksum header, as with Object Lock, or must not have one. `None` accepts both.
+    pub wants_checksum: Option<bool>,
     now: u32,
 }
 
@@ -47,6 +49,7 @@ struct Request {
     query: BTreeMap<String, String>,
     authorization: String,
     is_conditional: bool,
+    has_checksum: bool,
     body: Vec<u8>,
 }
 
@@ -72,7 +75,7 @@ async fn read(stream: &mut BufReader<TcpStream>) -> Option<Request> {
         (unescape(name), unescape(value))
     };
     let query = query.split('&').map(pair).collect();
-    let (mut length, mut authorization, mut is_conditional) = (0, String::new(), false);
+    let (mut length, mut authorization, mut is_conditional, mut has_checksum) = (0, String::new(), false, false);
     loop {
         let mut line = String::new();
         stream.read_line(&mut line).await.ok()?;
@@ -80,13 +83,14 @@ async fn read(stream: &mut BufReader<TcpStream>) -> Option<Request> {
         match name.to_ascii_lowercase().as_str() {
             "content-length" => length = value.parse().ok()?,
             "if-none-match" => is_conditional = true,
+            "content-md5" | "x-amz-checksum-sha256" => has_checksum = true,
             "authorization" => authorization = value.to_owned(),
             _ => {}
         }
     }
     let mut body = vec![0; length];
     stream.read_exact(&mut body).await.ok()?;
-    Some(Request { method, path: unescape(path), query, authorization, is_conditional, body })
+    Some(Request { method, path: unescape(path), query, authorization, is_conditional, has_checksum, body })
 }
 
 /// Whether a request is signed by version 4, by whom, and over what it must be.
@@ -110,6 +114,9 @@ impl Contents {
         }
         if self.is_minimal && (request.is_conditional || request.query.contains_key("delete")) {
             return ("501 Not Implemented", b"<Error><Code>NotImplemented</Code></Error>".to_vec());
+        }
+        if request.method == "PUT" && self.wants_checksum == Some(!request.has_checksum) {
+            return ("400 Bad Request", b"<Error><Code>InvalidRequest</Code></Error>".to_vec());
         }
         let key = request.path.strip_prefix(&format!("/{BUCKET}")).map(|key| key.trim_start_matches('/').to_owned());
         let missing = ("404 Not Found", b"<Error><Code>NoSuchKey</Code></Error>".to_vec());

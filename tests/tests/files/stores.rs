@@ -8,6 +8,7 @@ use messenger_tests::servers::{POST_LARGE, S3, Server, UPLOAD};
 use messenger_tests::{files, missing, s3, wait};
 use serde_json::{Value, json};
 use std::fs;
+use std::os::unix::fs::{MetadataExt, chown};
 use std::process::Command;
 
 const THREE: Size = Size { nodes: 3, shards: 4 };
@@ -102,6 +103,55 @@ async fn a_store_without_conditional_puts_and_bulk_deletes_is_usable() {
     assert_eq!(keys().len(), 2);
     let _deleted = alice.delete(&text(&asset, "url")).await.expect(204);
     wait::until("the file is deleted from the store", wait::PATIENCE, || (keys().len() == 1).then_some(()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backups_work_whether_a_bucket_requires_or_rejects_checksums() {
+    let (store, cluster) = (s3::S3::start().await, Cluster::start(Size { nodes: 1, shards: 1 }));
+    for wants_checksum in [true, false] {
+        store.contents().wants_checksum = Some(wants_checksum);
+        let output = cluster.backup(&["create", &format!("s3://{}/b", s3::BUCKET)], &store.environment());
+        assert!(output.status.success(), "{wants_checksum}: {output:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backups_and_files_can_be_at_different_services() {
+    let (media, backups) = (s3::S3::start().await, s3::S3::start().await);
+    let names = [
+        "MESSENGER_BACKUP_AWS_ENDPOINT",
+        "MESSENGER_BACKUP_AWS_ACCESS_KEY_ID",
+        "MESSENGER_BACKUP_AWS_SECRET_ACCESS_KEY",
+    ];
+    let mut environment = media.environment();
+    environment.extend(names.into_iter().zip(backups.environment()).map(|(name, (_, value))| (name, value)));
+    let [media_place, place] = ["media", "b"].map(|prefix| format!("s3://{}/{prefix}", s3::BUCKET));
+    let cluster = Cluster::keeping_files_in(Size { nodes: 1, shards: 1 }, &media_place, environment.clone());
+    for arguments in [&["create", &place][..], &["verify", &place, "--media", &media_place]] {
+        let output = cluster.backup(arguments, &environment);
+        assert!(output.status.success() && !String::from_utf8_lossy(&output.stderr).contains("_AWS_"), "{output:?}");
+    }
+    assert!(media.contents().objects.keys().all(|key| key.starts_with("media/")));
+    assert!(backups.contents().objects.keys().all(|key| key.starts_with("b/")));
+}
+
+#[test]
+fn a_backup_by_root_belongs_to_the_owner_of_the_directory() {
+    const NODE_USER: u32 = 12_345;
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    // Only root can write as another user, so the fault cannot occur otherwise.
+    if chown(&directory, Some(NODE_USER), Some(NODE_USER)).is_err() {
+        return;
+    }
+    let (cluster, place) = (Cluster::start(Size { nodes: 1, shards: 1 }), directory.path().join("new/location"));
+    let output = cluster.backup(&["create", place.to_str().expect("UTF-8")], &Vec::new());
+    assert!(output.status.success(), "{output:?}");
+    for file in files::below(&place) {
+        for path in file.ancestors().take_while(|path| *path != directory.path()) {
+            let metadata = path.metadata().expect("it exists");
+            assert_eq!((metadata.uid(), metadata.mode() & 0o077), (NODE_USER, 0), "{}", path.display());
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

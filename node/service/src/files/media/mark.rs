@@ -86,22 +86,43 @@ mod tests {
     use futures_util::stream::BoxStream;
     use object_store::memory::InMemory;
     use object_store::{
-        CopyOptions, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, PutMultipartOptions, PutPayload,
-        PutResult, Result,
+        CopyOptions, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, PutMultipartOptions, PutOptions,
+        PutPayload, PutResult, Result,
     };
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    /// How a service handles a conditional write.
+    #[derive(Debug, Default)]
+    enum Conditions {
+        #[default]
+        Ignored,
+        /// Checked when the request arrives, but not when the object is stored.
+        CheckedEarly,
+        /// The first two requests get status 409, and store nothing.
+        Conflicting,
+    }
 
     #[derive(Debug, Default)]
-    struct IgnoresConditions(InMemory);
+    struct Service(InMemory, Conditions, AtomicU32);
 
-    impl std::fmt::Display for IgnoresConditions {
+    impl std::fmt::Display for Service {
         fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-            f.write_str("a store without conditional writes")
+            f.write_str("a service")
         }
     }
 
     #[async_trait::async_trait]
-    impl ObjectStore for IgnoresConditions {
-        async fn put_opts(&self, place: &Place, payload: PutPayload, _: PutOptions) -> Result<PutResult> {
+    impl ObjectStore for Service {
+        async fn put_opts(&self, place: &Place, payload: PutPayload, how: PutOptions) -> Result<PutResult> {
+            let count = self.2.fetch_add(1, Ordering::Relaxed) + 1;
+            let conflict = Err(Error::AlreadyExists { path: place.to_string(), source: "conflict".into() });
+            match self.1 {
+                Conditions::Ignored => {}
+                Conditions::CheckedEarly if self.0.head(place).await.is_ok() => return conflict,
+                Conditions::CheckedEarly => sleep(Duration::from_millis(100) * count).await,
+                Conditions::Conflicting if count <= 2 => return conflict,
+                Conditions::Conflicting => return self.0.put_opts(place, payload, how).await,
+            }
             self.0.put(place, payload).await
         }
         async fn put_multipart_opts(
@@ -130,7 +151,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_node_that_reads_a_mark_just_before_it_is_overwritten_gets_the_last_one() {
-        let (store, place) = (IgnoresConditions::default(), Place::from(FILES_MARK));
+        let (store, place) = (Service::default(), Place::from(FILES_MARK));
         let [first, last] = [1, 2].map(|byte| StoreId([byte; 16]));
         store.put(&place, first.to_string().into()).await.unwrap();
         let racing_node = async {
@@ -138,6 +159,20 @@ mod tests {
             store.put(&place, last.to_string().into()).await.unwrap();
         };
         assert_eq!(tokio::join!(of(&store), racing_node).0, Some(last));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nodes_that_start_together_agree_on_the_marker() {
+        for conditions in [Conditions::Ignored, Conditions::CheckedEarly, Conditions::Conflicting] {
+            let store = Service(InMemory::new(), conditions, AtomicU32::new(0));
+            let late = async {
+                sleep(Duration::from_millis(150)).await;
+                of(&store).await
+            };
+            let found = tokio::join!(of(&store), of(&store), late);
+            let stored = read(&store, &Place::from(FILES_MARK)).await.unwrap();
+            assert!(stored.is_some() && found == (stored, stored, stored), "{:?}: {found:?}", store.1);
+        }
     }
 
     #[tokio::test]

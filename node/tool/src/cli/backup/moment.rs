@@ -77,6 +77,7 @@ mod tests {
     use super::*;
     use messenger_base::api::time::Rfc3339;
     use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
 
     fn read(text: &str) -> Result<Moment, &'static str> {
         parse(text, "2026-05-30T08:00:00Z".parse().unwrap(), TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap())
@@ -99,7 +100,66 @@ mod tests {
         }
     }
 
+    #[test]
+    fn the_output_of_date_and_systemd_is_accepted() {
+        let time = millis("2026-03-03T17:42:11Z".parse().unwrap());
+        for text in [
+            "Tue Mar  3 17:42:11 UTC 2026",
+            "Tue Mar  3 12:42:11 PM EST 2026",
+            "Tue Mar  3 14:42:11 -03 2026",
+            "Tue 03 Mar 2026 06:42:11\u{202f}PM CET",
+            "Wednesday 04 March 2026 12:42:11 AM +07",
+            "Tue, 03 Mar 2026 23:12:11 +0530",
+            "Di 3. Mär 18:42:11 CET 2026",
+            "mar. 03 mars 2026 18:42:11 CET",
+            "mar 3 mar 2026, 18:42:11, CET",
+            "Вт 03 мар 2026 20:42:11 MSK",
+            "2026年  3月  4日 水曜日 02:42:11 JST",
+            "2026. 03. 04. (수) 02:42:11 KST",
+            "2026-03-03T18:42:11 CET",
+            "2026-03-03T18:42:11,000000000+01:00",
+            "1772559731",
+            "@1772559731.000000",
+            "Tue 2026-03-03 18:42:11 CET; 2 months ago",
+            "Mar 03 18:42:11.000000",
+        ] {
+            assert_eq!(read(text), Ok(Moment::Exact(time)), "{text}");
+        }
+        assert_eq!(read("Dec 31 23:00:00"), read("2025-12-31T22:00Z"));
+        assert_eq!(read("Sun 2026-10-25 02:30:00 CEST"), read("2026-10-25T00:30Z"));
+        assert_eq!(read("Sun 2026-10-25 02:30:00 CET"), read("2026-10-25T01:30Z"));
+        let in_india =
+            parse("Tue Mar 3 23:12:11 IST 2026", Timestamp::UNIX_EPOCH, TimeZone::posix("IST-5:30").unwrap());
+        assert_eq!(in_india, Ok(Moment::Exact(time)));
+        for (text, cause) in [
+            ("Tue Mar 3 23:12:11 IST 2026", "ambiguous"),
+            ("03/04/2026 17:42", "ambiguous"),
+            ("Mon 2026-03-03 17:42:11 UTC", "weekday"),
+            ("Oct 25 02:30:00 2026", "clocks changed"),
+            ("Mar 3 17:42:11 AM 2026", "expected"),
+            ("1772559731000", "expected"),
+        ] {
+            assert!(read(text).unwrap_err().contains(cause), "{text}");
+        }
+    }
+
     proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn a_printed_time_is_read_exactly(
+            seconds in 1_000_000_000_i64..4_000_000_000,
+            zone in prop::sample::select(vec!["CET-1CEST,M3.5.0,M10.5.0/3", "EST5EDT,M3.2.0,M11.1.0", "<+0545>-5:45"]),
+            noise in "((mar|pm|utc|年|é|[-+@][0-9]{1,5}|[0-9]{1,4}|[0-9]{1,2}:[0-9]{2})[ .t]?){0,8}",
+        ) {
+            let time = Timestamp::from_second(seconds).unwrap();
+            for format in ["%a %b %e %T %Z %Y", "%A %d %B %Y %I:%M:%S %p %Z", "%a, %d %b %Y %T %z", "%a %F %T %Z", "%s"] {
+                let text = time.to_zoned(TimeZone::posix(zone).unwrap()).strftime(format).to_string();
+                prop_assert_eq!(read(&text), Ok(Moment::Exact(millis(time))), "{}", text);
+            }
+            let _ = read(&noise);
+        }
+
         #[test]
         fn a_listed_time_is_read_exactly_and_no_text_panics(ms in 0_u64..1 << 44, text in "[0-9:+ tzmdé-]{0,24}") {
             prop_assert_eq!(read(&Rfc3339(Millis(ms)).to_string()), Ok(Moment::Exact(Millis(ms))));
