@@ -335,6 +335,32 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} parts of new files that are not backed up"
           description: "Either uploads are faster than the backup location, or the node logs the cause: `continuous backup failed`."
           runbook: docs/operating/restore.md
+      # The ranges keep these two alerts firing during a change of leader, when no node sets the gauges.
+      - alert: MessengerStoredDataDamaged
+        expr: max by (kind) (max_over_time(messenger_scrub_damaged_objects{job="messenger"}[5m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} stored objects of kind {{ $labels.kind }} are missing or damaged"
+          description: "The scrubber found no intact copy. `messenger cluster scrub` lists the damage."
+          runbook: docs/operating/storage/scrubbing.md
+      - alert: MessengerScrubOverdue
+        expr: max(max_over_time(messenger_scrub_overdue{job="messenger"}[5m])) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Stored data has not been checked completely for two intervals"
+          description: "Either storage is unreachable, or a pass is too slow. `messenger cluster scrub` shows the progress and the error."
+          runbook: docs/operating/storage/scrubbing.md
+      - alert: MessengerStoredDataRepaired
+        expr: sum(increase(messenger_scrub_repaired_total{job="messenger"}[6h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The scrubber repaired missing or damaged objects"
+          description: "Find the cause, such as a lifecycle rule or a failing disk."
+          runbook: docs/operating/storage/scrubbing.md
       - alert: MessengerFilesFail
         expr: sum(rate(messenger_media_errors_total{job="messenger"}[5m])) > 0
         for: 5m

@@ -327,6 +327,33 @@ tests:
         exp_samples:
           - { labels: '{alertname="MessengerBackupLogGap"}', value: 1 }
 
+  - name: the scrubber finds damage, restarts, repairs the damage, and later becomes overdue
+    interval: 1m
+    input_series:
+      - series: 'messenger_scrub_damaged_objects{job="messenger", instance="a", kind="segment"}'
+        values: 0x9 1x4 0 1x3 0x60
+      - series: 'messenger_scrub_repaired_total{job="messenger", instance="a"}'
+        values: 0x19 1x60
+      - series: 'messenger_scrub_overdue{job="messenger", instance="a"}'
+        values: 0x29 1x50
+    promql_expr_test:
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(StoredData|Scrub).*"})
+        exp_samples: []
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(StoredData|Scrub).*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerStoredDataDamaged"}', value: 1 }
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(StoredData|Scrub).*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerStoredDataRepaired"}', value: 1 }
+      - eval_time: 70m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(StoredData|Scrub).*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerStoredDataRepaired"}', value: 1 }
+          - { labels: '{alertname="MessengerScrubOverdue"}', value: 1 }
+
   - name: a node cannot report usage to one of its peers
     interval: 1m
     input_series:

@@ -162,6 +162,7 @@ features! {
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
     11 => {
+        Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies.",
         RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
     }
 }

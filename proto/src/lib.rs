@@ -45,7 +45,7 @@ pub use accounts::{account_kind, account_upgrade, credentials, name_upgrade, sec
 pub use channels::{channel, channel_names, channel_reads, channel_wake};
 #[cfg(feature = "rpc")]
 pub use cluster::rpc;
-pub use cluster::{cold, meta, node_settings, node_stats, redundancy, restore, slot, split};
+pub use cluster::{cold, meta, node_settings, node_stats, redundancy, restore, scrub, slot, split};
 pub use devices::{device_list, envelope, keys, private_data};
 pub use files::{asset, asset_repair, file_name};
 pub use imports::import;

@@ -80,6 +80,7 @@ const FEATURES: &[&[Route]] = &[
     backup::ROUTES,
     files::ROUTES,
     files::cold_history::ROUTES,
+    super::status::scrub::ROUTES,
     restore::ROUTES,
     certificate::ROUTES,
     super::signing_secret::ROUTES,

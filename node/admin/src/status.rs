@@ -5,6 +5,7 @@
 //! Invariants: a node that doesn't answer within the bound is listed as unreachable, and delays nobody longer.
 
 pub(crate) mod redundancy;
+pub(crate) mod scrub;
 
 use super::progress::{self, Pace};
 use super::splits;
@@ -19,6 +20,7 @@ use messenger_base::rpc::observed::observed;
 use messenger_base::rpc::settings;
 use messenger_base::rpc::transport::NodeTransport;
 use messenger_base::settings::differences;
+use messenger_erased::Opaque;
 use messenger_proto::ids::{NodeId, ShardId};
 use messenger_proto::meta::{ClusterState, NodeInfo, NodeState};
 use messenger_proto::node_settings::NodeSettings;
@@ -27,6 +29,7 @@ use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::group::fitness::Troubles;
 use messenger_router::placement::plan::{self, Progress};
+use messenger_service::cluster::scrub::Scrubber;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -40,14 +43,20 @@ pub struct StatusSource {
     handler: NodeHandler,
     transport: NodeTransport,
     readiness: Readiness,
+    scrubber: Opaque<Scrubber>,
     pace: Mutex<Pace>,
 }
 
 impl StatusSource {
     /// A source over this node and its links.
     #[must_use]
-    pub fn new(handler: NodeHandler, transport: NodeTransport, readiness: Readiness) -> Self {
-        Self { handler, transport, readiness, pace: Mutex::default() }
+    pub fn new(
+        handler: NodeHandler,
+        transport: NodeTransport,
+        readiness: Readiness,
+        scrubber: Opaque<Scrubber>,
+    ) -> Self {
+        Self { handler, transport, readiness, scrubber, pace: Mutex::default() }
     }
 
     /// Why this node isn't ready, if so.
@@ -71,8 +80,11 @@ impl StatusSource {
             let id = node.id;
             async move { (id, self.ask(id).await) }
         };
-        let (answers, reports) =
-            tokio::join!(join_all(record.nodes.iter().map(ask)), settings::collect(&self.transport, &record));
+        let (scrub, answers, reports) = tokio::join!(
+            self.scrubber.summary(),
+            join_all(record.nodes.iter().map(ask)),
+            settings::collect(&self.transport, &record)
+        );
         let answers: BTreeMap<NodeId, NodeStatus> =
             answers.into_iter().filter_map(|(id, answer)| answer.map(|answer| (id, answer))).collect();
         let (from, seen) = (Arc::clone(&record), observed(answers.values().cloned()));
@@ -85,7 +97,7 @@ impl StatusSource {
         let under_way = progress::moves(&record, &answers);
         let under_way = self.pace.lock().unwrap_or_else(PoisonError::into_inner).estimate(under_way, Instant::now());
         let status = assemble(&record, &answers, progress.await.unwrap_or_default(), under_way);
-        let status = with_settings(status, &reports, &record);
+        let status = ClusterStatus { scrub: Some(scrub), ..with_settings(status, &reports, &record) };
         let host = self.handler.host();
         let round_trip_ms = host.round_trip().as_millis() as u64;
         ClusterStatus { regions: RegionsRow { round_trip_ms, leader_zones: host.leader_zones() }, ..status }
@@ -148,6 +160,7 @@ fn assemble(
         nodes,
         meta,
         redundancy: Some(redundancy::summary(record, answers)),
+        scrub: None,
         moves,
         splits: splits::summary(record, answers),
         differing,

@@ -194,6 +194,18 @@ pub const BACKUP_LOG_FAILURES: &str = "messenger_backup_log_failures_total";
 pub const BACKUP_LOG_GAP: &str = "messenger_backup_log_gap";
 /// Parts of new files that this node has yet to copy to the backup location.
 pub const BACKUP_LOG_PENDING_PARTS: &str = "messenger_backup_log_pending_file_parts";
+/// Stored objects that could not be repaired, by kind.
+pub const SCRUB_DAMAGED: &str = "messenger_scrub_damaged_objects";
+/// Unix time of the last complete check of stored data.
+pub const SCRUB_LAST_COMPLETE: &str = "messenger_scrub_last_complete_timestamp_seconds";
+/// 1 if the check of stored data is overdue.
+pub const SCRUB_OVERDUE: &str = "messenger_scrub_overdue";
+/// Stored data that the scrubber has checked.
+pub const SCRUB_BYTES: &str = "messenger_scrub_bytes_total";
+/// Objects that the scrubber has repaired.
+pub const SCRUB_REPAIRED: &str = "messenger_scrub_repaired_total";
+/// Steps of the scrubber that failed.
+pub const SCRUB_FAILURES: &str = "messenger_scrub_failures_total";
 
 /// 1 if the last LDAP synchronization failed.
 pub const LDAP_SYNC_FAILING: &str = "messenger_ldap_sync_failing";
@@ -302,6 +314,16 @@ fn describe_background_work() {
     describe_gauge!(BACKUP_LOG_PENDING_PARTS, Unit::Count, "Parts of new files that are not backed up yet");
     describe_placement();
     describe_ldap();
+    describe_scrub();
+}
+
+fn describe_scrub() {
+    describe_gauge!(SCRUB_DAMAGED, Unit::Count, "Stored objects that could not be repaired, by kind");
+    describe_gauge!(SCRUB_LAST_COMPLETE, Unit::Seconds, "Unix time of the last complete check of stored data");
+    describe_gauge!(SCRUB_OVERDUE, Unit::Count, "1 if the check of stored data is overdue");
+    describe_counter!(SCRUB_BYTES, Unit::Bytes, "Stored data that the scrubber has checked");
+    describe_counter!(SCRUB_REPAIRED, Unit::Count, "Objects that the scrubber has repaired");
+    describe_counter!(SCRUB_FAILURES, Unit::Count, "Steps of the scrubber that failed");
 }
 
 fn describe_ldap() {

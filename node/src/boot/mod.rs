@@ -24,6 +24,7 @@ mod logging;
 mod node;
 mod reload;
 mod resources;
+mod scrub;
 mod secured;
 mod serving;
 mod sizing;

@@ -103,7 +103,8 @@ pub fn start(
     pages.name_servers(&config.web.servers);
     let stop = CancellationToken::new();
     let gateway = shared.gateway(config, node, &realtime, pages.clone(), &stop);
-    let status = StatusSource::new(node.handler.clone(), node.transport.clone(), node.readiness.clone());
+    let scrubber = super::scrub::start(config, node, Arc::clone(&shared.clock), &stop);
+    let status = StatusSource::new(node.handler.clone(), node.transport.clone(), node.readiness.clone(), scrubber);
     let context = Opaque::new(shared.context(node));
     let comparison = Comparison::new(context.clone());
     node.sessions.compare(Arc::clone(&comparison));

@@ -11,6 +11,7 @@ pub mod redundancy;
 pub mod restore;
 #[cfg(feature = "rpc")]
 pub mod rpc;
+pub mod scrub;
 mod size;
 pub mod slot;
 pub mod split;

@@ -93,6 +93,7 @@ macro_rules! command_table {
             1887 => DropSegments($crate::cold::DropSegments) -> Done, ColdHistory, for_shard, |op| op.segments.len() * ITEM;
             1888 => DiscardBlock($crate::cold::DiscardBlock) -> Done, ColdHistory, thread;
             1889 => AdvanceColdHeartbeat($crate::cold::AdvanceColdHeartbeat) -> Done, ColdHistory, webhooks;
+            1910 => SaveScrubState($crate::scrub::SaveScrubState) -> Done, Scrub, webhooks, $crate::scrub::SaveScrubState::weight;
             1900 => ResumeDeletions($crate::restore::ResumeDeletions) -> Done, RestoreConfirmation, for_shard;
             100 => ClaimName(ClaimName) -> NameHolder, Accounts, name;
             101 => ReleaseName(ReleaseName) -> Done, Accounts, name;

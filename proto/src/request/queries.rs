@@ -137,6 +137,7 @@ macro_rules! query_table {
             1884 => KnownSegments($crate::cold::KnownSegmentsQuery) -> KnownSegments($crate::cold::KnownSegments), ColdHistory, for_shard, |query| query.segments.len() * ITEM;
             1885 => ColdUsage($crate::cold::ColdUsageQuery) -> ColdUsage($crate::cold::ColdUsage), ColdHistory, for_shard;
             1886 => ColdHeartbeat($crate::cold::ColdHeartbeatQuery) -> ColdHeartbeat($crate::cold::ColdHeartbeatState), ColdHistory, webhooks;
+            1910 => ScrubState($crate::scrub::ScrubStateQuery) -> ScrubState(Box<$crate::scrub::ScrubState>), Scrub, webhooks;
             310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), Channels, for_shard, |query| query.words.len() * ITEM;
             311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), Channels, for_shard;
             312 => ChannelPreview($crate::channel::ChannelPreviewQuery) -> ChannelPreview($crate::channel::ChannelPreview), Channels, thread, |query| query.blocked.len() * ITEM;

@@ -23,6 +23,7 @@ mod recover;
 mod redundancy;
 pub(crate) mod released;
 mod restore_order;
+mod scrub;
 pub(crate) mod split;
 pub(crate) mod tls;
 pub(crate) mod upgrade;

@@ -6,7 +6,7 @@
 
 use super::super::answer::a_few;
 use super::live::Sample;
-use messenger_base::operator_api::{ClusterStatus, Level, Live, NodeRow, NodeStanding, ShardRow, Trouble};
+use messenger_base::operator_api::{ClusterStatus, Level, Live, NodeRow, NodeStanding, ScrubStatus, ShardRow, Trouble};
 use messenger_proto::ids::{Millis, NodeId};
 
 /// With less the disk is soon short.
@@ -43,6 +43,7 @@ pub(super) fn troubles(cluster: &ClusterStatus, now: &Sample, live: &Live, at: M
         .chain(redundancy(cluster))
         .chain(failures(live))
         .chain(files(live))
+        .chain(cluster.scrub.iter().flat_map(ScrubStatus::troubles))
         .chain(super::restore::trouble(cluster))
         .chain(moves(cluster))
         .chain(version(cluster))
@@ -293,6 +294,7 @@ mod tests {
             nodes: (1..=3).map(node).collect(),
             meta: MetaRow { leader: Some(1), replicas: vec![] },
             redundancy: None,
+            scrub: None,
             moves: MovesRow {
                 paused: false,
                 in_flight: 0,

@@ -18,6 +18,16 @@ const learner = ({ node, shards_behind: behind }) =>
 
 const redundancy = (row) => (row ? `. ${tolerance(row)}${row.learner ? learner(row.learner) : ""}` : "");
 
+const storedData = (scrub) => {
+  if (!scrub || scrub.state === "unused") return [];
+  const time = (at, otherwise) => (at ? new Date(at).toLocaleString() : otherwise);
+  const { state, restorable } = scrub;
+  const parts = [`Last complete check of stored data: ${time(scrub.last_complete_at, state === "unknown" ? "unknown" : "none yet")}.`];
+  if (state === "running") parts.push("A check is running.");
+  if (restorable) parts.push(`Newest restorable time: ${time(restorable.newest, restorable.checked_at && !restorable.error ? "none" : "unknown")}.`);
+  return [html("p", { class: "quiet" }, parts.join(" "))];
+};
+
 export const verdict = ({ troubles, cluster }) => {
   const serious = troubles.filter((trouble) => trouble.level !== "note");
   const nodes = cluster.nodes.filter((node) => node.state !== "removed").length;
@@ -26,6 +36,7 @@ export const verdict = ({ troubles, cluster }) => {
   return [
     html("h2", { class: serious.length ? "wrong" : "well" }, html("i", { "aria-hidden": "true" }, serious.length ? "!" : "✓"), title),
     html("p", { class: "quiet" }, size + redundancy(cluster.redundancy)),
+    ...storedData(cluster.scrub),
     html("ul", {}, troubles.map(({ level, what, advice }) =>
       html("li", { class: level }, html("i", { "aria-hidden": "true" }, MARKS[level]), html("div", {}, html("strong", {}, what), html("p", {}, advice))))),
   ];

@@ -121,6 +121,7 @@ impl Config {
         }
         self.web.check(&mut found);
         self.mcp.check(&mut found);
+        self.scrub.check(&mut found);
         found.add(self.log.check());
         found.0
     }

@@ -31,6 +31,7 @@ mod search;
 mod send_hook;
 mod shape;
 mod shown;
+mod storage;
 mod threads;
 mod tls;
 mod two_factor;
@@ -66,6 +67,7 @@ pub use rates::{
 };
 pub use search::SearchConfig;
 pub use send_hook::{HookFailure, SendHookConfig};
+pub use storage::scrub::ScrubConfig;
 pub use threads::ThreadsConfig;
 pub use tls::{CertifiedFiles, ClientTls, PeerTlsFiles, TlsConfig};
 pub use two_factor::{TwoFactorConfig, TwoFactorPolicy, is_rp_id};
@@ -151,6 +153,9 @@ pub struct Config {
     /// When the cluster backs itself up, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup: Option<BackupConfig>,
+    /// How often and how fast stored data is checked.
+    #[serde(default, skip_serializing_if = "ScrubConfig::is_default")]
+    pub scrub: ScrubConfig,
     /// How it sends mail, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mail: Option<MailConfig>,

@@ -3,7 +3,7 @@
 //! Owns: the JSON of `GET /v1/cluster/status`, which `cluster status --output json` prints.
 //! Must not know: where it comes from, how it is shown to people.
 
-use super::{MovesRow, RedundancyRow, RegionsRow, SettingsRow, SplitsRow};
+use super::{MovesRow, RedundancyRow, RegionsRow, ScrubStatus, SettingsRow, SplitsRow};
 use serde::{Deserialize, Serialize};
 
 /// The cluster.
@@ -18,6 +18,9 @@ pub struct ClusterStatus {
     /// How many failures the cluster survives now. Earlier releases omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundancy: Option<RedundancyRow>,
+    /// The condition of files, cold history and backups. Earlier releases omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scrub: Option<ScrubStatus>,
     /// What is to be moved.
     pub moves: MovesRow,
     /// Whether shards split automatically, and the split in progress.

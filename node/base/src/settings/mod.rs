@@ -31,7 +31,7 @@ pub const ENCRYPTION_KEYS: &str = "auth.keys.encryption_keys";
 /// The name under which a node reports its operators.
 const OPERATORS: &str = "auth.operators";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
-const COMPARED: [&str; 19] = [
+const COMPARED: [&str; 20] = [
     "accounts",
     "media",
     "mail",
@@ -40,6 +40,7 @@ const COMPARED: [&str; 19] = [
     "threads",
     "link_previews",
     "backup",
+    "scrub",
     "web",
     "webhooks.allowed_hosts",
     "auth.allowed_origins",

@@ -7,4 +7,5 @@ pub mod acme;
 pub mod backup;
 pub mod cold;
 pub mod restore_confirmation;
+pub mod scrub;
 pub mod splits;

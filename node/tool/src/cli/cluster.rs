@@ -12,6 +12,7 @@ pub mod moves;
 mod regions;
 mod replicas;
 mod rotate_secret;
+pub(super) mod scrub;
 mod split;
 mod status;
 
@@ -102,6 +103,9 @@ enum ClusterCommand {
     /// Store old messages in file storage instead of on the nodes
     #[command(after_help = cold_history::EXAMPLES)]
     ColdHistory(cold_history::ColdHistoryArgs),
+    /// Check files, cold history and backups for damage, or show the last result
+    #[command(after_help = scrub::EXAMPLES)]
+    Scrub(scrub::ScrubArgs),
     /// Activate the next version once every node supports it
     #[command(after_help = format!("{FINALIZE_EXAMPLES}{}", Versions::SPOKEN.newest_first().map(features).collect::<String>()))]
     Finalize(ChangeArgs),
@@ -205,6 +209,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         }
         ClusterCommand::Replicas(args) => replicas::run(&args).await,
         ClusterCommand::ColdHistory(args) => cold_history::run(&args).await,
+        ClusterCommand::Scrub(args) => scrub::run(&args).await,
         ClusterCommand::Finalize(args) => args.ask(Method::POST, "/admin/finalize", finalized_text).await,
         ClusterCommand::Rebalance(args) => moves::rebalance(&args).await,
         ClusterCommand::Cancel(args) => moves::cancel(&args).await,

@@ -9,6 +9,7 @@ pub mod replay;
 pub(crate) mod restore;
 pub(crate) mod restore_confirmation;
 pub(crate) mod rows;
+mod scrub;
 pub mod split;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -139,6 +139,7 @@ pub fn render(status: &ClusterStatus) -> String {
         let shards = moves::listed(&status.differing);
         let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/troubleshooting/replicas-differ.md");
     }
+    text.extend(status.scrub.iter().map(super::scrub::status_text));
     text.push_str(&settings_text(&status.settings));
     let _ = writeln!(
         text,
@@ -289,6 +290,7 @@ mod tests {
                 replicas: vec![replica(1, Role::Leader, Some(3)), replica(2, Role::Learner, Some(3))],
             },
             redundancy: None,
+            scrub: None,
             moves: MovesRow {
                 paused: false,
                 in_flight: 0,

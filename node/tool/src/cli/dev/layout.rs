@@ -128,6 +128,7 @@ impl Layout {
             link_previews: messenger_base::config::LinkPreviewsConfig::default(),
             send_hook: None,
             mcp: messenger_base::config::McpConfig::default(),
+            scrub: messenger_base::config::ScrubConfig::default(),
             search: messenger_base::config::SearchConfig::default(),
             // Receivers under development run on this machine.
             webhooks: WebhooksConfig { allowed_hosts: push.private_hosts.clone(), ..WebhooksConfig::default() },

@@ -14,6 +14,7 @@ mod public_url;
 mod redundancy;
 mod report;
 mod restore;
+mod scrub;
 mod services;
 mod settings;
 mod sign_in;
@@ -104,6 +105,7 @@ const CHECKS: &[(&str, Check)] = &[
     ("redundancy", |node| wait_for(redundancy::check(node))),
     ("restore", |node| wait_for(restore::check(node))),
     ("storage", |node| wait_for(services::storage(node))),
+    ("scrub", |node| wait_for(scrub::check(node))),
     ("mail", |node| wait_for(services::mail(node))),
     ("ldap", |node| wait_for(services::ldap(node))),
     ("sign-in", |node| wait_for(sign_in::check(node))),

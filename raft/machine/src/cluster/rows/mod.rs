@@ -15,3 +15,4 @@ pub mod cold_reference;
 pub mod cold_segment;
 pub mod cold_shard;
 pub mod cold_thread;
+pub mod scrub_state;

@@ -199,6 +199,7 @@ families! {
     messages::saved_message::SavedMessageKey => Prefix, // one per saved message, up to 1,000 per user
     messages::reminder::ReminderKey => Prefix, // one per reminder, up to 200 per user
     messages::scheduled_message::ScheduledMessageKey => Prefix, // one per message that is not sent yet, up to 100 per user
+    cluster::scrub_state::ScrubStateKey => Prefix, // one in the cluster, after the scrubber has started a pass
     threads::cluster_limits::ClusterLimitsKey => Prefix, // one in the cluster, if its limits were set
     threads::last_post::LastPostKey => Prefix, // one per channel member who has posted under slow mode
     cluster::cold_policy::ColdPolicyKey => Prefix, // one in the cluster, if cold history was ever set
