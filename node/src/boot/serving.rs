@@ -117,10 +117,7 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(retiring));
     spawn(stop.clone().run_until_cancelled_owned(shared.name_upgrade(node).follow()));
     spawn(stop.clone().run_until_cancelled_owned(shared.ldap_schedule(node)));
-    let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
-    spawn(stop.clone().run_until_cancelled_owned(digests));
-    let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
-    spawn(stop.clone().run_until_cancelled_owned(confirmation));
+    update_led_shards(node, &stop);
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
     spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
@@ -165,6 +162,13 @@ pub fn start(
         settings: Arc::clone(&node.settings),
     };
     Ok(Serving { realtime, audit, in_force, traces, stop, tasks })
+}
+
+fn update_led_shards(node: &Node, stop: &CancellationToken) {
+    let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
+    spawn(stop.clone().run_until_cancelled_owned(digests));
+    let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
+    spawn(stop.clone().run_until_cancelled_owned(confirmation));
 }
 
 /// The REST API, with the routes of the crates above the gateway.

@@ -15,9 +15,9 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::Millis;
 use object_store::path::Path as Place;
 use object_store::{ObjectMeta, ObjectStoreExt};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
-use std::{fs, io};
 
 /// An object that an upload wrote.
 #[derive(Debug, Clone, PartialEq, Eq)]
