@@ -132,16 +132,9 @@ pub fn start(
         balancers: Balancers::of(&shared.rates),
         ..ServeLimits::new(node.limits.connections.clone())
     };
-    let admin_limits = ServeLimits {
-        listener: "admin",
-        // There is room for few, and who holds it without a word must not keep operators and probes out.
-        head_time: ADMIN_HEAD_TIME,
-        grace: Duration::from_secs(1),
-        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
-    };
     let tasks = vec![
         spawn(serve(client, secured.client.clone(), clients, client_limits, stop.clone().cancelled_owned())),
-        spawn(serve(admin, secured.admin.clone(), operators, admin_limits, stop.clone().cancelled_owned())),
+        spawn(serve(admin, secured.admin.clone(), operators, admin_limits(), stop.clone().cancelled_owned())),
     ];
     let Shared { audit, rates, authenticator, origins, accounts, .. } = shared;
     let (limits, mailer, pusher) = (node.limits.clone(), node.mailer.clone(), node.pusher.clone());
@@ -169,6 +162,16 @@ fn update_led_shards(node: &Node, stop: &CancellationToken) {
     spawn(stop.clone().run_until_cancelled_owned(digests));
     let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
     spawn(stop.clone().run_until_cancelled_owned(confirmation));
+}
+
+fn admin_limits() -> ServeLimits {
+    ServeLimits {
+        listener: "admin",
+        // The listener allows few connections, so silent ones must not lock out operators and probes.
+        head_time: ADMIN_HEAD_TIME,
+        grace: Duration::from_secs(1),
+        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
+    }
 }
 
 /// The REST API, with the routes of the crates above the gateway.

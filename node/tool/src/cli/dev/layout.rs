@@ -70,7 +70,6 @@ impl Layout {
         let shards = shards.into().or_else(|| configured_shards(&root));
         let peers = peers(nodes, base_port);
         let web = WebConfig { servers: peers.iter().map(|peer| format!("http://{}", peer.client_addr)).collect() };
-        let mail = MailConfig::put_into(mail_dir(&root), DEV_SENDER);
         // A push server to try things out with runs on this machine, too.
         let private_hosts = vec!["127.0.0.1".into(), "localhost".into()];
         let push = PushConfig { private_hosts, ..PushConfig::default() };
@@ -121,7 +120,7 @@ impl Layout {
             traces: TracesConfig::default(),
             backup: None,
             media: Some(media.clone()),
-            mail: Some(mail.clone()),
+            mail: Some(MailConfig::put_into(mail_dir(&root), DEV_SENDER)),
             push: Some(push.clone()),
             log: LogConfig::default(),
             threads: messenger_base::config::ThreadsConfig::default(),
@@ -133,7 +132,7 @@ impl Layout {
             // Receivers under development run on this machine.
             webhooks: WebhooksConfig { allowed_hosts: push.private_hosts.clone(), ..WebhooksConfig::default() },
         });
-        let layout = Self { root, nodes: configs.collect() };
+        let layout = Self { nodes: configs.collect(), root };
         layout.write()?;
         Ok(layout)
     }
