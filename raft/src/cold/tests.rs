@@ -7,7 +7,7 @@ use messenger_proto::restore::Rows;
 use messenger_proto::wire::Wire;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Every block has the same content, and takes its offset in milliseconds to read.
+/// Every block has the same content, and takes its offset in milliseconds to read. Offset 0 is forbidden.
 #[derive(Default)]
 struct SlowStore(AtomicUsize);
 
@@ -18,6 +18,9 @@ fn content() -> Bytes {
 impl SegmentStore for SlowStore {
     fn read(&self, location: BlockLocation) -> BoxFuture<'_, Result<Option<Bytes>, Refusal>> {
         self.0.fetch_add(1, Ordering::Relaxed);
+        if location.offset == 0 {
+            return std::future::ready(Err(unavailable())).boxed();
+        }
         tokio::time::sleep(Duration::from_millis(location.offset.into())).map(|()| Ok(Some(content()))).boxed()
     }
 }
@@ -49,4 +52,15 @@ async fn a_query_gives_up_only_after_a_failure() {
         assert_eq!(fetches.load(&cache, vec![block], soon()).await, NextStep::GiveUp(error));
     }
     assert!(!cache.is_failing(), "a damaged block is not an outage");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_forbidden_or_hanging_object_does_not_fail_the_read_of_another() {
+    for mut bad in [block(0), block(60_000)] {
+        let cache = BlockCache::new(Arc::new(SlowStore::default()), Handle::current(), 10_000);
+        bad.location.segment = SegmentId(2);
+        assert!(cache.fetch(&bad).await.is_err());
+        QueryFetches::default().load(&cache, vec![block(1_500)], Instant::now() + FETCH_WITHIN).await;
+        assert!(cache.get(&block(1_500)).is_some());
+    }
 }

@@ -6,6 +6,7 @@ pub(crate) mod backup;
 mod backup_encryption;
 pub(crate) mod backup_files;
 mod cold_history;
+mod cold_reads;
 mod continuous_backup;
 pub(crate) mod copies;
 pub(crate) mod disk;
