@@ -162,6 +162,8 @@ features! {
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
     11 => {
+        ColdGaps: "A device skips unavailable cold history when it catches up, and receives those messages later.",
+        PacedErasure: "Erasure in cold history returns blocks to file storage as it proceeds.",
         Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies.",
         RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
     }

@@ -97,6 +97,17 @@ crate::wire_struct! {
 }
 
 impl MessageQuery {
+    /// As [`Self::readable`], but also `None` if the message is unavailable in file storage.
+    ///
+    /// # Errors
+    /// As [`Self::readable`].
+    pub fn available(answer: Result<Message, Refusal>) -> Result<Option<Message>, Refusal> {
+        match answer {
+            Err(refusal) if refusal.code == crate::error::ErrorCode::StorageUnavailable => Ok(None),
+            answer => Self::readable(answer),
+        }
+    }
+
     /// Returns the message of an answer, or `None` if it was deleted or the viewer cannot read it.
     ///
     /// # Errors
@@ -321,7 +332,11 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Missed events, thread by thread.
-    pub struct ResumeAnswer { 1 => threads: Vec<ResumedThread> }
+    pub struct ResumeAnswer {
+        1 => threads: Vec<ResumedThread>,
+        /// The commands to execute before the events of their threads are sent to the device.
+        2 [ColdGaps] => gaps: Vec<crate::cold::UpdateGap>,
+    }
 }
 
 crate::wire_struct! {

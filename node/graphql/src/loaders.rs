@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::run::Run;
 use async_graphql::Context;
 use async_graphql::dataloader::{DataLoader, HashMapCache, Loader};
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 use messenger_base::api::view::MessageView;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
@@ -88,12 +88,13 @@ impl Loader<ThreadId> for Source {
 }
 
 impl Loader<MessageId> for Source {
-    type Value = Arc<Message>;
+    /// Each message has its own result, so that an unavailable one does not fail the batch.
+    type Value = Result<Arc<Message>, Failure>;
     type Error = Failure;
 
     async fn load(&self, ids: &[MessageId]) -> Result<HashMap<MessageId, Self::Value>, Failure> {
-        let found = try_join_all(ids.iter().map(|id| visible_message(&self.0, *id))).await?;
-        Ok(found.into_iter().flatten().map(|message| (message.id, Arc::new(message))).collect())
+        let found = join_all(ids.iter().map(|id| visible_message(&self.0, *id))).await;
+        Ok(ids.iter().zip(found).filter_map(|(id, found)| Some((*id, found.transpose()?.map(Arc::new)))).collect())
     }
 }
 

@@ -8,7 +8,7 @@
 
 use crate::asset::AssetId;
 use crate::error::{ErrorCode, Refusal};
-use crate::ids::{MessageId, Millis, Seq, ThreadId};
+use crate::ids::{DeviceId, MessageId, Millis, Position, Seq, ThreadId, UserId};
 use crate::job::{JobId, JobKind};
 use crate::slot::Slot;
 use crate::wire::{Field, WireError};
@@ -136,6 +136,30 @@ impl Refusal {
     pub fn awaits_cold(block: Option<ColdBlock>) -> Self {
         let detail = "older messages are being loaded from file storage; try again shortly";
         Self { cold: block.map(Box::new), ..Self::new(ErrorCode::Unavailable, detail) }
+    }
+}
+
+crate::wire_struct! {
+    /// Events that a device has skipped, because their block was unavailable.
+    #[derive(Copy)]
+    pub struct OpenGap {
+        /// The position before them.
+        1 => from: Position,
+        /// The first message that could not be read.
+        2 => message: Seq,
+    }
+}
+
+crate::wire_struct! {
+    /// Changes a device's [`OpenGap`] in a thread.
+    pub struct UpdateGap {
+        1 => thread: ThreadId,
+        2 => user: UserId,
+        3 => device: DeviceId,
+        /// Deletes the recorded gap, and moves the device back to its start.
+        4 => rewinds: bool,
+        /// A gap to record afterward.
+        5 => opens: Option<OpenGap>,
     }
 }
 

@@ -83,6 +83,7 @@ macro_rules! command_table {
             371 => DeleteForUser($crate::own_deletions::DeleteForUser) -> Done, Replies, thread, |op| op.messages.len() * ITEM;
             121 => SetContacts(SetContacts) -> Done, MessageRequests, user;
             95 => LoadRows(LoadRows) -> Loaded, Core, for_shard, |op| op.rows.len();
+            17 => UpdateGap($crate::cold::UpdateGap) -> Done, ColdGaps, thread;
             1880 => SetColdPolicy($crate::cold::SetColdPolicy) -> Done, ColdHistory, webhooks;
             1881 => ContinueColdSchedule($crate::cold::ContinueColdSchedule) -> Done, ColdHistory, webhooks;
             1882 => StartColdPasses($crate::cold::StartColdPasses) -> Done, ColdHistory, thread;

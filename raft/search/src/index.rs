@@ -159,6 +159,16 @@ impl Index {
         Ok(())
     }
 
+    /// Replaces the texts of a message that cannot be read with a placeholder, which [`Self::remove`] deletes.
+    ///
+    /// # Errors
+    /// [`IndexError`] when the writer has failed.
+    pub fn defer(&mut self, thread: ThreadId, seq: Seq) -> Result<(), IndexError> {
+        self.remove(thread, seq);
+        self.writer.add_document(schema::placeholder(thread, seq))?;
+        Ok(())
+    }
+
     /// Removes the texts of a message that were added so far.
     pub fn remove(&mut self, thread: ThreadId, seq: Seq) {
         self.has_changes = true;

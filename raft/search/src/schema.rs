@@ -78,6 +78,18 @@ pub(crate) fn marker(thread: ThreadId, seq: Seq) -> TantivyDocument {
     numbered(thread, seq, MessageId(0), "")
 }
 
+/// A marker which also records that the message's text is missing from the index.
+pub(crate) fn placeholder(thread: ThreadId, seq: Seq) -> TantivyDocument {
+    let mut document = marker(thread, seq);
+    document.add_bytes(KEY, &placeholder_key(thread, seq));
+    document
+}
+
+/// The second key of a placeholder. No slot begins with its first byte.
+pub(crate) fn placeholder_key(thread: ThreadId, seq: Seq) -> Vec<u8> {
+    [&[u8::MAX][..], &message_key(thread, seq)[..]].concat()
+}
+
 fn numbered(thread: ThreadId, seq: Seq, id: MessageId, text: &str) -> TantivyDocument {
     let mut document = TantivyDocument::with_capacity(192 + 2 * text.len());
     let key = message_key(thread, seq);

@@ -76,4 +76,29 @@ impl Snapshot {
         }
         Ok(through)
     }
+
+    /// The first message of a thread after `after` that has a placeholder instead of its text.
+    ///
+    /// # Errors
+    /// [`IndexError`] when the files are damaged.
+    pub fn next_deferred(&self, thread: ThreadId, after: Seq) -> Result<Option<Seq>, IndexError> {
+        let mut first = None;
+        for segment in self.searcher.segment_readers() {
+            let keys = segment.inverted_index(KEY)?;
+            let [from, to] = [after, first.unwrap_or(Seq(u64::MAX))].map(|seq| schema::placeholder_key(thread, seq));
+            let mut terms = keys.terms().range().gt(from).lt(to).into_stream()?;
+            while terms.advance() {
+                let mut documents = keys.read_postings_from_terminfo(terms.value(), IndexRecordOption::Basic)?;
+                while documents.doc() != TERMINATED && segment.is_deleted(documents.doc()) {
+                    documents.advance();
+                }
+                if documents.doc() != TERMINATED {
+                    let seq = terms.key().last_chunk().ok_or(IndexError::Invalid("has a malformed key"))?;
+                    first = Some(Seq(u64::from_be_bytes(*seq)));
+                    break;
+                }
+            }
+        }
+        Ok(first)
+    }
 }

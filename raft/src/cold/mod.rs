@@ -5,7 +5,9 @@
 //! Invariants: only verified blocks are returned. Concurrent readers of a block share one request, which continues if they time out,
 //! so that their retries find the block. Applying a log entry never uses this module.
 
+mod health;
 mod recall;
+pub(crate) mod space;
 #[cfg(test)]
 mod tests;
 
@@ -14,6 +16,7 @@ use crate::metric_names::{COLD_CACHE_BYTES, COLD_READS, OUTCOME};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared, join_all};
+use health::{Health, Response};
 use lru::LruCache;
 use messenger_erased::boxed;
 use messenger_machine::cold::codec::{self, BlockRows};
@@ -29,8 +32,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 /// The time limit of a fetch. It is shorter than a client request's deadline, so that the client receives the cause.
 const FETCH_WITHIN: Duration = Duration::from_secs(3);
-/// How long a query waits while file storage is failing.
+/// How long a query waits for a segment that has just timed out.
 const FAILING_WAIT: Duration = Duration::from_millis(250);
+/// How long a query waits for other segments during an outage.
+const OUTAGE_WAIT: Duration = Duration::from_secs(1);
 /// The maximum number of concurrent requests to file storage.
 const REQUESTS_MAX: usize = 64;
 /// The maximum number of fetches, including those that wait for their turn.
@@ -82,8 +87,7 @@ struct State {
     blocks: LruCache<BlockLocation, LoadedBlock>,
     bytes: usize,
     fetches: HashMap<BlockLocation, Shared<BoxFuture<'static, Fetched>>>,
-    /// File storage did not respond to the latest request.
-    is_failing: bool,
+    health: Health,
 }
 
 fn unavailable() -> Refusal {
@@ -110,7 +114,9 @@ impl Inner {
             let _turn = self.requests.acquire().await;
             self.store.read(location).await
         };
-        let response = timeout(FETCH_WITHIN, request).await.ok().and_then(Result::ok);
+        let response = timeout(FETCH_WITHIN, request).await.ok();
+        let failure = if response.is_some() { Response::Failed } else { Response::TimedOut };
+        let response = response.and_then(Result::ok);
         let is_failing = response.is_none();
         // The copy releases the response's buffer, which can be much larger than the block.
         let content = response.flatten().map(|content| Bytes::copy_from_slice(&content));
@@ -125,14 +131,14 @@ impl Inner {
             }
         };
         metrics::counter!(COLD_READS, OUTCOME => outcome).increment(1);
-        self.finish(location, &fetched, is_failing);
+        self.finish(location, &fetched, if fetched.is_ok() { Response::Intact } else { failure });
         fetched
     }
 
-    fn finish(&self, location: BlockLocation, fetched: &Fetched, is_failing: bool) {
+    fn finish(&self, location: BlockLocation, fetched: &Fetched, response: Response) {
         let mut state = self.state();
         state.fetches.remove(&location);
-        state.is_failing = is_failing;
+        state.health.record(location, response);
         let Ok(block) = fetched else { return };
         state.bytes += block.memory();
         state.blocks.put(location, block.clone());
@@ -148,8 +154,12 @@ impl BlockCache {
     /// A cache of up to `bytes_max`, whose requests run on `runtime`.
     #[must_use]
     pub fn new(store: Arc<dyn SegmentStore>, runtime: Handle, bytes_max: usize) -> Self {
-        let state =
-            Mutex::new(State { blocks: LruCache::unbounded(), bytes: 0, fetches: HashMap::new(), is_failing: false });
+        let state = Mutex::new(State {
+            blocks: LruCache::unbounded(),
+            bytes: 0,
+            fetches: HashMap::new(),
+            health: Health::new(),
+        });
         Self(Some(Arc::new(Inner { store, runtime, bytes_max, requests: Semaphore::new(REQUESTS_MAX), state })))
     }
 
@@ -159,7 +169,30 @@ impl BlockCache {
     }
 
     pub(crate) fn is_failing(&self) -> bool {
-        self.0.as_ref().is_some_and(|inner| inner.state().is_failing)
+        self.0.as_ref().is_some_and(|inner| inner.state().health.is_outage())
+    }
+
+    fn has_failed(&self, block: &ColdBlock) -> bool {
+        self.0.as_ref().is_some_and(|inner| inner.state().health.has_failed(&block.location))
+    }
+
+    /// As [`Self::fetch`], but fails early if the request is likely to time out.
+    async fn fetch_for_query(&self, block: &ColdBlock) -> Result<(), Refusal> {
+        let wait = if self.0.as_ref().is_some_and(|inner| inner.state().health.has_timed_out(block.location.segment)) {
+            FAILING_WAIT
+        } else if self.is_failing() {
+            OUTAGE_WAIT
+        } else {
+            2 * FETCH_WITHIN
+        };
+        timeout(wait, self.fetch(block)).await.map_err(|_| unavailable())?.map(drop)
+    }
+
+    /// Starts to load a block for background work, unless that has recently failed.
+    pub(crate) fn prefetch(&self, block: &ColdBlock) {
+        if !self.has_failed(block) {
+            drop(self.fetch(block));
+        }
     }
 
     /// Loads a block into the cache. The request starts immediately, and continues if the future is dropped.
@@ -189,14 +222,14 @@ impl BlockCache {
         state.fetches.entry(location).or_insert_with(start).clone().boxed()
     }
 
-    /// Loads a block on a thread for blocking work. While file storage is failing, it only starts the request.
+    /// Loads a block on a thread for blocking work. After a recent failure, it only starts the request.
     pub(crate) fn fetch_blocking(&self, block: &ColdBlock) -> Option<BlockRows> {
         // One request is enough to detect the end of an outage.
         if self.is_failing() && !self.0.as_ref()?.state().fetches.is_empty() {
             return None;
         }
         let fetch = self.fetch(block);
-        if self.is_failing() || blocking::is_here() {
+        if self.is_failing() || self.has_failed(block) || blocking::is_here() {
             return None;
         }
         let (sender, receiver) = std::sync::mpsc::channel();
@@ -215,12 +248,26 @@ pub(crate) enum NextStep {
     TimedOut,
 }
 
+/// The blocks that a query does not wait for again.
+#[derive(Clone, Default)]
+pub(crate) struct FailedBlocks {
+    blocks: HashSet<ColdBlock>,
+    is_outage: bool,
+}
+
+impl FailedBlocks {
+    pub(crate) fn contains(&self, block: &ColdBlock) -> bool {
+        self.is_outage || self.blocks.contains(block)
+    }
+}
+
 /// The fetches of one query.
 #[derive(Default)]
 pub(crate) struct QueryFetches {
     /// Each block is fetched once, so a query that needs more than the cache holds also ends.
     tried: HashSet<ColdBlock>,
     failure: Option<Refusal>,
+    pub(crate) failed: FailedBlocks,
 }
 
 impl QueryFetches {
@@ -231,13 +278,17 @@ impl QueryFetches {
                 || Refusal::new(ErrorCode::Overloaded, "the cache of older messages is full; try again shortly");
             return NextStep::GiveUp(self.failure.take().unwrap_or_else(evicted));
         }
-        let fetches: Vec<_> = missed.iter().map(|block| cache.fetch(block)).collect();
-        let until = if cache.is_failing() { deadline.min(Instant::now() + FAILING_WAIT) } else { deadline };
-        let Ok(results) = timeout_at(until, join_all(fetches)).await else {
-            return if cache.is_failing() { NextStep::GiveUp(unavailable()) } else { NextStep::TimedOut };
-        };
-        if let Some(failure) = results.into_iter().find_map(Result::err) {
-            self.failure = Some(failure);
+        let fetches: Vec<_> = missed.iter().map(|block| cache.fetch_for_query(block)).collect();
+        let Ok(results) = timeout_at(deadline, join_all(fetches)).await else { return NextStep::TimedOut };
+        for (block, result) in missed.into_iter().zip(results) {
+            let Err(refusal) = result else { continue };
+            self.failed.is_outage = cache.is_failing();
+            // A busy node must not report an intact block as unavailable.
+            if refusal.code == ErrorCode::Overloaded && !self.failed.is_outage {
+                return NextStep::TimedOut;
+            }
+            self.failed.blocks.insert(block);
+            self.failure = Some(refusal);
         }
         // The query is repeated after a failure too, because the block may have moved to another segment.
         NextStep::Repeat

@@ -31,6 +31,7 @@ use messenger_machine::rows::version_envelopes::VersionEnvelopesKey;
 use messenger_machine::rows::vote::VoteKey;
 use messenger_machine::rows::voted_poll::VotedPollKey;
 use messenger_machine::{of_messages, places_of_user};
+use messenger_proto::cold::BlockSpan;
 use messenger_proto::event::{Event, ThreadEventBody};
 use messenger_proto::ids::{LogIndex, Seq, ThreadId, UserId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -155,7 +156,12 @@ impl Erasures {
 
     /// Any message of a thread may have deleted rows on the disk.
     pub(super) fn note_thread(&self, group: GroupId, thread: ThreadId) {
-        let spans = Spans::from([(thread, (Seq(0), Seq(u64::MAX)))]);
+        self.note_block(group, BlockSpan { thread, first: Seq(0), last: Seq(u64::MAX) });
+    }
+
+    /// The rows of these messages were deleted, and still occupy the disk.
+    pub(super) fn note_block(&self, group: GroupId, BlockSpan { thread, first, last }: BlockSpan) {
+        let spans = Spans::from([(thread, (first, last))]);
         self.lock().entry(group).or_default().merge(Due { spans, ..Due::default() });
     }
 

@@ -45,6 +45,9 @@ impl ApplyHook for ShardHook {
         for thread in self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
             self.erasures.note_thread(self.group, thread);
         }
+        for span in self.news.offloaded.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+            self.erasures.note_block(self.group, span);
+        }
         if self.news.encrypted.swap(false, Ordering::Relaxed) {
             self.erasures.note_accounts(self.group);
         }

@@ -97,6 +97,16 @@ impl Admission {
         self.reserve(bytes)
     }
 
+    /// As [`Self::admit`], but a full disk does not prevent offloading or the end of a split, which free space.
+    #[allow(clippy::result_large_err)] // as above
+    fn admit_commands(&self, commands: &[Command], bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
+        let frees_space = |Command { op, .. }: &Command| {
+            matches!(op, Op::CommitSplit(_) | Op::AbortSplit(_))
+                || (self.is_short_of_disk() && crate::cold::space::is_essential(op))
+        };
+        if commands.iter().all(frees_space) { self.reserve(bytes) } else { self.admit(bytes) }
+    }
+
     /// Room for so many bytes, whatever the state of storage.
     #[allow(clippy::result_large_err)] // as above
     fn reserve(&self, bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
@@ -224,11 +234,7 @@ impl Proposer {
             return Err(NotDone::NotLeader(None));
         }
         let bytes = u32::try_from(encoded.len()).unwrap_or(u32::MAX);
-        // Ending a split frees the copy that may have filled the disk.
-        let frees_space = |command: &Command| matches!(command.op, Op::CommitSplit(_) | Op::AbortSplit(_));
-        let admission = &self.admission;
-        let admitted =
-            if commands.iter().all(frees_space) { admission.reserve(bytes) } else { admission.admit(bytes) }?;
+        let admitted = self.admission.admit_commands(commands, bytes)?;
         let place = commands.first().and_then(Place::of);
         let sends = commands.iter().filter(|command| matches!(command.op, Op::SendMessage(_))).count();
         let is_deferrable = commands.iter().all(is_deferrable);
@@ -490,6 +496,17 @@ mod tests {
         assert_eq!((&batch, answers.len(), admitted.len()), (&expected, 1, 1));
         drop(admitted);
         assert!(admission.admit(100).is_ok(), "what was left out is not counted any more");
+    }
+
+    #[test]
+    fn a_node_that_is_short_of_disk_offloads_but_does_not_recall() {
+        use messenger_proto::cold::{CommitBlocks, RecallBlocks, SegmentId};
+        let admission = Admission::new(100);
+        admission.shed(Some(Limit::Disk));
+        let admits =
+            |op: Op| admission.admit_commands(&[messenger_proto::request::CommandHeader::INTERNAL.with(op)], 1).is_ok();
+        assert!(admits(CommitBlocks { segment: SegmentId(1), blocks: Vec::new(), is_last: true }.into()));
+        assert!(!admits(RecallBlocks { blocks: Vec::new(), is_awaited: false }.into()));
     }
 
     #[test]

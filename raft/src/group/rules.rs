@@ -10,6 +10,7 @@ use crate::store::{LogPosition, Machine, Outcome};
 use bytes::Bytes;
 use messenger_machine::tables::{Overlay, TableError};
 use messenger_machine::{Applied, Omitted, Outputs};
+use messenger_proto::cold::BlockSpan;
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
 use messenger_proto::ids::ThreadId;
@@ -42,6 +43,8 @@ pub(super) struct BatchEffects {
     pub(super) said_again: AtomicBool,
     /// The threads whose preserved versions or votes were erased, which emits no event.
     pub(super) erased_threads: Mutex<Vec<ThreadId>>,
+    /// The blocks that were offloaded, whose rows occupy the disk until they are compacted.
+    pub(super) offloaded: Mutex<Vec<BlockSpan>>,
     /// A TOTP secret was encrypted, so its earlier form must leave the disk.
     pub(super) encrypted: AtomicBool,
     /// Events were omitted because the tail had no subscriber.
@@ -103,6 +106,9 @@ impl Machine for ShardRules {
         for command in &batch.commands {
             if let Op::ErasePreserved(ErasePreserved { thread }) | Op::EraseVotes(EraseVotes { thread }) = &command.op {
                 self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).push(*thread);
+            } else if let Op::CommitBlocks(commit) = &command.op {
+                let spans = commit.blocks.iter().map(|block| block.span);
+                self.news.offloaded.lock().unwrap_or_else(PoisonError::into_inner).extend(spans);
             }
         }
         let Applied { results, events, reshaped, split, omitted } = applied;

@@ -91,6 +91,7 @@ impl Job {
         let mut page = Page {
             tables: &view,
             unloaded: 0,
+            lacks_blocks: false,
             request,
             access,
             checked: BTreeSet::new(),
@@ -131,8 +132,10 @@ enum Failure {
 /// The best hits so far. It holds one more than is returned, which shows whether more follow.
 struct Page<'a> {
     tables: &'a dyn Tables,
-    /// The candidates whose offloaded blocks are not cached.
+    /// The candidates whose offloaded blocks are being fetched.
     unloaded: usize,
+    /// The page is partial in a way that waiting for the index does not change.
+    lacks_blocks: bool,
     request: Request<'a>,
     access: ViewerAccess<'a>,
     checked: BTreeSet<(ThreadId, Seq)>,
@@ -146,6 +149,9 @@ impl Page<'_> {
         let mut budget = UNINDEXED_BYTES_MAX;
         for &(thread, last) in targets {
             let after = snapshot.map_or(Ok(Seq(0)), |snapshot| snapshot.indexed_through(thread))?;
+            if let Some(snapshot) = snapshot {
+                self.lacks_blocks |= snapshot.next_deferred(thread, Seq(0))?.is_some();
+            }
             if after >= last {
                 continue;
             }
@@ -154,11 +160,8 @@ impl Page<'_> {
                 break;
             }
             let changes =
-                rows::changes(self.tables, thread, SeqRange { first: after.next(), last }, false, &mut budget);
-            let Some(changes) = cold::optional(self.tables, changes)? else {
-                (budget, self.partial) = (budget.saturating_sub(UNINDEXED_BYTES_MAX / 16), true);
-                continue;
-            };
+                rows::changes(self.tables, thread, SeqRange { first: after.next(), last }, false, &mut budget)?;
+            self.lacks_blocks |= !changes.unavailable.is_empty();
             self.partial |= changes.through < last;
             for (seq, change) in changes.messages {
                 let mut texts = change.texts.iter().filter_map(|text| str::from_utf8(text).ok());
@@ -210,7 +213,8 @@ impl Page<'_> {
             return Ok(false);
         }
         let Some(message) = cold::optional(self.tables, self.access.message(thread, seq))? else {
-            (self.unloaded, self.partial) = (self.unloaded + 1, true);
+            self.unloaded += usize::from(self.tables.awaits_blocks());
+            self.lacks_blocks = true;
             return Ok(false);
         };
         let Some(message) = message else { return Ok(false) };
@@ -245,6 +249,6 @@ impl Page<'_> {
             self.access.count_receipts(std::slice::from_mut(&mut hit.message))?;
             hits.push(hit);
         }
-        Ok(SearchMessagesAnswer { has_more: hits.len() < found, hits, partial: self.partial })
+        Ok(SearchMessagesAnswer { has_more: hits.len() < found, hits, partial: self.partial || self.lacks_blocks })
     }
 }

@@ -125,9 +125,9 @@ impl Backlog {
         }
     }
 
-    /// Lists a thread that a scan has skipped, because its offloaded messages could not be read.
+    /// Keeps a thread listed that is indexed through `last`, except for messages whose blocks are unavailable.
     pub(super) fn defer(&mut self, id: ShardId, thread: ThreadId, last: Seq) {
-        self.note(id, Change { thread, first: Seq(1), last, is_send: false });
+        self.note(id, Change { thread, first: last.next(), last, is_send: false });
     }
 
     pub(super) fn rescan(&mut self, id: ShardId) {

@@ -5,8 +5,8 @@
 //! Invariants: a thread's events are indexed in order, and each step ends with a document or a marker at its last event. The index
 //! therefore records where to resume after a crash. A round reads a bounded number of bytes and ends with a commit.
 
-use super::Search;
 use super::backlog::{Pending, Progress, THREAD_BYTES, Task};
+use super::{Search, documents};
 use crate::background::{Background, WorkKind};
 use crate::blocking;
 use crate::cold::BlockCache;
@@ -24,7 +24,7 @@ use messenger_machine::tables::TableError;
 use messenger_proto::cold::ColdBlock;
 use messenger_proto::ids::{Seq, ShardId, ThreadId};
 use messenger_proto::slot::SLOT_COUNT;
-use messenger_search::{Document, Index, IndexError};
+use messenger_search::{Index, IndexError};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -41,7 +41,7 @@ const SCAN_PAGE: usize = 256;
 const READ_AHEAD: usize = 16;
 
 #[derive(Debug, thiserror::Error)]
-enum Failure {
+pub(super) enum Failure {
     #[error(transparent)]
     Index(#[from] IndexError),
     #[error(transparent)]
@@ -62,8 +62,13 @@ impl Search {
         let (mut index, mut retry, mut failed_at) = (None, RETRY_MIN, None::<Instant>);
         let mut is_bulk = false;
         loop {
-            let mut indexer =
-                Indexer { search: self.clone(), store: store.clone(), blocks: blocks.clone(), index: index.take() };
+            let mut indexer = Indexer {
+                search: self.clone(),
+                store: store.clone(),
+                blocks: blocks.clone(),
+                index: index.take(),
+                deferred: Vec::new(),
+            };
             let erase_after = erase_every.get();
             let round = move || (indexer.round(erase_after), indexer.index);
             // Work that takes more than one round is a rebuild or an import, which must not delay sends.
@@ -136,6 +141,8 @@ struct Indexer {
     store: Store,
     blocks: BlockCache,
     index: Option<Index>,
+    /// The threads of this round that have placeholders, each with its last indexed event.
+    deferred: Vec<(ShardId, ThreadId, Seq)>,
 }
 
 impl Indexer {
@@ -166,7 +173,7 @@ impl Indexer {
                 blocks.get(block).or_else(|| {
                     let ahead = if blocks.is_failing() { 0 } else { READ_AHEAD };
                     for next in cold::readable_blocks_after(&local, block, ahead).unwrap_or_default() {
-                        drop(blocks.fetch(&next));
+                        blocks.prefetch(&next);
                     }
                     blocks.fetch_blocking(block)
                 })
@@ -175,7 +182,7 @@ impl Indexer {
             let view = ColdTables::open(&local, &reads)?;
             let done = match task {
                 Task::Scan(after) => self.scan(shard, &view, after, &mut unused)?,
-                Task::Threads(threads) => self.threads(&view, threads, &mut unused, &mut has_more)?,
+                Task::Threads(threads) => self.threads(shard, &view, threads, &mut unused, &mut has_more)?,
             };
             progress.push((shard, done));
             budget = budget.saturating_sub(share - unused);
@@ -193,13 +200,17 @@ impl Indexer {
 
     /// Lets searches see what the round has committed. Returns whether a scan is unfinished.
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52")]
-    fn publish(&self, progress: Vec<(ShardId, Progress)>) -> bool {
+    fn publish(&mut self, progress: Vec<(ShardId, Progress)>) -> bool {
+        let deferred = std::mem::take(&mut self.deferred);
         let (has_worked, options) = (!progress.is_empty(), &self.search.0.options);
         let (search, snapshot) = (self.search.clone(), self.index.as_ref().map(Index::snapshot));
         let (previous, threads, scans) = blocking::at_normal_priority(move || {
             let mut state = search.state();
             for (shard, progress) in progress {
                 state.backlog.settle(shard, progress);
+            }
+            for (shard, thread, through) in deferred {
+                state.backlog.defer(shard, thread, through);
             }
             (std::mem::replace(&mut state.snapshot, snapshot), state.backlog.threads(), state.backlog.scans())
         });
@@ -266,13 +277,8 @@ impl Indexer {
                 if *budget == 0 {
                     return Ok(Progress::Scanned { last, is_complete: false });
                 }
-                match self.thread(view, thread, pending, budget)? {
-                    Some(through) if through < head => return Ok(Progress::Scanned { last, is_complete: false }),
-                    Some(_) => {}
-                    None => {
-                        let search = self.search.clone();
-                        blocking::at_normal_priority(move || search.state().backlog.defer(shard, thread, head));
-                    }
+                if self.thread(shard, view, thread, pending, budget)? < head {
+                    return Ok(Progress::Scanned { last, is_complete: false });
                 }
                 *budget = budget.saturating_sub(ROW_COST);
                 last = Some(thread);
@@ -282,6 +288,7 @@ impl Indexer {
 
     fn threads(
         &mut self,
+        shard: ShardId,
         view: &ColdTables<'_>,
         threads: Vec<(ThreadId, Pending)>,
         budget: &mut usize,
@@ -294,8 +301,7 @@ impl Indexer {
             }
             // The thread may be encrypted, or the replica may have been destroyed since the event.
             let is_there = pending.only_sends || rows::last_event(view, thread)? >= Some(pending.last);
-            let through = if is_there { self.thread(view, thread, pending, budget)? } else { Some(pending.last) };
-            let Some(through) = through else { continue };
+            let through = if is_there { self.thread(shard, view, thread, pending, budget)? } else { pending.last };
             *has_more |= through < pending.last;
             indexed.push((thread, through));
         }
@@ -303,44 +309,33 @@ impl Indexer {
         Ok(Progress::Threads(indexed))
     }
 
-    /// Indexes a thread's pending events until the budget is spent. Returns the last event that is indexed, or `None`
-    /// if an offloaded block is unavailable.
+    /// Indexes a thread's pending events until the budget is spent. Returns the last event that is indexed.
     fn thread(
         &mut self,
+        shard: ShardId,
         view: &ColdTables<'_>,
         thread: ThreadId,
         pending: Pending,
         budget: &mut usize,
-    ) -> Result<Option<Seq>, Failure> {
+    ) -> Result<Seq, Failure> {
+        let blocks = self.blocks.clone();
         let index = self.index()?;
         let after = match pending.after {
             Some(after) => after,
             None => index.snapshot().indexed_through(thread)?,
         };
-        if after >= pending.last {
-            return Ok(Some(pending.last));
+        let mut is_incomplete =
+            !pending.only_sends && documents::retry_deferred(index, (view, &blocks), (thread, pending.last), budget)?;
+        let mut through = pending.last;
+        if after < pending.last {
+            let range = SeqRange { first: after.next(), last: pending.last };
+            let changes = rows::changes(view, thread, range, pending.only_sends, budget)?;
+            documents::apply(index, thread, &changes, pending.only_sends)?;
+            is_incomplete |= !changes.unavailable.is_empty();
+            through = changes.through;
         }
-        let range = SeqRange { first: after.next(), last: pending.last };
-        let mut left = *budget;
-        let changes = rows::changes(view, thread, range, pending.only_sends, &mut left);
-        let Some(changes) = cold::optional(view, changes)? else { return Ok(None) };
-        *budget = left;
-        let mut is_recorded = false;
-        for (seq, change) in changes.messages {
-            if change.replaces {
-                index.remove(thread, seq);
-            }
-            for text in change.texts.iter().filter_map(|text| str::from_utf8(text).ok()) {
-                let (id, sender, has_attachments) = (change.id, &change.sender, change.has_attachments);
-                index.add(&Document { thread, seq, id, sender, has_attachments, text })?;
-                is_recorded = seq == changes.through;
-            }
-        }
-        // If the last event is a send without a document, the message was deleted since, and that event follows.
-        if !is_recorded && !pending.only_sends {
-            index.mark(thread, changes.through)?;
-        }
-        Ok(Some(changes.through))
+        self.deferred.extend(is_incomplete.then_some((shard, thread, through)));
+        Ok(through)
     }
 }
 

@@ -11,6 +11,7 @@
 
 mod answer;
 mod backlog;
+mod documents;
 mod indexer;
 mod reader;
 

@@ -162,7 +162,7 @@ impl Message {
     /// The message that this one replies to. Null if there is none or you cannot see it.
     async fn reply_to(&self, ctx: &Context<'_>) -> Result<Option<Message>, Failure> {
         let Some(Parsed(id)) = self.0.reply_to_msg_id else { return Ok(None) };
-        let quoted = Loaders::of(ctx).rows.load_one(id).await?;
+        let quoted = Loaders::of(ctx).rows.load_one(id).await?.transpose()?;
         let quoted = quoted.filter(|quoted| {
             Run::of(ctx).add_loaded(MessageView::size_hint(quoted));
             Run::of(ctx).add_to_result(0)

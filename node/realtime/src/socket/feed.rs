@@ -217,7 +217,16 @@ impl ThreadFeed {
         }
         let (user, device) = (identity.user.clone(), identity.device.clone());
         let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: BATCH_BYTES };
-        let answer = sessions::resume(node.router(), query, deadline()).await;
+        let answer = sessions::missed(node.router(), query, deadline()).await.and_then(|answer| {
+            // A feed has no stored position, so it could not return to a gap.
+            if answer.gaps.iter().any(|gap| gap.opens.is_some()) {
+                return Err(Refusal::new(
+                    ErrorCode::StorageUnavailable,
+                    "Older messages are unavailable in file storage.",
+                ));
+            }
+            Ok(answer)
+        });
         let missing = || Refusal::new(ErrorCode::Unavailable, "the shard returned no events for the thread");
         match answer.and_then(|answer| answer.threads.into_iter().next().ok_or_else(missing)) {
             Ok(resumed) => {

@@ -394,7 +394,7 @@ mod tests {
             channel: None,
         };
         let threads: Vec<_> = query.threads.iter().map(|from| from.thread).collect();
-        let answer = ResumeAnswer { threads: threads.iter().map(|thread| empty(*thread)).collect() };
+        let answer = ResumeAnswer { threads: threads.iter().map(|thread| empty(*thread)).collect(), gaps: Vec::new() };
         Answered { shard, threads, outcome: Ok(answer) }
     }
 

@@ -4,6 +4,7 @@
 //! Must not know: sockets, frames, or when a failed request is retried.
 
 use crate::actor::idempotency::Origin;
+use futures_util::future::join_all;
 use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
@@ -58,24 +59,45 @@ pub async fn list_device(router: &Router, user: UserId, bearer: Bearer, deadline
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
+pub async fn missed(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
     let ResumeQuery { user, device, threads, last_seen, max_bytes } = query;
     let all = threads.len().max(1);
     let part = |threads: Vec<ResumeFrom>| {
         let max_bytes = (u64::from(max_bytes) * threads.len() as u64).div_ceil(all as u64) as u32;
         ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes }
     };
-    let (mut resumed, mut failure) = (Vec::new(), None);
+    let (mut resumed, mut gaps, mut failure) = (Vec::new(), Vec::new(), None);
     for answer in router.ask_grouped(threads, |from| Slot::of_thread(from.thread), part, deadline).await {
         match answer {
-            Ok(answer) => resumed.extend(answer.threads),
+            Ok(answer) => {
+                resumed.extend(answer.threads);
+                gaps.extend(answer.gaps);
+            }
             Err(refusal) => failure = Some(refusal),
         }
     }
     match failure {
         Some(refusal) if resumed.is_empty() => Err(refusal),
-        _ => Ok(ResumeAnswer { threads: resumed }),
+        _ => Ok(ResumeAnswer { threads: resumed, gaps }),
     }
+}
+
+/// As [`missed`], and records the device's gaps in cold history. The response omits a thread whose gap could not be recorded.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
+    let ResumeAnswer { mut threads, gaps } = missed(router, query, deadline).await?;
+    let updates: Vec<_> = gaps.iter().map(|gap| router.run(CommandHeader::INTERNAL, gap.clone(), deadline)).collect();
+    let results = join_all(updates).await;
+    for (gap, result) in gaps.iter().zip(results) {
+        let Err(refusal) = result else { continue };
+        threads.retain(|resumed| resumed.thread != gap.thread);
+        if threads.is_empty() {
+            return Err(refusal);
+        }
+    }
+    Ok(ResumeAnswer { threads, gaps: Vec::new() })
 }
 
 /// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.

@@ -96,7 +96,7 @@ pub(super) async fn pins(call: Call<'_>) -> Outcome {
     }
     let mut found = Vec::new();
     for answer in join_all(reads).await {
-        found.extend(MessageQuery::readable(answer)?);
+        found.extend(MessageQuery::available(answer)?);
     }
     let authors = Authors::load(call.actor(), call.app(), &found, &call.caller.base_url).await?;
     let items = pinned.iter().filter_map(|pin| {

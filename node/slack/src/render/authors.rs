@@ -58,7 +58,7 @@ async fn read_roots(actor: Actor<'_>, page: &[Message]) -> Result<BTreeMap<Messa
     for some in wanted.chunks(READS_MAX) {
         let reads: Vec<_> = some.iter().map(|id| messages::one(actor, *id)).collect();
         for result in join_all(reads).await {
-            roots.extend(MessageQuery::readable(result)?.map(|root| (root.id, root)));
+            roots.extend(MessageQuery::available(result)?.map(|root| (root.id, root)));
         }
     }
     Ok(roots)

@@ -6,15 +6,15 @@
 //! a user whom the viewer blocks is returned.
 
 use super::{directory, missing};
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
-use crate::messages::rows::message::{self, MessageKey};
+use crate::messages::rows::message;
 use crate::messages::{disappear, own_deletions};
 use crate::threads::rows::member::SeqRange;
 use crate::threads::rows::thread::ThreadKey;
-use bytes::Bytes;
 use messenger_proto::channel::{ChannelPreview, ChannelPreviewQuery, ChannelVisibility};
 use messenger_proto::ids::{Millis, Seq, UserId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
@@ -45,22 +45,31 @@ impl Lookup for ChannelPreviewQuery {
 
 fn newest(tables: &dyn Tables, query: &ChannelPreviewQuery) -> Result<Vec<Message>, TableError> {
     let limit = query.limit.min(PAGE_MAX) as usize;
-    let (mut messages, mut examined, mut bytes) = (Vec::new(), 0, 0);
+    let (mut messages, mut examined, mut bytes, mut unloaded) = (Vec::new(), 0, 0, 0);
     if limit == 0 {
         return Ok(messages);
     }
     let is_shown = |user: &UserId| query.blocked.binary_search(user).is_err();
-    message::newest_first(tables, query.thread, SeqRange { first: Seq(1), last: Seq(u64::MAX) }, |key, row| {
-        let mut message = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?.into_message(key);
-        if is_shown(&message.sender) && !own_deletions::contains(tables, query.thread, &query.viewer, key.seq)? {
-            message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));
-            message.reactions.retain(|reaction| !reaction.by.is_empty());
-            bytes += weight::BASE + weight::of_message(&message);
-            messages.push(message);
-        }
-        examined += 1;
-        let is_full = messages.len() == limit || bytes >= PAGE_BYTES_MAX || examined == EXAMINED_MAX;
-        Ok(if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
-    })?;
+    message::newest_first(
+        &Outlines(tables),
+        query.thread,
+        SeqRange { first: Seq(1), last: Seq(u64::MAX) },
+        |key, row| {
+            let row = cold::optional(tables, cold::full_row(tables, key, row))?;
+            unloaded += usize::from(row.is_none() && tables.awaits_blocks());
+            if let Some(mut message) = row.map(|row| row.into_message(key))
+                && is_shown(&message.sender)
+                && !own_deletions::contains(tables, query.thread, &query.viewer, key.seq)?
+            {
+                message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));
+                message.reactions.retain(|reaction| !reaction.by.is_empty());
+                bytes += weight::BASE + weight::of_message(&message);
+                messages.push(message);
+            }
+            examined += 1;
+            let is_full = messages.len() + unloaded == limit || bytes >= PAGE_BYTES_MAX || examined == EXAMINED_MAX;
+            Ok(if is_full { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        },
+    )?;
     Ok(messages)
 }

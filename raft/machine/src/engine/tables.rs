@@ -90,6 +90,12 @@ pub trait Tables {
     fn skip_missed_block(&self) -> bool {
         false
     }
+
+    /// Whether the query has missed a block that will be fetched. The query is then repeated, so the rest of this attempt only
+    /// needs to find the other blocks of its page.
+    fn awaits_blocks(&self) -> bool {
+        false
+    }
 }
 
 /// Rows in memory.

@@ -86,6 +86,19 @@ pub(crate) fn advance(
     Ok(())
 }
 
+/// Moves a device back, so that it receives the events after `to` again.
+pub(crate) fn rewind(step: &mut Step<'_>, key: &PositionKey, to: Position) -> Result<(), TableError> {
+    let Some(mut head) = step.get(&HeadKey { thread: key.thread })? else { return Ok(()) };
+    let mut marks = watermarks::get(&step.rows, (key.thread, &head), &key.user)?;
+    let Some(old) = find(&step.rows, &marks, key)? else { return Ok(()) };
+    let position = Position { seq: to.seq.min(old.seq), rev: to.rev.min(old.rev) };
+    if marks.position.take_if(|held| held.device == key.device).is_some() {
+        watermarks::update(step, (key.thread, &mut head), &key.user, marks);
+    }
+    step.put(key, &PositionRow { position });
+    Ok(())
+}
+
 /// Erases the position in the watermark of a deleted user. The caller erases the separate rows.
 pub(crate) fn erase_held(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), TableError> {
     let mut head = rows::expect(&step.rows, &HeadKey { thread })?;

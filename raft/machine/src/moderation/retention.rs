@@ -170,7 +170,7 @@ impl Rule for EraseOldMessages {
             let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
-            erase(step, &messages)?;
+            crate::cold::paced(step, thread, command.id, |step| erase(step, &messages))?;
             let current = step.get(&ThreadRetentionKey { thread })?.map(|row| row.run);
             if let Some(own) = own.filter(|_| self.run.is_some() && self.run == current) {
                 let first = kept.first().map_or(after(now, u64::from(own) * 1_000), |(_, meta)| due_at(meta, own));

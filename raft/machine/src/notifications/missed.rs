@@ -164,7 +164,11 @@ impl Lookup for MissedQuery {
         };
         for seq in window.missed_by(&member, &self.notifications, now)? {
             let key = MessageKey { thread: self.thread, seq };
-            let row = rows::expect(tables, &key)?;
+            // An unavailable message is counted, but not quoted.
+            let Some(row) = crate::cold::optional(tables, rows::expect(tables, &key))? else {
+                missed.count += 1;
+                continue;
+            };
             if row.expires_at.is_some_and(|expiry| expiry <= now) {
                 continue;
             }

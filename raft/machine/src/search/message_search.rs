@@ -5,6 +5,7 @@
 //! Invariants: changes nothing. Every change to the text of a message has an event number in its thread, so an index that is
 //! current up to one event is brought up to date by [`changes`] alone. [`ViewerAccess`] applies the same rules as history.
 
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rows::of_message::of_message;
@@ -32,8 +33,8 @@ use messenger_proto::model::Message;
 use messenger_proto::polls::Poll;
 use messenger_proto::slot::Slot;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 
 /// The number of bytes that reading a row counts for, in addition to its text.
@@ -147,6 +148,8 @@ pub struct Change {
 pub struct Changes {
     /// The messages, by their sequence numbers.
     pub messages: BTreeMap<Seq, Change>,
+    /// The messages that are omitted, because their blocks are unavailable.
+    pub unavailable: BTreeSet<Seq>,
     /// The last event that is covered.
     pub through: Seq,
 }
@@ -163,7 +166,7 @@ pub fn changes(
     only_sends: bool,
     budget: &mut usize,
 ) -> Result<Changes, TableError> {
-    let (mut messages, mut through) = (BTreeMap::new(), range.last);
+    let (mut messages, mut unavailable, mut through) = (BTreeMap::new(), BTreeSet::new(), range.last);
     // Each of the two scans can use half of the budget, so that neither keeps the other from advancing.
     let reserved = if only_sends { 0 } else { *budget / 2 };
     let mut spend = |seq: Seq, cost: usize, floor: usize, through: &mut Seq| {
@@ -174,8 +177,12 @@ pub fn changes(
         *through = seq;
         ControlFlow::Break(())
     };
-    let mut sent = |key: MessageKey, row: Bytes| {
-        let change = change(tables, key, rows::decode::<MessageKey>(row)?, false)?;
+    let mut sent = |key: MessageKey, row: &[u8]| {
+        let Some(row) = cold::optional(tables, cold::full_row(tables, key, row))? else {
+            unavailable.insert(key.seq);
+            return Ok(spend(key.seq, ROW_COST, reserved, &mut through));
+        };
+        let change = change(tables, key, row, false)?;
         let cost = change.cost();
         messages.insert(key.seq, change);
         Ok(spend(key.seq, cost, reserved, &mut through))
@@ -183,10 +190,10 @@ pub fn changes(
     if range.first == range.last {
         // A single lookup is much cheaper than a scan.
         let key = MessageKey { thread, seq: range.first };
-        tables.get(&key.encode())?.map(|row| sent(key, row)).transpose()?;
+        tables.get_outline(&key.encode())?.map(|row| sent(key, &row)).transpose()?;
     } else {
         let keys = message::messages(thread, range);
-        rows::scan(tables, &keys, Direction::Forward, |key, row| sent(key, Bytes::copy_from_slice(row)))?;
+        rows::scan(&Outlines(tables), &keys, Direction::Forward, sent)?;
     }
     if !only_sends {
         let keys = KeyWriter::of::<EventKey>().thread(thread).numbers(range.first, through);
@@ -196,16 +203,29 @@ pub fn changes(
                 match messages.entry(seq) {
                     Entry::Occupied(known) => known.into_mut().replaces = true,
                     Entry::Vacant(vacant) => {
-                        let key = MessageKey { thread, seq };
-                        cost = vacant.insert(change(tables, key, rows::expect(tables, &key)?, true)?).cost();
+                        if let Some(change) = cold::optional(tables, current(tables, thread, seq))? {
+                            cost = vacant.insert(change).cost();
+                        } else {
+                            unavailable.insert(seq);
+                        }
                     }
                 }
             }
             Ok(spend(event.seq, cost, 0, &mut through))
         })?;
         messages.retain(|seq, _| *seq <= through);
+        unavailable.retain(|seq| *seq <= through);
     }
-    Ok(Changes { messages, through })
+    Ok(Changes { messages, unavailable, through })
+}
+
+/// The current state of a message, which replaces any indexed one.
+///
+/// # Errors
+/// [`TableError`] when storage fails, or the row is missing or unavailable.
+pub fn current(tables: &dyn Tables, thread: ThreadId, seq: Seq) -> Result<Change, TableError> {
+    let key = MessageKey { thread, seq };
+    change(tables, key, rows::expect(tables, &key)?, true)
 }
 
 /// The message whose text an event replaced, removed or restored.
@@ -220,7 +240,9 @@ pub fn rewritten(event: &ThreadEventBody) -> Option<Seq> {
 }
 
 impl Change {
-    fn cost(&self) -> usize {
+    /// The bytes that reading the message counts for.
+    #[must_use]
+    pub fn cost(&self) -> usize {
         ROW_COST + self.texts.iter().map(Bytes::len).sum::<usize>()
     }
 }

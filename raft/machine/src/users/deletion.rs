@@ -194,14 +194,14 @@ pub(crate) fn index_membership(step: &mut Step<'_>, op: &IndexMembership, comman
 }
 
 impl Rule for EraseMember {
-    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (thread, user) = (self.thread, self.user.clone());
         let key = MemberKey { thread, user };
         let Some(member) = step.get(&key)? else {
             // The author of an imported message need not be a member.
             let erases = self.messages == LeftMessages::Erase && step.has(Feature::Imports);
             let mut more = crate::messages::replies::erase_member(step, thread, &self.user)?;
-            more |= erases && erase_messages(step, &key)?;
+            more |= erases && cold::paced(step, thread, command.id, |step| erase_messages(step, &key))?;
             return Ok(answer(ReplyBody::MemberErased(MemberErased { more }), None));
         };
         if member.present() {
@@ -213,13 +213,14 @@ impl Rule for EraseMember {
         crate::messages::positions::erase_held(step, thread, &self.user)?;
         let positions = KeyWriter::of::<PositionKey>().thread(thread).user(&self.user).range();
         let [mentions, reactions] = [Feed::Mentions, Feed::Reactions].map(|feed| feed(self.user.clone()).range(thread));
-        let mut more = erase(step, vec![positions, mentions, reactions], ROWS_MAX)?;
+        let gaps = KeyWriter::of::<rows::cold_gap::ColdGapKey>().thread(thread).user(&self.user).range();
+        let mut more = erase(step, vec![positions, gaps, mentions, reactions], ROWS_MAX)?;
         more |= crate::messages::replies::erase_member(step, thread, &self.user)?;
         more |= crate::messages::own_deletions::erase_member(step, thread, &self.user)?;
         more |= crate::messages::polls::erase_member(step, thread, &self.user)?;
         if self.messages == LeftMessages::Erase {
             forget_picture(step, thread, &self.user)?;
-            more |= erase_messages(step, &key)?;
+            more |= cold::paced(step, thread, command.id, |step| erase_messages(step, &key))?;
         }
         tell(step, &self.user);
         Ok(answer(ReplyBody::MemberErased(MemberErased { more }), None))

@@ -164,3 +164,22 @@ fn a_removed_word_leaves_the_files_after_the_period_or_a_restart() {
         assert_eq!(found(&index, "kept"), [300, 2, 1]);
     }
 }
+
+#[test]
+fn a_placeholder_survives_a_restart_until_its_message_is_replaced() {
+    let root = tempfile::tempdir().unwrap();
+    let directory = root.path().join("search");
+    let mut index = open(&directory);
+    for seq in [2, 5] {
+        index.defer(THREADS[0], Seq(seq)).unwrap();
+    }
+    index.commit().unwrap();
+    drop(index);
+    let mut index = open(&directory);
+    let first = |index: &Index| THREADS.map(|thread| index.snapshot().next_deferred(thread, Seq(0)).unwrap());
+    assert_eq!(first(&index), [Some(Seq(2)), None, None]);
+    index.remove(THREADS[0], Seq(2));
+    index.commit().unwrap();
+    assert_eq!(first(&index), [Some(Seq(5)), None, None]);
+    assert_eq!(index.snapshot().indexed_through(THREADS[0]).unwrap(), Seq(5));
+}

@@ -22,8 +22,8 @@ use crate::store::GroupReader;
 use attempts::{Attempt, Attempts};
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use messenger_machine::cold::{self, ColdReads, ColdTables};
-use messenger_machine::tables::TableError;
+use messenger_machine::cold::{ColdReads, ColdTables};
+use messenger_machine::tables::{TableError, Tables};
 use messenger_machine::webhooks::{self, Work};
 use messenger_proto::cold::ColdBlock;
 use messenger_proto::delivery::{Attempted, BATCH_MAX, DeliveryId, DeliveryStatus, SettleDeliveries, SweepDeliveries};
@@ -185,11 +185,20 @@ impl Deliveries<'_> {
             let source = |block: &ColdBlock| blocks.get(block).or_else(|| blocks.fetch_blocking(block));
             let reads = ColdReads::new(&source);
             let tables = ColdTables::open(&view, &reads)?;
-            let parcels = webhooks::due_parcels(&tables, &webhook, limit, now);
-            let Some(parcels) = cold::optional(&tables, parcels)? else { return Ok(None) };
-            Ok::<_, TableError>(Some((Arc::new(webhook), parcels, webhooks::pending(&view, id)?)))
+            let parcels = webhooks::due_parcels(&tables, &webhook, limit, now)?;
+            Ok::<_, TableError>(Some((
+                Arc::new(webhook),
+                parcels,
+                webhooks::pending(&view, id)?,
+                tables.awaits_blocks(),
+            )))
         });
-        let Some((webhook, parcels, waiting)) = read.await.unwrap_or(Ok(None))? else { return none(PAUSE_FAILED) };
+        let Some((webhook, parcels, waiting, lacks_blocks)) = read.await.unwrap_or(Ok(None))? else {
+            return none(PAUSE_FAILED);
+        };
+        if parcels.is_empty() && lacks_blocks {
+            return none(PAUSE_FAILED);
+        }
         let has_more = parcels.len() == limit || parcels.len() < waiting;
         let idle = || parcels.iter().map(|parcel| &parcel.delivery).filter(|it| !in_flight.contains(&it.id));
         let new = || idle().filter(|it| it.status == DeliveryStatus::Pending);

@@ -4,7 +4,7 @@
 //! Must not know: what a query means.
 
 use super::{ANSWER_TAKES, Replica, overloaded};
-use crate::cold::{NextStep, QueryFetches};
+use crate::cold::{FailedBlocks, NextStep, QueryFetches};
 use crate::group::reads::Readable;
 use crate::search::{IndexReader, Waiting};
 use messenger_machine::cold::ColdReads;
@@ -52,8 +52,9 @@ impl Replica {
         loop {
             progress.mark_unchanged();
             let (replica, copy, earlier) = (self.clone(), query.clone(), waiting.take());
+            let failed = fetches.as_ref().map(|fetches| fetches.failed.clone()).unwrap_or_default();
             // Rows that are not in memory take the disk's time, and a page of them many times that.
-            let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, limit)).await {
+            let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, &failed, limit)).await {
                 // The rows may have been destroyed during the read.
                 Ok(Ok(_)) if self.0.has_stopped.load(Ordering::Acquire) => {
                     return ShardOutcome::Redirect(Redirect { leader: None });
@@ -87,7 +88,13 @@ impl Replica {
     }
 
     /// Executes a query once, on a reader thread.
-    fn attempt(&self, query: Query, waiting: Option<Box<Waiting>>, deadline: Instant) -> Result<Attempt, TableError> {
+    fn attempt(
+        &self,
+        query: Query,
+        waiting: Option<Box<Waiting>>,
+        failed: &FailedBlocks,
+        deadline: Instant,
+    ) -> Result<Attempt, TableError> {
         let view = self.0.reader.view();
         let Some(shard) = self.0.group.shard() else {
             return messenger_machine::meta::answer(&view, &query).map(Attempt::Done);
@@ -99,12 +106,14 @@ impl Replica {
         }
         let Some(query) = messenger_machine::answerable(&view, query)? else { return Ok(Attempt::AwaitsOutbox) };
         let source = |block: &ColdBlock| self.0.proposer.blocks.get(block);
-        let reads = ColdReads::new(&source);
+        let has_failed = |block: &ColdBlock| failed.contains(block);
+        let reads = ColdReads::new(&source).excluding(&has_failed);
         let mut index =
             IndexReader { search: &self.0.search, shard, rows: &self.0.reader, reads: &reads, deadline, waiting };
         let result = messenger_machine::answer_with(&view, &reads, &mut index, &query, self.0.clock.agreed())?;
         let (waiting, missed) = (index.waiting, reads.into_missed());
         let attempt = match result {
+            Some(Err(Refusal { cold: Some(_), .. })) => Some(Attempt::AwaitsBlocks(missed, None)),
             Some(result) if missed.is_empty() => Some(Attempt::Done(result)),
             Some(result) => Some(Attempt::AwaitsBlocks(missed, result.ok().map(Box::new))),
             None => waiting.map(Attempt::AwaitsIndex),

@@ -48,10 +48,17 @@ impl Pass {
     /// # Errors
     /// The error of the shard or of file storage.
     pub async fn offload(&self, cursor: OffloadCursor) -> Result<(), Refusal> {
+        // An erasure starts a pass over only its thread. The schedule, which checks for a conflict, is not involved.
+        let only = cursor.thread.filter(|thread| *thread == self.subject);
+        if only.is_some() && self.media.has_history_conflict().await? {
+            return Ok(());
+        }
+        let includes = |thread| only.is_none_or(|only| only == thread);
         let (until, mut next, mut skips_merge) = (Instant::now() + RUN_FOR, Some(cursor), false);
         let (mut pending, mut bytes) = (Vec::new(), 0);
         while let Some(cursor) = next.filter(|_| skips_merge || Instant::now() < until) {
-            let found = self.query(ColdCandidatesQuery { cursor, skips_merge }).await?;
+            let mut found = self.query(ColdCandidatesQuery { cursor, skips_merge }).await?;
+            found.blocks.retain(|block| includes(block.span.thread));
             for block in found.blocks {
                 if bytes + block.content.len() > SEGMENT_BYTES_MAX || pending.len() == SEGMENT_BLOCKS_MAX {
                     self.write_segment(&std::mem::take(&mut pending)).await?;
@@ -60,11 +67,11 @@ impl Pass {
                 bytes += block.content.len();
                 pending.push(block);
             }
-            skips_merge = match found.merge {
+            skips_merge = match found.merge.filter(|block| includes(block.span.thread)) {
                 Some(block) => !self.recall_to_merge(block).await?,
                 None => false,
             };
-            next = found.next;
+            next = found.next.filter(|next| next.thread.is_none_or(includes));
         }
         self.write_segment(&pending).await?;
         match next {
@@ -73,7 +80,7 @@ impl Pass {
         }
     }
 
-    /// Returns false if the block is damaged, which must not stop the pass.
+    /// Returns false if the block is damaged or the leader has no space for it, which must not stop the pass.
     async fn recall_to_merge(&self, block: ColdBlock) -> Result<bool, Refusal> {
         let mut fetched = self.blocks.fetch(&block).await;
         if fetched.is_err() {
@@ -81,7 +88,7 @@ impl Pass {
             fetched = self.blocks.fetch(&block).await;
         }
         let Ok(loaded) = fetched else { return Ok(false) };
-        self.recall(&[BlockContent { span: block.span, content: loaded.content }]).await.map(|()| true)
+        Ok(self.recall(&[BlockContent { span: block.span, content: loaded.content }]).await.is_ok())
     }
 
     pub(super) async fn recall(&self, mut blocks: &[BlockContent]) -> Result<(), Refusal> {

@@ -3,7 +3,7 @@
 //! Owns: creating, snoozing, deleting, listing and firing them.
 //! Must not know: how a push is sent.
 
-use super::{deadline, prune, read_each, target};
+use super::{Page, deadline, prune, read_each, target};
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -14,7 +14,6 @@ use messenger_proto::later::{
     CreateReminder, DeleteReminders, FireReminder, LaterId, Reminder, ReminderPage, ReminderRef, RemindersQuery,
     SnoozeReminder,
 };
-use messenger_proto::model::Message;
 use messenger_proto::query::MessageQuery;
 use messenger_proto::request::{CommandHeader, Replied};
 use messenger_router::Router;
@@ -60,26 +59,16 @@ pub async fn delete(actor: Actor<'_>, id: LaterId) -> Result<(), Refusal> {
 ///
 /// # Errors
 /// `unavailable` before version 9; the refusal of any shard, so that no reminder is silently missing.
-pub async fn list(
-    actor: Actor<'_>,
-    from: Option<LaterId>,
-    limit: u32,
-) -> Result<(Vec<(Reminder, Message)>, Option<LaterId>), Refusal> {
+pub async fn list(actor: Actor<'_>, from: Option<LaterId>, limit: u32) -> Result<Page<Reminder, LaterId>, Refusal> {
     actor.require(Feature::Later)?;
     let user = actor.identity.user.clone();
     let ReminderPage { reminders, next } = actor.ask(RemindersQuery { user: user.clone(), from, limit }).await?;
-    let messages = read_each(actor, reminders.iter().map(|reminder| reminder.message).collect()).await?;
-    let (mut listed, mut unreadable) = (Vec::new(), Vec::new());
-    for (reminder, message) in reminders.into_iter().zip(messages) {
-        match message {
-            Some(message) => listed.push((reminder, message)),
-            None => unreadable.push(reminder.id),
-        }
-    }
+    let (page, unreadable) = read_each(actor, reminders, |reminder| reminder.message, next).await?;
+    let unreadable: Vec<_> = unreadable.iter().map(|reminder| reminder.id).collect();
     if !unreadable.is_empty() {
         prune(actor, DeleteReminders { user, ids: unreadable }).await;
     }
-    Ok((listed, next))
+    Ok(page)
 }
 
 /// Runs the job of a reminder.

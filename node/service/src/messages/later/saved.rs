@@ -3,13 +3,12 @@
 //! Owns: saving, removing and listing them.
 //! Must not know: the quota.
 
-use super::{prune, read_each, target};
+use super::{Page, prune, read_each, target};
 use crate::actor::Actor;
 use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{MessageId, Millis};
+use messenger_proto::ids::MessageId;
 use messenger_proto::later::{Saved, SavedPage, SavedQuery, SetSaved};
-use messenger_proto::model::Message;
 
 /// Saves a message that the actor can read, or removes any message from the saved messages.
 ///
@@ -27,24 +26,15 @@ pub async fn set(actor: Actor<'_>, message: MessageId, present: bool) -> Result<
 ///
 /// # Errors
 /// `unavailable` before version 9; the refusal of any shard, so that no message is silently missing.
-pub async fn list(
-    actor: Actor<'_>,
-    before: Option<Saved>,
-    limit: u32,
-) -> Result<(Vec<(Millis, Message)>, Option<Saved>), Refusal> {
+pub async fn list(actor: Actor<'_>, before: Option<Saved>, limit: u32) -> Result<Page<Saved, Saved>, Refusal> {
     actor.require(Feature::Later)?;
     let user = actor.identity.user.clone();
     let SavedPage { saved, more } = actor.ask(SavedQuery { user: user.clone(), before, limit }).await?;
-    let messages = read_each(actor, saved.iter().map(|saved| saved.message).collect()).await?;
-    let (mut listed, mut unreadable) = (Vec::new(), Vec::new());
-    for (saved, message) in saved.iter().zip(messages) {
-        match message {
-            Some(message) => listed.push((saved.at, message)),
-            None => unreadable.push(saved.message),
-        }
-    }
+    let next = saved.last().copied().filter(|_| more);
+    let (page, unreadable) = read_each(actor, saved, |saved| saved.message, next).await?;
+    let unreadable: Vec<_> = unreadable.iter().map(|saved| saved.message).collect();
     if !unreadable.is_empty() {
         prune(actor, SetSaved { user, messages: unreadable, present: false }).await;
     }
-    Ok((listed, saved.last().copied().filter(|_| more)))
+    Ok(page)
 }

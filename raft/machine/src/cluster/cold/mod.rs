@@ -13,18 +13,23 @@
 mod candidates;
 pub mod codec;
 mod discard;
+pub(crate) mod gaps;
 mod numbers;
 mod offload;
 mod outline;
+mod pacing;
+mod reads;
 mod schedule;
 mod segments;
 mod tables;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub(crate) use outline::{Outlines, expect_meta, full_row, is_outline, meta_at};
+pub(crate) use outline::{Outlines, expect_meta, full_bytes, full_row, is_outline, meta_at};
+pub(crate) use pacing::paced;
+pub use reads::{BlockSource, ColdReads, optional};
 pub use segments::readable_blocks_after;
-pub use tables::{BlockSource, ColdReads, ColdTables, optional};
+pub use tables::ColdTables;
 
 use crate::engine::rows::envelopes::EnvelopesKey;
 use crate::engine::rows::key::{Key, KeyRange};

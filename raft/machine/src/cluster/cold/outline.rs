@@ -55,7 +55,15 @@ pub(crate) fn is_outline(row: &[u8]) -> bool {
 
 /// The whole row of a message that was read through [`Outlines`].
 pub(crate) fn full_row(tables: &dyn Tables, key: MessageKey, row: &[u8]) -> Result<MessageRow, TableError> {
-    if is_outline(row) { rows::expect(tables, &key) } else { rows::decode::<MessageKey>(Bytes::copy_from_slice(row)) }
+    rows::decode::<MessageKey>(full_bytes(tables, key, row)?)
+}
+
+/// As [`full_row`], without decoding it.
+pub(crate) fn full_bytes(tables: &dyn Tables, key: MessageKey, row: &[u8]) -> Result<Bytes, TableError> {
+    if !is_outline(row) {
+        return Ok(Bytes::copy_from_slice(row));
+    }
+    tables.get(key.encode_inline().as_bytes())?.ok_or_else(|| TableError("a message row is missing".into()))
 }
 
 /// The values from which the next entry differs.

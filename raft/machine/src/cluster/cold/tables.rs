@@ -1,12 +1,12 @@
 //! Row access that includes offloaded rows.
 //!
-//! Owns: merging blocks into lookups and scans, and recording the blocks that a request lacked.
+//! Owns: merging blocks into lookups and scans.
 //! Must not know: what a request does with the rows, or how a block is fetched.
 //! Invariants: a read returns what it would return if nothing were offloaded, or else it fails and records a block. A scan needs a
 //! block only when it reaches it.
 
 use super::codec::BlockRows;
-use super::{FAMILIES, MESSAGE_PREFIX, THREAD_PREFIX, keys_of, message_of, numbers, outline, retagged};
+use super::{ColdReads, FAMILIES, MESSAGE_PREFIX, THREAD_PREFIX, keys_of, message_of, numbers, outline, retagged};
 use crate::engine::rows;
 use crate::engine::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::engine::rows::cold_block::{ColdBlockKey, ColdBlockRow};
@@ -18,77 +18,12 @@ use crate::engine::rows::shard::ShardKey;
 use crate::engine::tables::{Decoder, Direction, Found, TableError, Tables, Visit, Writes, scan_over};
 use bytes::Bytes;
 use messenger_proto::cold::ColdBlock;
-use messenger_proto::error::Refusal;
 use messenger_proto::ids::Seq;
 use messenger_proto::restore::Row;
 use messenger_proto::wire::Wire;
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::ops::ControlFlow;
 use std::rc::Rc;
-
-/// The maximum number of blocks that one attempt at a request records.
-const MISSED_MAX: usize = 32;
-
-/// Returns the rows of a block, if they are available.
-pub type BlockSource<'a> = &'a dyn Fn(&ColdBlock) -> Option<BlockRows>;
-
-/// The block reads of one attempt at a request. By default, no block is available.
-#[derive(Default)]
-pub struct ColdReads<'a> {
-    source: Option<BlockSource<'a>>,
-    missed: RefCell<Vec<ColdBlock>>,
-    /// The block of a failed read that the request has not declared [`optional`].
-    required: Cell<Option<ColdBlock>>,
-}
-
-impl<'a> ColdReads<'a> {
-    /// Reads blocks from `source`.
-    #[must_use]
-    pub fn new(source: BlockSource<'a>) -> Self {
-        Self { source: Some(source), ..Self::default() }
-    }
-
-    /// The blocks that were not available. If there are any, the request's result is a refusal or is incomplete.
-    #[must_use]
-    pub fn into_missed(self) -> Vec<ColdBlock> {
-        self.missed.into_inner()
-    }
-
-    /// The refusal of a query that lacked a required block.
-    pub(crate) fn refusal_of_query(&self) -> Option<Refusal> {
-        self.required.get().map(|block| Refusal::awaits_cold(Some(block)))
-    }
-
-    /// The refusal of a command that lacked any block.
-    pub(crate) fn refusal_of_command(&self) -> Option<Refusal> {
-        self.missed.borrow().first().map(|block| Refusal::awaits_cold(Some(*block)))
-    }
-
-    fn rows(&self, block: &ColdBlock) -> Result<BlockRows, TableError> {
-        self.source.and_then(|source| source(block)).ok_or_else(|| self.miss(block))
-    }
-
-    fn miss(&self, block: &ColdBlock) -> TableError {
-        let mut missed = self.missed.borrow_mut();
-        if missed.len() < MISSED_MAX && !missed.contains(block) {
-            missed.push(*block);
-        }
-        self.required.set(Some(*block));
-        TableError(format!("a block of segment {} is not loaded", block.location.segment))
-    }
-}
-
-/// Converts a read that lacked a block to `None`, so that a query can continue. The replica then fetches all such blocks
-/// concurrently and repeats the query. It uses the incomplete result only if that fails.
-///
-/// # Errors
-/// Any other error of the read.
-pub fn optional<T>(tables: &dyn Tables, read: Result<T, TableError>) -> Result<Option<T>, TableError> {
-    match read {
-        Err(_) if tables.skip_missed_block() => Ok(None),
-        read => read.map(Some),
-    }
-}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Detail {
@@ -164,6 +99,12 @@ impl<'a> ColdTables<'a> {
     /// As [`Self::open`], for a caller that has read the shard's row.
     pub(crate) fn new(base: &'a dyn Tables, reads: &'a ColdReads<'a>) -> Self {
         Self { base, reads, has_cold: true, latest: RefCell::new(None) }
+    }
+
+    /// As [`Tables::skip_missed_block`], and returns the block.
+    #[must_use]
+    pub fn take_missed_block(&self) -> Option<ColdBlock> {
+        self.reads.take_required()
     }
 
     /// Fails like a read if a command wrote or deleted a row of an offloaded message without reading it.
@@ -376,6 +317,10 @@ impl Tables for ColdTables<'_> {
     }
 
     fn skip_missed_block(&self) -> bool {
-        self.reads.required.take().is_some()
+        self.take_missed_block().is_some()
+    }
+
+    fn awaits_blocks(&self) -> bool {
+        self.reads.awaits_blocks()
     }
 }

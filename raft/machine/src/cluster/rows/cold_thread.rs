@@ -20,5 +20,9 @@ messenger_proto::wire_struct! {
         1 => through: Seq,
         /// When a command last needed a block.
         2 => recalled_at: Millis,
+        /// The blocks that commands have recalled since an erasure last started a pass.
+        3 [PacedErasure] => recalled: u32,
+        /// When that pass was started.
+        4 [PacedErasure] => pass_started_at: Option<Millis>,
     }
 }

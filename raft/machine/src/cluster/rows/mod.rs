@@ -9,6 +9,7 @@ pub mod cluster_shard;
 pub mod cluster_split;
 pub mod cold_block;
 pub mod cold_count;
+pub mod cold_gap;
 pub mod cold_numbers;
 pub mod cold_policy;
 pub mod cold_reference;

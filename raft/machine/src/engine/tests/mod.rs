@@ -207,7 +207,7 @@ impl Shard {
 
     pub(crate) fn resume(&self, query: ResumeQuery) -> Vec<ResumedThread> {
         match self.ask(&Query::Resume(query)).unwrap() {
-            Answer::Resume(ResumeAnswer { threads }) => threads,
+            Answer::Resume(ResumeAnswer { threads, .. }) => threads,
             other => panic!("{other:?}"),
         }
     }

@@ -140,8 +140,17 @@ pub fn due_parcels(
         due.insert((2 * index).min(due.len()), pending);
     }
     let (mut batch, mut bytes) = (Vec::new(), 0);
+    let mut stalled = Vec::new();
     for delivery in due {
-        let parcel = parcels::of(tables, webhook, delivery, now)?;
+        // A delivery whose message is unavailable stays queued. A Slack app receives the events of a thread in order.
+        let thread = delivery.event.thread;
+        if webhook.slack.is_some() && stalled.contains(&thread) {
+            continue;
+        }
+        let Some(parcel) = crate::cold::optional(tables, parcels::of(tables, webhook, delivery, now))? else {
+            stalled.push(thread);
+            continue;
+        };
         bytes += parcel.message.as_ref().map_or(0, of_message) + parcel.thread.as_ref().map_or(0, of_thread);
         batch.push(parcel);
         if bytes > BATCH_BYTES {

@@ -9,7 +9,7 @@
 
 use super::super::rows::event::{EventKey, EventRow};
 use super::super::rows::message::{self, MessageKey};
-use super::history::Page;
+use super::history::{Page, end_before};
 use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
@@ -40,14 +40,27 @@ pub(crate) fn changed(view: &View<'_>, device: &DeviceId, after: Seq, limit: usi
     if let Some(known_to) = known_to {
         places.retain(|place, _| *place <= known_to);
     }
-    let mut messages = Vec::new();
-    for (_, seq) in places.iter().take(limit) {
-        let key = MessageKey { thread: view.id, seq: *seq };
-        messages.push(view.message(Some(device), key, rows::expect(view.tables, &key)?)?);
-    }
     let full = places.keys().nth(limit.saturating_sub(1)).filter(|_| places.len() > limit);
-    let next = full.copied().or(known_to);
-    Ok(Page { messages, places: places.into_keys().take(limit).collect(), next })
+    let mut page = Page { messages: Vec::new(), places: Vec::new(), next: full.copied().or(known_to) };
+    // A client that fills a gap reads no frames meanwhile. If the gap is recorded, it receives the omitted messages later.
+    let gap = cold::gaps::find(view.tables, view.id, view.visibility.viewer(), device)?;
+    let (may_omit, mut unavailable) = (gap.is_some_and(|gap| gap.from.seq <= after), None);
+    for (place, seq) in places.into_iter().take(limit) {
+        let key = MessageKey { thread: view.id, seq };
+        // The rows after an unavailable one are still read, so that their blocks are fetched concurrently.
+        match cold::optional(view.tables, rows::expect(view.tables, &key))? {
+            Some(row) if unavailable.is_none() => {
+                page.messages.push(view.message(Some(device), key, row)?);
+                page.places.push(place);
+            }
+            None if !may_omit => unavailable = unavailable.or(Some(key)),
+            _ => {}
+        }
+    }
+    if let Some(key) = unavailable {
+        page.next = Some(end_before(view, key, page.places.last().copied(), after)?);
+    }
+    Ok(page)
 }
 
 /// What a scan found: the places of changes, each with its message.

@@ -10,6 +10,7 @@ use super::super::rows::message::{self, MessageKey};
 use super::super::rows::message_id::MessageIdKey;
 use super::super::rows::reply::ReplyKey;
 use super::{changed, locate, receipts};
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rule::Lookup;
@@ -18,7 +19,6 @@ use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::disappear;
 use crate::threads::membership::is_arriving;
 use crate::threads::view::View;
-use bytes::Bytes;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
@@ -151,6 +151,17 @@ fn place(view: &View<'_>, id: MessageId, below: MessageId) -> Result<Seq, Stop> 
 /// Messages that a page steps over since they are hidden or filtered out; with more, it is short.
 const HIDDEN_MAX: usize = 2_000;
 
+/// The cursor of a page that ends before an unavailable message. A page that has not advanced from its `start` fails instead, unless
+/// the block has just been loaded.
+pub(super) fn end_before(
+    view: &View<'_>,
+    unavailable: MessageKey,
+    reached: Option<Seq>,
+    start: Seq,
+) -> Result<Seq, TableError> {
+    reached.map_or_else(|| rows::expect(view.tables, &unavailable).map(|_| start), Ok)
+}
+
 /// Up to `limit` visible messages of a window, and where to go on if there may be more.
 fn page(
     view: &View<'_>,
@@ -163,10 +174,24 @@ fn page(
         ranges.reverse();
     }
     let (mut messages, mut hidden, mut next) = (Vec::new(), 0, None);
-    let mut visited = None;
+    let (mut visited, mut unavailable, mut ahead) = (None, None, 0);
+    let outlines = Outlines(view.tables);
     for range in ranges {
-        let mut visit = |key: MessageKey, row: &[u8]| -> Result<ControlFlow<()>, TableError> {
-            let row = rows::decode::<MessageKey>(Bytes::copy_from_slice(row))?;
+        let mut visit = |key: MessageKey, outline: &[u8]| -> Result<ControlFlow<()>, TableError> {
+            let row = cold::optional(view.tables, cold::full_row(view.tables, key, outline))?;
+            let Some(row) = row.filter(|_| unavailable.is_none()) else {
+                // The page ends here, but the scan continues, so that all of its blocks are fetched concurrently.
+                unavailable.get_or_insert(key);
+                let meta = message::meta_of(outline)?;
+                let may_be_filtered = filter.with_attachments || (filter.without_replies && meta.root().is_some());
+                if may_be_filtered || view.visibility.hides(view.tables, &meta.sender, key.seq)? {
+                    hidden += 1;
+                } else {
+                    ahead += 1;
+                }
+                let needs_more = view.tables.awaits_blocks() && messages.len() + ahead <= limit && hidden < HIDDEN_MAX;
+                return Ok(if needs_more { ControlFlow::Continue(()) } else { ControlFlow::Break(()) });
+            };
             let is_broadcast = row.extras.as_ref().is_some_and(|extras| extras.broadcast);
             let is_filtered_out = (filter.without_replies && row.meta.root().is_some() && !is_broadcast)
                 || (filter.with_attachments && row.attachments.is_empty());
@@ -181,24 +206,23 @@ fn page(
             visited = Some(key.seq);
             Ok(if next.is_none() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
         };
-        let scanned = if let Some(root) = root {
+        if let Some(root) = root {
             let replies = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
             rows::scan::<ReplyKey>(view.tables, &replies, window.direction, |ReplyKey { thread, seq, .. }, _| {
                 let key = MessageKey { thread, seq };
-                let row = view.tables.get(&key.encode())?.ok_or_else(|| TableError("a reply is missing".into()))?;
+                let row = outlines.get(&key.encode())?.ok_or_else(|| TableError("a reply is missing".into()))?;
                 visit(key, &row)
-            })
+            })?;
         } else {
-            rows::scan::<MessageKey>(view.tables, &message::messages(view.id, range), window.direction, visit)
-        };
-        match scanned {
-            // Without file storage, the page ends before the offloaded messages, and the next page reports the error.
-            Err(_) if visited.is_some() && view.tables.skip_missed_block() => next = visited,
-            scanned => scanned?,
+            rows::scan::<MessageKey>(&outlines, &message::messages(view.id, range), window.direction, visit)?;
         }
         if next.is_some() {
             break;
         }
+    }
+    if let Some(key) = unavailable {
+        let start = if window.direction == Direction::Forward { window.after } else { window.up_to.next() };
+        next = Some(end_before(view, key, visited, start)?);
     }
     let places = messages.iter().map(|message| message.seq).collect();
     Ok(Page { messages, places, next })

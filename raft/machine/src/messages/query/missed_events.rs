@@ -10,6 +10,7 @@ use super::super::rows::event::{EventKey, EventRow};
 use super::super::rows::message::{self, MessageKey, MessageRow};
 use super::super::{disappear, link_previews, polls};
 use super::resume::{Budget, Missed};
+use crate::cold::{self, Outlines, gaps};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::tables::{Direction, TableError};
@@ -17,7 +18,7 @@ use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
 use bytes::Bytes;
 use messenger_proto::event::{Created, Edited, ParticipantAdded, ThreadEvent, ThreadEventBody};
-use messenger_proto::ids::Seq;
+use messenger_proto::ids::{Position, Rev, Seq};
 use messenger_proto::link_previews::CurrentPreviews;
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::weight;
@@ -26,8 +27,31 @@ use std::ops::ControlFlow;
 /// What an event takes beyond its row, about.
 pub(crate) const EVENT_OVERHEAD: usize = 64;
 
-/// An event and about how much it takes.
-pub(crate) type Sized = (ThreadEvent, usize);
+/// The assumed size of an event whose block has not been fetched yet, which limits the blocks that one response requests.
+const UNLOADED_BYTES: usize = 256;
+
+/// An event that a device has missed.
+#[allow(clippy::large_enum_variant, reason = "nearly every item is an event")]
+pub(crate) enum Item {
+    Event(ThreadEvent),
+    /// The event needs a message whose block is unavailable.
+    Unavailable {
+        at: Position,
+        message: Seq,
+    },
+}
+
+impl Item {
+    pub(crate) fn rev(&self) -> Rev {
+        match self {
+            Self::Event(event) => event.rev,
+            Self::Unavailable { at, .. } => at.rev,
+        }
+    }
+}
+
+/// An item and its approximate size in bytes.
+pub(crate) type Sized = (Item, usize);
 
 /// Messages, then other events, of each until they take more than the budget; and whether that was all.
 pub(crate) fn collect(
@@ -45,17 +69,17 @@ fn scan<K: Key>(
     missed: &Missed<'_>,
     ranges: &[SeqRange],
     budget: &Budget,
-    event: impl Fn(K, Bytes) -> Result<Option<Sized>, TableError>,
+    event: impl Fn(K, &[u8]) -> Result<Option<Sized>, TableError>,
 ) -> Result<(Vec<Sized>, bool), TableError> {
     let (mut events, mut left, mut all) = (Vec::new(), budget.left, true);
     for range in ranges {
         let range = KeyWriter::of::<K>().thread(missed.thread).numbers(range.first, range.last);
-        rows::scan::<K>(missed.tables, &range, Direction::Forward, |key, row| {
+        rows::scan::<K>(&Outlines(missed.tables), &range, Direction::Forward, |key, row| {
             if left == 0 && !events.is_empty() {
                 all = false;
                 return Ok(ControlFlow::Break(()));
             }
-            if let Some((event, bytes)) = event(key, Bytes::copy_from_slice(row))? {
+            if let Some((event, bytes)) = event(key, row)? {
                 left = left.saturating_sub(bytes);
                 events.push((event, bytes));
             }
@@ -96,22 +120,36 @@ impl Missed<'_> {
         Ok(message)
     }
 
-    fn message(&self, key: MessageKey, row: Bytes) -> Result<Option<Sized>, TableError> {
-        if !self.visibility.is_open() && self.visibility.hides(self.tables, &message::meta_of(&row)?.sender, key.seq)? {
+    fn unavailable(&self, at: Position, message: Seq) -> Sized {
+        (Item::Unavailable { at, message }, if self.tables.awaits_blocks() { UNLOADED_BYTES } else { 0 })
+    }
+
+    fn message(&self, key: MessageKey, row: &[u8]) -> Result<Option<Sized>, TableError> {
+        if !self.visibility.is_open() && self.visibility.hides(self.tables, &message::meta_of(row)?.sender, key.seq)? {
             return Ok(None);
         }
+        let Some(row) = gaps::skippable(self.tables, cold::full_bytes(self.tables, key, row))? else {
+            return Ok(Some(self.unavailable(Position { seq: key.seq, rev: message::meta_of(row)?.rev }, key.seq)));
+        };
         let bytes = row.len() + EVENT_OVERHEAD;
         let row = rows::decode::<MessageKey>(row)?;
         let (rev, at, enveloped) = (row.meta.rev, row.meta.id.created_at(), row.enveloped);
         let message = self.shown(key, row)?;
         let sealed = if enveloped { text_bytes(message.ciphertext.as_ref()) } else { 0 };
         let body = ThreadEventBody::Message(message);
-        Ok(Some((ThreadEvent::new(key.thread, rev, Some(key.seq), at, body), bytes + sealed)))
+        Ok(Some((Item::Event(ThreadEvent::new(key.thread, rev, Some(key.seq), at, body)), bytes + sealed)))
     }
 
-    fn other(&self, key: EventKey, row: Bytes) -> Result<Option<Sized>, TableError> {
-        let mut bytes = row.len() + EVENT_OVERHEAD;
-        let EventRow { rev, at, mut body } = rows::decode::<EventKey>(row)?;
+    fn other(&self, key: EventKey, row: &[u8]) -> Result<Option<Sized>, TableError> {
+        let event = rows::decode::<EventKey>(Bytes::copy_from_slice(row))?;
+        let (at, subject) = (Position { seq: key.seq, rev: event.rev }, event.body.subject().map(|of| of.seq));
+        let filled = gaps::skippable(self.tables, self.fill(key, event, row.len() + EVENT_OVERHEAD))?;
+        Ok(filled.or_else(|| Some(self.unavailable(at, subject.unwrap_or(at.seq)))))
+    }
+
+    /// Adds the current state of its subject to a stored event.
+    fn fill(&self, key: EventKey, event: EventRow, mut bytes: usize) -> Result<Sized, TableError> {
+        let EventRow { rev, at, mut body } = event;
         match &mut body {
             ThreadEventBody::Edited(edited) if self.member.sees(edited.of.seq) => {
                 self.tell_edited(edited)?;
@@ -155,7 +193,7 @@ impl Missed<'_> {
             }
             _ => {}
         }
-        Ok(Some((ThreadEvent::new(key.thread, rev, Some(key.seq), at, body), bytes)))
+        Ok((Item::Event(ThreadEvent::new(key.thread, rev, Some(key.seq), at, body)), bytes))
     }
 
     /// The previews as `event` left them, or `None` if a later event has replaced them or the message has expired.

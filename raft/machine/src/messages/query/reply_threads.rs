@@ -133,7 +133,7 @@ fn with_root(view: &View<'_>, device: &DeviceId, root: Seq, now: Millis) -> Resu
     Ok(ReplyThread { message: Some(Box::new(message)), ..state })
 }
 
-/// Builds a page from visible roots, until it reaches its limit in number or in bytes.
+/// Builds a page from visible roots, until it reaches its limit in number or in bytes. An unavailable root is listed without its message.
 fn page<'a>(
     roots: impl Iterator<Item = (&'a View<'a>, Seq)>,
     (device, limit): (&DeviceId, u32),
@@ -144,7 +144,10 @@ fn page<'a>(
         if threads.len() >= limit.clamp(1, PAGE_MAX) as usize || bytes > PAGE_BYTES_MAX {
             return Ok(ReplyThreadsAnswer { threads, has_more: true });
         }
-        let thread = with_root(view, device, root, now)?;
+        let thread = match cold::optional(view.tables, with_root(view, device, root, now))? {
+            Some(thread) => thread,
+            None => state(view, root, cold::expect_meta(view.tables, MessageKey { thread: view.id, seq: root })?.id)?,
+        };
         bytes += weight::BASE + thread.message.as_deref().map_or(0, weight::of_message);
         threads.push(thread);
     }

@@ -22,10 +22,10 @@ use super::super::rows::message_id::MessageIdKey;
 use super::super::rows::position::PositionKey;
 use super::super::{positions, resend};
 use super::locate;
-use super::missed_events::{self, EVENT_OVERHEAD};
+use super::missed_events::{self, EVENT_OVERHEAD, Item};
 use super::missed_receipts;
 use super::receipts::Standings;
-use crate::cold::{self, Outlines};
+use crate::cold::{self, Outlines, gaps};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
@@ -38,6 +38,7 @@ use crate::threads::rows::member::{MemberKey, MemberRow, SeqRange};
 use crate::users::blocks::hidden;
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::bug_injection::{self, Bug};
+use messenger_proto::cold::{OpenGap, UpdateGap};
 use messenger_proto::event::{ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
 use messenger_proto::limits::{CLOCK_OVERLAP, GAP_TAIL, RESUME_EVENTS_MAX};
@@ -68,20 +69,20 @@ impl Lookup for ResumeQuery {
 /// What a device missed, thread by thread.
 pub(crate) fn resume(tables: &dyn Tables, query: &ResumeQuery, now: Millis) -> Result<ResumeAnswer, Stop> {
     let mut budget = Budget { left: usize::try_from(query.max_bytes).unwrap_or(usize::MAX), taken: false };
-    let mut threads = Vec::new();
+    let (mut threads, mut gaps) = (Vec::new(), Vec::new());
     for (index, from) in query.threads.iter().enumerate() {
         let resumed = match Missed::of(tables, query, from, now)? {
-            Some(missed) => missed.collect(&mut budget),
+            Some(missed) => missed.collect(&mut budget, &mut gaps),
             None => Ok(nothing(from)),
         };
-        // A session requests an omitted thread again, so an unavailable block delays only its own thread.
+        // Until all nodes record gaps, a thread with an unavailable block is omitted, and the session requests it again.
         if threads.is_empty() && index + 1 == query.threads.len() {
             threads.push(resumed?);
         } else {
             threads.extend(cold::optional(tables, resumed)?);
         }
     }
-    Ok(ResumeAnswer { threads })
+    Ok(ResumeAnswer { threads, gaps })
 }
 
 /// A thread that has nothing to tell.
@@ -135,6 +136,8 @@ pub(crate) struct Missed<'a> {
     pub(crate) left_at: Option<Millis>,
     /// A block hides the thread from the user, for now.
     hidden: bool,
+    /// The device returns to a gap whose messages are available again.
+    rewinds: bool,
     pub(crate) behind: Option<Behind>,
 }
 
@@ -178,18 +181,35 @@ impl<'a> Missed<'a> {
         }
         let visibility = Visibility::of(tables, thread, &head, &query.user)?;
         let end = member.end().unwrap_or_else(|| head.end());
-        let (start, behind) = match from.position {
-            Some(position) => (position, None),
-            None => place(tables, query, thread, &head)?,
+        let (start, behind, rewinds) = if let Some(position) = from.position {
+            (position, None, false)
+        } else {
+            let (start, behind) = place(tables, query, thread, &head)?;
+            let recovered = gaps::recovered(tables, thread, &query.user, &query.device)?;
+            recovered.map_or((start, behind, false), |gap| (earlier(start, gap), None, true))
         };
         let start = earlier(later(start, member.start()), end);
         let removal = EventKey { thread, seq: end.seq };
         let left_at = if member.present() { None } else { Some(rows::expect(tables, &removal)?.at) };
         let hidden = member.present() && hidden::is_hidden(tables, &head, thread, &query.user)?;
-        Ok(Some(Self { tables, query, now, thread, member, visibility, head, start, end, left_at, hidden, behind }))
+        Ok(Some(Self {
+            tables,
+            query,
+            now,
+            thread,
+            member,
+            visibility,
+            head,
+            start,
+            end,
+            left_at,
+            hidden,
+            rewinds,
+            behind,
+        }))
     }
 
-    fn collect(self, budget: &mut Budget) -> Result<ResumedThread, TableError> {
+    fn collect(self, budget: &mut Budget, gaps: &mut Vec<UpdateGap>) -> Result<ResumedThread, TableError> {
         let left = !self.member.present();
         let mut answer = ResumedThread {
             thread: self.thread,
@@ -202,30 +222,47 @@ impl<'a> Missed<'a> {
             requested: self.member.is_request(),
             channel: crate::channels::reads::resumed(self.tables, self.thread, &self.head, &self.query.user)?,
         };
-        if self.start == self.end || self.hidden {
-            return Ok(answer);
+        answer.more = self.start != self.end && !self.hidden;
+        let opens = if answer.more && budget.open() { self.add_events(&mut answer, budget)? } else { None };
+        if self.rewinds || opens.is_some() {
+            let (user, device) = (self.query.user.clone(), self.query.device.clone());
+            gaps.push(UpdateGap { thread: self.thread, user, device, rewinds: self.rewinds, opens });
         }
-        if !budget.open() {
-            answer.more = true;
-            return Ok(answer);
-        }
+        Ok(answer)
+    }
+
+    /// Adds the events that fit the budget. Returns the gap to record if it has skipped unavailable ones.
+    fn add_events(&self, answer: &mut ResumedThread, budget: &mut Budget) -> Result<Option<OpenGap>, TableError> {
         answer.gap = self.gap(&mut answer.position)?;
         let ranges = quiet::exclude(&self.head, self.member.followed(answer.position.seq, self.end.seq));
-        let (mut items, all) = missed_events::collect(&self, &ranges, budget)?;
-        items.extend(missed_receipts::collect(&self)?.into_iter().map(|event| (event, EVENT_OVERHEAD)));
-        items.sort_by_key(|(event, _)| event.rev);
-        let count = items.len();
-        for (event, bytes) in items {
-            if !budget.open() {
+        let (mut items, all) = missed_events::collect(self, &ranges, budget)?;
+        items.extend(missed_receipts::collect(self)?.into_iter().map(|event| (Item::Event(event), EVENT_OVERHEAD)));
+        items.sort_by_key(|(item, _)| item.rev());
+        // A scan that stopped early took at least the budget, so the loop stops no later than it.
+        answer.more = !all;
+        let (mut opens, mut last_skipped) = (None, None);
+        for (item, bytes) in items {
+            // The gap frame precedes the events of its response, so earlier events need a separate response.
+            let starts_gap = matches!(item, Item::Unavailable { .. }) && opens.is_none() && answer.gap.is_none();
+            if !budget.open() || (starts_gap && !answer.events.is_empty()) {
+                answer.more = true;
                 break;
             }
             budget.take(bytes);
-            answer.position.seq = event.seq.unwrap_or(answer.position.seq);
-            answer.position.rev = event.rev;
-            answer.events.push(event);
+            match item {
+                Item::Event(event) => {
+                    answer.position = Position { seq: event.seq.unwrap_or(answer.position.seq), rev: event.rev };
+                    answer.events.push(event);
+                }
+                Item::Unavailable { at, message } => {
+                    opens.get_or_insert(OpenGap { from: self.start, message });
+                    (answer.position, last_skipped) = (at, Some(at.seq));
+                }
+            }
         }
-        // A scan that stopped early took at least the budget, so the loop stopped no later than it.
-        answer.more = answer.events.len() < count || !all;
+        if let Some(last) = last_skipped {
+            answer.gap = Some(self.gap_through(last)?);
+        }
         if !answer.more {
             answer.position = self.end;
         }
@@ -235,7 +272,7 @@ impl<'a> Missed<'a> {
             }
         }
         self.count_receipts(&mut answer.events)?;
-        Ok(answer)
+        Ok(opens)
     }
 
     /// Whether an event of its user's stays concerns the user.
@@ -296,15 +333,20 @@ impl<'a> Missed<'a> {
                 break;
             }
         }
+        position.seq = Seq(tail.0.saturating_sub(1));
+        self.gap_through(position.seq).map(Some)
+    }
+
+    /// The gap from the device's position through an event.
+    fn gap_through(&self, last: Seq) -> Result<Gap, TableError> {
         let after_id = self.last_message_of(&self.member.followed(Seq(0), self.start.seq))?;
-        let first = self.member.followed(Seq(tail.0.saturating_sub(1)), self.end.seq);
+        let first = self.member.followed(last, self.end.seq);
         let before_id = match self.first_message_of(&first)? {
             Some(id) => id,
             // No message follows, so whatever was left out is at most the last one.
             None => MessageId(self.head.last.as_ref().map_or(0, |last| last.id.0).saturating_add(1)),
         };
-        position.seq = Seq(tail.0.saturating_sub(1));
-        Ok(Some(Gap { after_seq: self.start.seq, after_id, before_id }))
+        Ok(Gap { after_seq: self.start.seq, after_id, before_id })
     }
 
     fn last_message_of(&self, ranges: &[SeqRange]) -> Result<Option<MessageId>, TableError> {

@@ -24,6 +24,7 @@ use messenger_proto::changed::Collection;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::MessageId;
 use messenger_proto::later::LaterRef;
+use messenger_service::messages::later::Page;
 use messenger_service::messages::later::reminders;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -111,16 +112,20 @@ request! {
 struct ReminderPage<'a> {
     reminders: Vec<ReminderView<'a>>,
     next_cursor: NextCursor,
+    /// Entries are omitted from this page, because their messages are unavailable in file storage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    partial: bool,
 }
 
 /// `GET /v1/users/me/reminders`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) -> Result<Response, ApiError> {
     let paging = Paging::<LaterRef>::of(&state, &who, &uri, Collection::Reminders)?;
-    let (found, next) = reminders::list(state.actor(&who), paging.position.map(|from| from.id), paging.limit).await?;
+    let Page { entries: found, next, unavailable } =
+        reminders::list(state.actor(&who), paging.position.map(|from| from.id), paging.limit).await?;
     let size = 128 + found.iter().map(|(_, message)| VIEW_BYTES + MessageView::size_hint(message)).sum::<usize>();
     let reminders = found.iter().map(|(reminder, message)| ReminderView::of(reminder, Some(message))).collect();
     let next_cursor = paging.cursor(next.map(|id| LaterRef { id }));
-    json(&state, StatusCode::OK, &ReminderPage { reminders, next_cursor }, size)
+    json(&state, StatusCode::OK, &ReminderPage { reminders, next_cursor, partial: unavailable.is_some() }, size)
 }
 
 /// `POST /v1/users/me/reminders`

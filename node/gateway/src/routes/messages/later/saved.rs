@@ -17,6 +17,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::view::{MessageView, SavedView};
 use messenger_proto::changed::Collection;
 use messenger_proto::error::ErrorCode as E;
+use messenger_service::messages::later::Page;
 use messenger_service::messages::later::saved;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -67,15 +68,24 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 struct SavedPage<'a> {
     saved: Vec<SavedView<'a>>,
     next_cursor: NextCursor,
+    /// Entries are omitted from this page, because their messages are unavailable in file storage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    partial: bool,
 }
 
 /// `GET /v1/users/me/saved`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) -> Result<Response, ApiError> {
     let paging = Paging::of(&state, &who, &uri, Collection::Saved)?;
-    let (found, next) = saved::list(state.actor(&who), paging.position, paging.limit).await?;
+    let Page { entries: found, next, unavailable } =
+        saved::list(state.actor(&who), paging.position, paging.limit).await?;
     let size = 128 + found.iter().map(|(_, message)| 64 + MessageView::size_hint(message)).sum::<usize>();
-    let saved = found.iter().map(|(at, message)| SavedView::of(*at, message)).collect();
-    json(&state, StatusCode::OK, &SavedPage { saved, next_cursor: paging.cursor(next) }, size)
+    let saved = found.iter().map(|(saved, message)| SavedView::of(saved.at, message)).collect();
+    json(
+        &state,
+        StatusCode::OK,
+        &SavedPage { saved, next_cursor: paging.cursor(next), partial: unavailable.is_some() },
+        size,
+    )
 }
 
 /// `PUT /v1/users/me/saved/{message_id}`

@@ -273,19 +273,19 @@ impl Document {
     async fn write_later(&mut self, source: &Source<'_>) -> Result<(), Broken> {
         let mut position = Some(None);
         while let Some(before) = position {
-            let (page, next) = saved::list(source.actor(), before, PAGE).await?;
-            for (at, message) in &page {
-                self.put(&Line::SavedMessage(SavedView::of(*at, message).for_export())).await?;
+            let page = saved::list(source.actor(), before, PAGE).await?.complete()?;
+            for (saved, message) in &page.entries {
+                self.put(&Line::SavedMessage(SavedView::of(saved.at, message).for_export())).await?;
             }
-            position = next.map(Some);
+            position = page.next.map(Some);
         }
         let mut position = Some(None);
         while let Some(from) = position {
-            let (page, next) = reminders::list(source.actor(), from, PAGE).await?;
-            for (reminder, message) in &page {
+            let page = reminders::list(source.actor(), from, PAGE).await?.complete()?;
+            for (reminder, message) in &page.entries {
                 self.put(&Line::Reminder(ReminderView::of(reminder, Some(message)).for_export())).await?;
             }
-            position = next.map(Some);
+            position = page.next.map(Some);
         }
         let mut position = Some(None);
         while let Some(from) = position {

@@ -1,5 +1,6 @@
 //! Tests of cold history, and a shard with a bucket in memory.
 
+mod gaps;
 mod isolation;
 mod properties;
 mod rules;
