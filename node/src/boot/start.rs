@@ -58,9 +58,10 @@ impl Node {
         self.readiness.waiting("the node has not checked in with the meta group yet");
         let this = self.host.node();
         let (run, store, versions) = (Some(self.runs.own()), self.identity.store, self.spoken);
+        let known_files = record.borrow().node(this).and_then(|node| node.files);
         let files = match &self.media {
             // In a simulation nothing waits for other threads, as the store does.
-            Some(media) if !blocking::is_here() => media.mark().await,
+            Some(media) if !blocking::is_here() => media.mark_expecting(known_files).await,
             _ => None,
         };
         check_in(

@@ -182,4 +182,13 @@ fn doctor_checks_a_stopped_node_with_its_environment_and_its_user() {
     let text = printed(&messenger(&[], &["doctor", "--config", utf8(&config)]));
     assert!(text.contains("failed   node") && text.contains("Fix: Start the node"), "{text}");
     assert!(files::below(root).len() == before && !root.join("backups").exists(), "the command left a file behind");
+
+    // The location is writable, but an existing object is not usable.
+    fs::set_permissions(root.join("files"), fs::Permissions::from_mode(0o700)).expect("it is ours");
+    fs::create_dir(root.join("files/assets")).expect("it is writable");
+    fs::write(root.join("files/store-id"), "").expect("it is writable");
+    for (name, mode) in [("files/assets", 0o555), ("files/store-id", 0)] {
+        fs::set_permissions(root.join(name), fs::Permissions::from_mode(mode)).expect("it is ours");
+    }
+    Diagnosis::of(&config, &[]).assert("storage", "failed", "cannot read or change 2 of 2 entries");
 }

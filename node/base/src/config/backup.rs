@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupConfig {
-    /// Where they are kept: a directory that all nodes share, or `s3://BUCKET/PREFIX` with credentials from `AWS_*` in the
-    /// environment.
+    /// The location: a directory that all nodes share, or `s3://BUCKET/PREFIX` with the endpoint and credentials from the
+    /// `MESSENGER_BACKUP_AWS_*` variables, or from `AWS_*` if none is set.
     pub place: String,
     /// The file with the age secret key that encrypts them. Without it, they are not encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]

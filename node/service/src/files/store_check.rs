@@ -4,7 +4,7 @@
 //! Must not know: what the store holds.
 //! Invariants: it touches only a randomly named object, and creates no storage directory, which the wrong user would then own.
 
-use crate::files::objects::{self, Kept, Unusable};
+use crate::files::objects::{self, Kept, Purpose, Unusable};
 use futures_util::TryStreamExt;
 use object_store::path::Path as Location;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -14,22 +14,24 @@ use tokio::time::timeout;
 
 /// How long each operation may take, including its retries.
 const WITHIN: Duration = Duration::from_secs(10);
-const KEPT: Kept = Kept { name: "objects", tidy: true, patience: Duration::from_secs(2) };
+const RETRY_FOR: Duration = Duration::from_secs(2);
 const CONTENT: &str = "Written by `messenger config check --connect`. It is safe to delete this object.\n";
 
 /// Writes, reads, lists and deletes an object in a directory or in `s3://BUCKET/PREFIX`.
 ///
 /// # Errors
 /// [`Unusable`], with the operation that failed and the cause.
-pub async fn check(place: &str) -> Result<(), Unusable> {
+pub async fn check(place: &str, purpose: Purpose) -> Result<(), Unusable> {
     let name = format!("connection-check-{:016x}", rand::random::<u64>());
     let is_bucket = objects::bucket_of(place).is_some();
     if !is_bucket && !Path::new(place).exists() {
         return can_create(Path::new(place), &name);
     }
-    let store = objects::open(place, KEPT)?;
-    let advice = "; check the bucket, and AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_ENDPOINT";
-    let advice = if is_bucket { advice } else { "" };
+    let store = objects::open(place, Kept { purpose, tidy: true, patience: RETRY_FOR })?;
+    let aws = objects::variable_prefix(purpose);
+    let advice =
+        format!("; check the bucket, and {aws}ACCESS_KEY_ID, {aws}SECRET_ACCESS_KEY, {aws}REGION and {aws}ENDPOINT");
+    let advice = if is_bucket { advice.as_str() } else { "" };
     exercise(&*store, &name).await.map_err(|why| Unusable(format!("{place}: {why}{advice}")))
 }
 

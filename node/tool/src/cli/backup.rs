@@ -92,8 +92,8 @@ enum BackupCommand {
     },
 }
 
-const PLACE_HELP: &str =
-    "Backup location: a directory, or s3://BUCKET/PREFIX with credentials from the AWS_* environment variables";
+const PLACE_HELP: &str = "Backup location: a directory, or s3://BUCKET/PREFIX with credentials from the \
+    MESSENGER_BACKUP_AWS_* environment variables, or from AWS_* if none is set";
 
 /// The backup location.
 #[derive(Debug, Clone, Args)]

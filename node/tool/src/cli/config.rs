@@ -14,6 +14,7 @@ use messenger_service::accounts::ldap::Directory;
 use messenger_service::accounts::{Providers, Saml};
 use messenger_service::cluster::backup::{BackupKey, BackupStore, BackupStoreError};
 use messenger_service::files::media::Forbidden;
+use messenger_service::files::objects::Purpose;
 use messenger_service::files::store_check;
 use messenger_service::integrations::send_hook::HookEndpoint;
 use messenger_service::integrations::webhooks::SenderSettings;
@@ -32,7 +33,7 @@ operators file and the files referenced under [accounts], [tls], [media], [mail]
 
 --connect also writes, reads, lists and deletes a test object in media.place and backup.place, signs in to the mail
 server without sending an email, tests the LDAP servers, and checks that backup.key_file matches backup.place.
-Run it as the node's user, with the node's AWS_* variables.";
+Run it as the node's user, with the node's AWS_* and MESSENGER_BACKUP_AWS_* variables.";
 
 const PRINT_EXAMPLES: &str = "Examples:
   messenger config print --config node.toml
@@ -134,9 +135,14 @@ pub(super) fn stores(config: &Config) -> Vec<(&'static str, &str)> {
     media.into_iter().chain(backup).collect()
 }
 
+/// The purpose of the location that a configuration key names.
+pub(super) fn purpose_of(key: &str) -> Purpose {
+    if key == "backup.place" { Purpose::Backups } else { Purpose::Files }
+}
+
 /// Tests a storage location, and describes the result.
 pub(super) async fn test_store(key: &str, place: &str) -> Result<String, CliError> {
-    store_check::check(place).await.map_err(|error| CliError::Config(format!("{key}: {error}")))?;
+    store_check::check(place, purpose_of(key)).await.map_err(|error| CliError::Config(format!("{key}: {error}")))?;
     Ok(format!("{key}: {place} is writable"))
 }
 

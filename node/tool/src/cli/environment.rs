@@ -15,6 +15,7 @@ use messenger_base::variables;
 use messenger_base::variables::{UnknownVariable, unquoted};
 use messenger_client::ServerUrl;
 use messenger_node::boot::PARENT_ENV;
+use messenger_service::files::objects::is_backup_variable;
 use std::any::TypeId;
 use std::ffi::{OsStr, OsString};
 use std::net::IpAddr;
@@ -104,5 +105,10 @@ fn known(command: &Command, into: &mut Vec<String>) {
 pub fn unknown(command: &Command, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Vec<UnknownVariable> {
     let mut names: Vec<String> = OTHERS.into_iter().map(String::from).collect();
     known(command, &mut names);
-    variables::unknown(environment, &names)
+    // The common settings of the backup bucket are listed so that they can be suggested for a mistyped name.
+    names.extend(
+        ["ENDPOINT", "REGION", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"].map(|name| format!("MESSENGER_BACKUP_AWS_{name}")),
+    );
+    let others = environment.into_iter().filter(|(name, _)| !name.to_str().is_some_and(is_backup_variable));
+    variables::unknown(others, &names)
 }

@@ -8,11 +8,12 @@
 use super::key::{BackupKey, is_encrypted};
 use super::log::LOG;
 use super::store::{BACKUPS, BackupStoreError, CHUNKS};
+use crate::files::objects::{bucket_of, create_marker, is_unreadable, read_if_exists};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
 use messenger_raft::blocking;
+use object_store::ObjectStore;
 use object_store::path::Path as Place;
-use object_store::{ObjectStore, ObjectStoreExt, PutMode};
 use std::sync::Arc;
 use tokio::sync::OnceCell;
 
@@ -20,6 +21,8 @@ const MARKER: &str = "encryption.age";
 const MARKER_TEXT: &[u8] = b"The Messenger backups in this location are encrypted with this key.\n";
 /// The number of objects that are tried if the marker does not match, so that one damaged object does not reject the key.
 const SAMPLES: usize = 3;
+/// The number of objects in a folder among which readable samples are sought.
+const CANDIDATES: usize = 100;
 
 /// A location's key, if any, and whether it has been checked.
 pub(super) struct Encryption {
@@ -71,18 +74,19 @@ impl Encryption {
             return Ok(());
         }
         let (place, marker) = (Place::from(MARKER), self.encrypt(Bytes::from_static(MARKER_TEXT)).await?);
-        match self.store.put_opts(&place, marker.clone().into(), PutMode::Create.into()).await {
-            Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => {}
-            // Some services and file systems have no conditional write.
-            Err(_) => drop(self.store.put(&place, marker.into()).await.map_err(|error| self.failed(error))?),
-        }
+        let created = create_marker(&*self.store, &place, marker, bucket_of(&self.location).is_some()).await;
+        created.map_err(|error| self.failed(error))?;
         // A writer with another key may have been first.
         self.needs_marker().await.map(drop)
     }
 
     /// Fails unless the key matches the location. Returns whether a writer must add the marker.
     async fn needs_marker(&self) -> Result<bool, BackupStoreError> {
-        let marker = self.read(&Place::from(MARKER)).await?;
+        let marker = match read_if_exists(&*self.store, &Place::from(MARKER)).await {
+            // A lifecycle rule archives the marker first, because it is the oldest object. It then counts as damaged.
+            Err(error) if is_unreadable(&error) && !self.samples(1).await?.is_empty() => Some(Bytes::new()),
+            marker => marker.map_err(|error| self.failed(error))?,
+        };
         let Some(key) = self.key() else {
             // If the location cannot be listed, the caller's next request reports that.
             if marker.is_some() || self.samples(1).await.unwrap_or_default().iter().any(|it| is_encrypted(it)) {
@@ -105,28 +109,24 @@ impl Encryption {
         }
     }
 
-    /// Up to `count` manifests, or chunks or log objects if no backup is complete.
+    /// Up to `count` manifests, or chunks or log objects if no manifest is readable. Empty only if there are none.
     async fn samples(&self, count: usize) -> Result<Vec<Bytes>, BackupStoreError> {
-        let mut samples = Vec::new();
+        let (mut samples, mut unreadable) = (Vec::new(), None);
         for folder in [BACKUPS, CHUNKS, LOG] {
-            let mut listing = self.store.list(Some(&Place::from(folder))).take(count);
-            while let Some(object) = listing.try_next().await.map_err(|error| self.failed(error))? {
-                samples.extend(self.read(&object.location).await?);
+            let mut listing = self.store.list(Some(&Place::from(folder))).take(CANDIDATES);
+            while samples.len() < count
+                && let Some(object) = listing.try_next().await.map_err(|error| self.failed(error))?
+            {
+                match read_if_exists(&*self.store, &object.location).await {
+                    Err(error) if is_unreadable(&error) => unreadable = Some(error),
+                    sample => samples.extend(sample.map_err(|error| self.failed(error))?),
+                }
             }
             if !samples.is_empty() {
-                break;
+                return Ok(samples);
             }
         }
-        Ok(samples)
-    }
-
-    async fn read(&self, place: &Place) -> Result<Option<Bytes>, BackupStoreError> {
-        let read = async { self.store.get(place).await?.bytes().await };
-        match read.await {
-            Ok(object) => Ok(Some(object)),
-            Err(object_store::Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(self.failed(error)),
-        }
+        unreadable.map_or(Ok(samples), |error| Err(self.failed(error)))
     }
 
     fn failed(&self, source: object_store::Error) -> BackupStoreError {

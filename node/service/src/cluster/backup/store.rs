@@ -72,7 +72,7 @@ impl fmt::Display for BackupStore {
     }
 }
 
-const KEPT: Kept = Kept { name: "backups", tidy: false, patience: Duration::from_mins(3) };
+const KEPT: Kept = Kept { purpose: objects::Purpose::Backups, tidy: false, patience: Duration::from_mins(3) };
 
 impl From<Unusable> for BackupStoreError {
     fn from(Unusable(why): Unusable) -> Self {

@@ -1,83 +1,70 @@
-//! Mark of a store of files, by which nodes see whether they have the same one.
+//! The marker that identifies a file store, so that nodes can check that they use the same one.
 //!
-//! Owns: reading the mark, and making it in a store that has none.
-//! Must not know: what nodes make of it.
-//! Invariants: a store gets one mark, whoever comes first.
+//! Owns: reading the marker, and creating it in a store that has none.
+//! Must not know: how nodes compare markers.
+//! Invariants: nodes that start together get the same marker, and a node that finds one never overwrites it.
 
+use super::Media;
+use crate::files::objects::{bucket_of, create_marker, read_if_exists, read_settled_marker};
 use messenger_proto::asset::FILES_MARK;
 use messenger_proto::ids::StoreId;
 use object_store::path::Path as Place;
-use object_store::{Error, ObjectStore, ObjectStoreExt, PutMode, PutOptions};
+use object_store::{Error, ObjectStore};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
-/// A store that says nothing for so long is looked at again when the node next starts.
-const WITHIN: Duration = Duration::from_secs(5);
-/// Without conditional writes, nodes that start together overwrite each other's marks. Each waits this long before it reads the mark
-/// back, so that all of them get the last one.
-const SETTLE: Duration = Duration::from_secs(2);
-/// A store that is slow to accept writes must still be identified within [`WITHIN`].
-const PROBE_WITHIN: Duration = Duration::from_secs(2);
+/// How long an unavailable store delays the node's start.
+const READ_WITHIN: Duration = Duration::from_secs(5);
+/// How long a store that has responded may take to create or confirm a new marker.
+const AGREE_WITHIN: Duration = Duration::from_secs(30);
 
-/// Whether a store has a mark, and so was used by a cluster.
+#[derive(Debug, thiserror::Error)]
+enum MarkerError {
+    #[error(transparent)]
+    Store(#[from] Error),
+    #[error("the request timed out")]
+    TimedOut(#[from] tokio::time::error::Elapsed),
+    #[error("the object {FILES_MARK} does not contain a valid id")]
+    Invalid,
+}
+
+fn parse(content: &[u8]) -> Option<StoreId> {
+    std::str::from_utf8(content).ok()?.trim().parse().ok()
+}
+
+/// Whether a store has a marker, and so was used by a cluster.
 pub(super) async fn is_there(store: &dyn ObjectStore) -> Result<bool, Error> {
     Ok(read(store, &Place::from(FILES_MARK)).await?.is_some())
 }
 
 pub(super) async fn read(store: &dyn ObjectStore, place: &Place) -> Result<Option<StoreId>, Error> {
-    match store.get(place).await {
-        Ok(found) => Ok(std::str::from_utf8(&found.bytes().await?).ok().and_then(|text| text.trim().parse().ok())),
-        Err(Error::NotFound { .. }) => Ok(None),
-        Err(error) => Err(error),
-    }
+    Ok(read_if_exists(store, place).await?.as_deref().and_then(parse))
 }
 
-/// Whether the store ignores or rejects the condition in a request to create the existing mark again.
-async fn lacks_conditions(store: &dyn ObjectStore, place: &Place, mark: StoreId) -> bool {
-    let create = store.put_opts(place, mark.to_string().into(), PutOptions::from(PutMode::Create));
-    matches!(timeout(PROBE_WITHIN, create).await, Ok(Ok(_) | Err(Error::NotImplemented { .. } | Error::Generic { .. })))
-}
-
-async fn read_or_make(store: &dyn ObjectStore) -> Result<Option<StoreId>, Error> {
+async fn identify(store: &dyn ObjectStore, is_bucket: bool, known: Option<StoreId>) -> Result<StoreId, MarkerError> {
     let place = Place::from(FILES_MARK);
-    if let Some(mark) = read(store, &place).await? {
-        if !lacks_conditions(store, &place, mark).await {
-            return Ok(Some(mark));
-        }
+    let content = match timeout(READ_WITHIN, read_if_exists(store, &place)).await?? {
+        Some(found) if parse(&found) == known => Some(found),
         // A node that started at the same time may be about to overwrite it.
-        sleep(SETTLE).await;
-        return read(store, &place).await;
-    }
-    let mark = StoreId(rand::random()).to_string();
-    let create = || store.put_opts(&place, mark.clone().into(), PutOptions::from(PutMode::Create));
-    let is_exclusive = match create().await {
-        // A service that ignores the condition accepts the same request again.
-        Ok(_) => create().await.is_err(),
-        Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => true,
-        // Services reject the condition with status 501 or 400, both of which the library reports as `Generic`.
-        Err(Error::NotImplemented { .. } | Error::Generic { .. }) => {
-            if read(store, &place).await?.is_none() {
-                store.put(&place, mark.clone().into()).await?;
-            }
-            false
+        Some(_) if is_bucket => timeout(AGREE_WITHIN, read_settled_marker(store, &place)).await??,
+        // In a directory, the attempt keeps an existing marker, and waits only if files cannot be created exclusively.
+        _ => {
+            let new = StoreId(rand::random()).to_string().into();
+            Some(timeout(AGREE_WITHIN, create_marker(store, &place, new, is_bucket)).await??)
         }
-        Err(error) => return Err(error),
     };
-    if !is_exclusive {
-        sleep(SETTLE).await;
-    }
-    read(store, &place).await
+    content.as_deref().and_then(parse).ok_or(MarkerError::Invalid)
 }
 
-/// The mark of a store, if it answers.
-pub(super) async fn of(store: &dyn ObjectStore) -> Option<StoreId> {
-    let failed = match timeout(WITHIN, read_or_make(store)).await {
-        Ok(Ok(mark)) => return mark,
-        Ok(Err(error)) => error.to_string(),
-        Err(_) => "the request timed out".to_owned(),
-    };
-    tracing::error!(error = %failed, "file storage (media.place) is unavailable; files and cold history cannot be read");
-    None
+impl Media {
+    /// Like [`Media::mark`], but does not wait for concurrent writers if the store has the id from the node's previous start.
+    pub async fn mark_expecting(&self, known: Option<StoreId>) -> Option<StoreId> {
+        let found = identify(&*self.0.store, bucket_of(&self.0.config.place).is_some(), known).await;
+        if let Err(error) = &found {
+            tracing::error!(%error, "file storage (media.place) is unavailable; files and cold history cannot be read");
+        }
+        found.ok()
+    }
 }
 
 #[cfg(test)]
@@ -86,10 +73,15 @@ mod tests {
     use futures_util::stream::BoxStream;
     use object_store::memory::InMemory;
     use object_store::{
-        CopyOptions, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, PutMultipartOptions, PutOptions,
-        PutPayload, PutResult, Result,
+        CopyOptions, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta, ObjectStoreExt,
+        PutMultipartOptions, PutOptions, PutPayload, PutResult, Result,
     };
     use std::sync::atomic::{AtomicU32, Ordering};
+    use tokio::time::{Instant, sleep};
+
+    async fn of(store: &dyn ObjectStore) -> Option<StoreId> {
+        identify(store, true, None).await.ok()
+    }
 
     /// How a service handles a conditional write.
     #[derive(Debug, Default)]
@@ -155,7 +147,7 @@ mod tests {
         let [first, last] = [1, 2].map(|byte| StoreId([byte; 16]));
         store.put(&place, first.to_string().into()).await.unwrap();
         let racing_node = async {
-            sleep(SETTLE / 2).await;
+            sleep(Duration::from_secs(1)).await;
             store.put(&place, last.to_string().into()).await.unwrap();
         };
         assert_eq!(tokio::join!(of(&store), racing_node).0, Some(last));
@@ -175,7 +167,15 @@ mod tests {
         }
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
+    async fn a_restart_neither_writes_nor_waits() {
+        let store = Service::default();
+        let (known, started) = (of(&store).await, Instant::now());
+        assert_eq!(identify(&store, true, known).await.ok(), known);
+        assert_eq!((store.2.load(Ordering::Relaxed), started.elapsed()), (1, Duration::ZERO));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn a_store_keeps_its_mark() {
         let (one, other) = (InMemory::new(), InMemory::new());
         let (first, again) = tokio::join!(of(&one), of(&one));

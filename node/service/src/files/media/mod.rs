@@ -62,7 +62,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::task::AbortOnDropHandle;
 
 /// Whoever waits for a file has little patience.
-const KEPT: Kept = Kept { name: "files", tidy: true, patience: Duration::from_secs(10) };
+const KEPT: Kept = Kept { purpose: objects::Purpose::Files, tidy: true, patience: Duration::from_secs(10) };
 
 /// Parts that are stored at once, which bounds the memory that they take.
 const STORED_AT_ONCE: usize = 16;
@@ -206,7 +206,7 @@ impl Media {
 
     /// What tells the store from others, if it answers.
     pub async fn mark(&self) -> Option<StoreId> {
-        mark::of(&*self.0.store).await
+        self.mark_expecting(None).await
     }
 
     /// Room for what uploads hold in memory.

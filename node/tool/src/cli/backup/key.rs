@@ -7,6 +7,7 @@
 use crate::cli::CliError;
 use clap::Args;
 use messenger_service::cluster::backup::{BackupKey, BackupStore};
+use messenger_service::files::objects;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -39,6 +40,7 @@ impl KeyArgs {
     }
 
     async fn unlock(&self, store: BackupStore) -> Result<BackupStore, CliError> {
+        objects::report_delays_with(|notice| eprintln!("warning: {notice}"));
         let store = store.with_key_file(self.key_file.as_deref())?;
         store.check_key().await?;
         Ok(store)

@@ -9,6 +9,7 @@ mod certificates;
 mod cluster;
 mod host;
 mod node;
+mod permissions;
 mod process;
 mod public_url;
 mod redundancy;

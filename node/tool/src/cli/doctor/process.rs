@@ -123,10 +123,22 @@ pub(super) fn adopt_environment(file: &Path) -> Result<(), CliError> {
     }
     let text = files::text(file).map_err(|error| CliError::Config(error.to_string()))?;
     let wanted = variables(&text);
-    if wanted.iter().all(|(name, value)| std::env::var(name).is_ok_and(|current| current == *value)) {
+    // The shell's settings for a bucket must not be combined with the node's key, which may be for another service.
+    let has_key = |name: &str| {
+        name.split_once("AWS_").is_some_and(|(store, _)| wanted.contains_key(&*format!("{store}AWS_ACCESS_KEY_ID")))
+    };
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    let foreign: Vec<String> = names.filter(|name| has_key(name) && !wanted.contains_key(name.as_str())).collect();
+    if foreign.is_empty()
+        && wanted.iter().all(|(name, value)| std::env::var(name).is_ok_and(|current| current == *value))
+    {
         return Ok(());
     }
-    let error = Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).envs(wanted).exec();
+    let mut command = Command::new(std::env::current_exe()?);
+    for name in foreign {
+        command.env_remove(name);
+    }
+    let error = command.args(std::env::args_os().skip(1)).envs(wanted).exec();
     Err(CliError::Config(format!("cannot apply the variables in {}: {error}", file.display())))
 }
 

@@ -4,15 +4,19 @@
 //! Must not know: how those services are tested.
 
 use super::node::LocalNode;
+use super::permissions;
 use super::report::{Finding, period};
 use super::{DAY_SECONDS, now_seconds};
-use crate::cli::config::{backup_key_mismatch, problems, stores, test_ldap, test_mail, test_store};
+use crate::cli::config::{backup_key_mismatch, problems, purpose_of, stores, test_ldap, test_mail, test_store};
 use futures_util::future::join_all;
 use messenger_base::config::BackupConfig;
 use messenger_base::files;
 use messenger_service::cluster::backup::log::History;
 use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at};
+use messenger_service::files::objects::{Purpose, variable_prefix};
 use std::path::Path;
+use std::time::Duration;
+use tokio::time::timeout;
 
 /// The age below which a backup is never reported as overdue, because the next one may still be running.
 const BACKUP_GRACE_SECONDS: u64 = 3_600;
@@ -33,11 +37,13 @@ pub(super) fn configuration(node: &LocalNode) -> Vec<Finding> {
     found.into_iter().map(|problem| Finding::failed(problem, fix.as_str())).collect()
 }
 
-fn storage_fix(place: &str) -> String {
+fn storage_fix(place: &str, purpose: Purpose) -> String {
     if place.contains("://") {
-        "Create the bucket, and set AWS_* credentials that can read, write, list and delete its objects in node.env or \
-         the container's environment. Then restart the node."
-            .into()
+        format!(
+            "Create the bucket, and set {}* credentials that can read, write, list and delete its objects in node.env or \
+             the container's environment. Then restart the node.",
+            variable_prefix(purpose)
+        )
     } else {
         format!(
             "Make the directory writable by the node's user: `install -d -o messenger -g messenger -m 700 {place}`."
@@ -49,10 +55,13 @@ pub(super) async fn storage(node: &LocalNode) -> Vec<Finding> {
     let tests = stores(&node.config).into_iter().map(|(key, place)| async move {
         match test_store(key, place).await {
             Ok(detail) => Finding::ok(detail),
-            Err(error) => Finding::failed(error.to_string(), storage_fix(place)),
+            Err(error) => Finding::failed(error.to_string(), storage_fix(place, purpose_of(key))),
         }
     });
-    let findings = join_all(tests).await;
+    let mut findings = join_all(tests).await;
+    let limit = Duration::from_secs(node.args.timeout) / 3;
+    let directories = stores(&node.config).into_iter().filter(|(_, place)| !place.contains("://"));
+    findings.extend(directories.filter_map(|(key, place)| permissions::check(key, Path::new(place), limit)));
     if findings.is_empty() { vec![Finding::unused("neither [media] nor [backup] is configured")] } else { findings }
 }
 
@@ -89,18 +98,23 @@ pub(super) async fn backup(node: &LocalNode) -> Vec<Finding> {
     };
     let every_seconds = configured.map_or(0, |backup| u64::from(backup.every_seconds));
     let own = configured.filter(|backup| backup.place == *place);
+    let fix = storage_fix(place, Purpose::Backups);
+    // The store would retry for longer than the check may take.
+    let Ok(age) = timeout(Duration::from_secs(node.args.timeout) / 2, backup_age_seconds(place)).await else {
+        return vec![Finding::skipped(format!("cannot list the backups: {place} is not responding"), fix)];
+    };
     if own.is_some()
         && let Some(why) = backup_key_mismatch(&node.config).await
     {
         return vec![Finding::failed(why, "Correct backup.key_file. See docs/operating/backup-encryption.md.")];
     }
-    let mut findings = vec![match backup_age_seconds(place).await {
+    let mut findings = vec![match age {
         Ok(age) => backup_verdict(place, age, every_seconds),
-        Err(error) => Finding::skipped(format!("cannot list the backups: {error}"), storage_fix(place)),
+        Err(error) => Finding::skipped(format!("cannot list the backups: {error}"), fix.as_str()),
     }];
     if let Some(backup) = own.filter(|backup| backup.continuous) {
         let unreadable = |error: BackupStoreError| {
-            Finding::skipped(format!("cannot read the continuous backup: {error}"), storage_fix(place))
+            Finding::skipped(format!("cannot read the continuous backup: {error}"), fix.as_str())
         };
         findings.push(continuous_backup(node, backup).await.unwrap_or_else(unreadable));
     }
