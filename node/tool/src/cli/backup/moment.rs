@@ -4,6 +4,8 @@
 //! Must not know: which times can be restored.
 //! Invariants: a local time that a change of daylight saving time makes ambiguous is rejected.
 
+mod printed;
+
 use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp, Zoned};
@@ -12,7 +14,8 @@ use messenger_proto::ids::Millis;
 use std::str::FromStr;
 
 const EXPECTED: &str = "expected `latest`, or a time such as 2026-05-30T17:42:11Z, \"2026-05-30 17:42\", \
-    \"yesterday 17:42 UTC\" or \"15 minutes ago\"";
+    \"yesterday 17:42 UTC\" or \"15 minutes ago\", or the output of `date`";
+const CLOCKS_CHANGED: &str = "the local clocks changed at that time: add an offset, such as +02:00";
 
 /// A point in time to restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +41,7 @@ fn millis(time: Timestamp) -> Millis {
 }
 
 fn parse(text: &str, now: Timestamp, local: TimeZone) -> Result<Moment, &'static str> {
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ").to_ascii_lowercase();
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     if text == "latest" {
         return Ok(Moment::Latest);
     }
@@ -51,10 +54,11 @@ fn parse(text: &str, now: Timestamp, local: TimeZone) -> Result<Moment, &'static
         return Ok(Moment::Relative(millis(time.timestamp())));
     }
     let in_utc = ["utc", "gmt", "z"].into_iter().find_map(|suffix| text.strip_suffix(suffix));
-    let (text, zone) = in_utc.map_or((text.as_str(), local), |rest| (rest.trim_end(), TimeZone::UTC));
-    let civil = civil(text, &now.to_zoned(zone.clone())).ok_or(EXPECTED)?;
-    let time = zone.to_ambiguous_timestamp(civil).unambiguous();
-    let time = time.map_err(|_| "the local clocks changed at that time: add an offset, such as +02:00")?;
+    let (rest, zone) = in_utc.map_or((text.as_str(), local.clone()), |rest| (rest.trim_end(), TimeZone::UTC));
+    let time = match civil(rest, &now.to_zoned(zone.clone())) {
+        Some(civil) => zone.to_ambiguous_timestamp(civil).unambiguous().map_err(|_| CLOCKS_CHANGED)?,
+        None => printed::parse(&text, &now.to_zoned(local))?,
+    };
     Ok(Moment::Exact(millis(time)))
 }
 
