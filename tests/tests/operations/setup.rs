@@ -136,3 +136,44 @@ async fn setup_resumes_after_a_failure_and_its_node_grows_to_three() {
     fs::remove_file(dir.join("node.toml")).expect("it is writable");
     assert!(setup(&dir, &ca, port, &[NAME], 3).contains("whose configuration is missing"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn setup_restores_a_server_after_mistakes_and_replaces_no_data() {
+    let port = ports::free_base(1);
+    let Some(ca) = Pebble::start(port, 86_400).await else { return };
+    let temporary = tempfile::tempdir().expect("a temporary directory");
+    let _nodes = Nodes::new(temporary.path());
+    let [old, new, backups] = ["old", "new", "backups"].map(|name| temporary.path().join(name));
+    let operate = |dir: &Path, arguments: &[&str]| {
+        let output = messenger(&sourced(&dir.join("cluster/operator.env")), arguments);
+        assert!(output.status.success(), "{output:?}");
+    };
+    let restore = |dir: &Path, options: &[&str], status| {
+        setup(dir, &ca, port, &[&[NAME, "--agree-tos", "--restore", utf8(&backups)], options].concat(), status)
+    };
+    assert!(restore(&new, &[], 2).contains("does not exist") && !new.exists());
+    setup(&old, &ca, port, &[NAME, "--agree-tos"], 0);
+    operate(&old, &["user", "create", "before"]);
+    operate(&old, &["backup", "create", utf8(&backups), "--files"]);
+    assert!(restore(&old, &[], 5).contains("nothing was changed"));
+    process::kill_all(&old);
+
+    assert!(restore(&new, &["--at", "soon"], 2).contains("--at") && !new.exists());
+    fs::create_dir(&new).expect("it is writable");
+    fs::rename(old.join("media"), new.join("media")).expect("it is writable");
+    assert!(restore(&new, &["--at", "2020-01-01T00:00Z"], 2).contains("the restore is incomplete"));
+    process::kill_all(&new);
+    assert!(setup(&new, &ca, port, &[NAME], 2).contains("--restore"));
+    assert!(restore(&new, &["--old-keys", utf8(&old)], 0).contains("confirm-restore"));
+    for name in ["hs256", "encryption-key"] {
+        assert_eq!(fs::read(new.join(name)).expect("it exists"), fs::read(old.join(name)).expect("it exists"));
+    }
+
+    operate(&new, &["user", "create", "after"]);
+    assert!(restore(&new, &[], 0).contains("already restored"));
+    assert!(restore(&new, &["--at", "latest"], 5).contains("nothing was changed"));
+    for user in ["before", "after"] {
+        operate(&new, &["user", "reset", user]);
+    }
+    process::kill_all(&new);
+}

@@ -10,6 +10,7 @@ use crate::cli::init::{DEFAULT_DATA, DEFAULT_MEDIA, INSTALL_DIR, SETUP_MARKER, S
 use crate::cli::local::node_directories;
 use messenger_base::config::{Config, Overrides};
 use messenger_base::files;
+use messenger_service::files::objects::is_backup_variable;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt, chown, fchown};
@@ -56,7 +57,7 @@ pub(super) fn write(path: &Path, contents: &[u8], mode: u32, group: Option<u32>)
 }
 
 /// Writes a file that only its owner and the service's group can read.
-fn write_private(path: &Path, contents: &[u8], group: Option<u32>) -> Result<(), CliError> {
+pub(super) fn write_private(path: &Path, contents: &[u8], group: Option<u32>) -> Result<(), CliError> {
     write(path, contents, if group.is_some() { 0o640 } else { 0o600 }, group)
 }
 
@@ -154,7 +155,8 @@ impl Layout {
     }
 
     /// The configuration from an earlier run, or `None` on a new server. Any other installation is an error.
-    pub(super) fn earlier_setup(&self) -> Result<Option<Config>, CliError> {
+    /// A restore can use the files that another installation left.
+    pub(super) fn earlier_setup(&self, is_restore: bool) -> Result<Option<Config>, CliError> {
         let foreign = |path: &Path| {
             format!(
                 "nothing was changed, because {} belongs to an existing installation. To give it an automatic \
@@ -183,14 +185,15 @@ impl Layout {
         if let Some(path) = GENERATED.iter().map(|name| self.etc.join(name)).find(|path| path.exists()) {
             return Err(CliError::Config(self.orphaned(&path)));
         }
-        if self
-            .environment()
-            .iter()
-            .any(|(name, _)| name.starts_with("MESSENGER_") && !name.starts_with("MESSENGER_LOG"))
-        {
+        if self.environment().iter().any(|(name, _)| {
+            name.starts_with("MESSENGER_") && !name.starts_with("MESSENGER_LOG") && !is_backup_variable(name)
+        }) {
             return Err(CliError::Config(foreign(&self.etc.join("node.env"))));
         }
-        match [&self.data, &self.media].into_iter().find(|directory| has_data(directory)) {
+        match std::iter::once(&self.data)
+            .chain((!is_restore).then_some(&self.media))
+            .find(|directory| has_data(directory))
+        {
             Some(directory) => Err(CliError::WrongData(self.orphaned(directory))),
             None => Ok(None),
         }
@@ -297,7 +300,7 @@ mod tests {
             let path = dir.path().join(name);
             create_private(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
-            let error = Layout::new(Some(dir.path())).unwrap().earlier_setup().unwrap_err();
+            let error = Layout::new(Some(dir.path())).unwrap().earlier_setup(false).unwrap_err();
             assert!(error.to_string().contains("existing installation"), "{name}: {error}");
         }
     }
@@ -307,7 +310,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(Some(dir.path())).unwrap();
         fs::write(layout.config(), "[cluster]\nid = \"\"\n").unwrap();
-        assert!(layout.earlier_setup().unwrap().is_none());
+        assert!(layout.earlier_setup(false).unwrap().is_none());
         let _lock = layout.lock().unwrap();
         assert!(layout.lock().is_err());
         let (old, new, host) = (acme("old.test"), acme("new.test"), "10.0.0.1".parse().unwrap());
@@ -319,7 +322,7 @@ mod tests {
         fs::write(layout.etc.join("tls"), "").unwrap();
         assert!(layout.install(group).is_err() && !layout.is_configured());
         fs::remove_file(layout.etc.join("tls")).unwrap();
-        assert!(layout.earlier_setup().unwrap().is_some());
+        assert!(layout.earlier_setup(false).unwrap().is_some());
         layout.install(group).unwrap();
         for (name, mode) in [("cluster", 0o700), ("tls", 0o750), ("tls/node.key", 0o640), (CONFIG, 0o640)] {
             assert_eq!(layout.etc.join(name).metadata().unwrap().permissions().mode() & 0o777, mode, "{name}");

@@ -8,6 +8,8 @@
 mod checks;
 mod layout;
 mod node;
+mod old_keys;
+mod restore;
 mod service;
 
 pub(super) use node::likely_fix;
@@ -20,6 +22,7 @@ use layout::Layout;
 use messenger_base::config::{Address, Config};
 use messenger_service::accounts::names::Username;
 use node::LocalNode;
+use restore::RestoreOptions;
 use service::Service;
 use std::fs::File;
 use std::net::IpAddr;
@@ -29,6 +32,7 @@ use std::time::Duration;
 const EXAMPLES: &str = "Examples:
   sudo messenger setup chat.example.org
   sudo messenger setup chat.example.org --agree-tos --email ops@example.org --address 10.0.0.1
+  sudo messenger setup chat.example.org --restore /mnt/backups --at latest --old-keys /mnt/etc-messenger
   messenger setup chat.example.org --dir chat --port 8443 --acme-directory https://ca.example.org/directory
 
 The name must resolve to this server, and the CA must be able to reach its port 443. The command writes
@@ -72,6 +76,8 @@ pub struct SetupArgs {
     /// How long to wait for the node, and then for the certificate: a number with the unit s, m or h
     #[arg(long, value_name = "TIME", default_value = "3m", value_parser = super::token::ttl)]
     timeout: Duration,
+    #[command(flatten)]
+    restore: RestoreOptions,
 }
 
 /// Runs the command.
@@ -81,7 +87,8 @@ pub struct SetupArgs {
 pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     Username::new(&args.admin_user).map_err(|error| CliError::Usage(format!("--admin-user: {error}")))?;
     let layout = Layout::new(args.dir.as_deref())?;
-    let earlier = layout.earlier_setup()?;
+    let restore = args.restore.check(&layout).await?;
+    let earlier = layout.earlier_setup(restore.is_some())?;
     if !args.skip_dns_check {
         checks::dns(&args.name).await?;
     }
@@ -90,14 +97,17 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
         None => create(&args, &layout)?,
     };
     let mut service = Service::install(&layout)?;
-    layout.install(service.group())?;
+    match &restore {
+        Some(restore) => restore.prepare(&layout, service.group())?,
+        None => layout.install(service.group())?,
+    }
     let config = layout::read(&layout.config())?;
     let node = LocalNode::new(&layout, &config)?;
     let before = settings(&config)?;
     let change = layout.prepare_change(&before, &acme)?;
     let mut started_ms = 0;
     // A restart applies any fix in node.env or the system's root certificates.
-    if change.is_some() || !node.has_certificate(&args.name).await? {
+    if change.is_some() || restore.is_some() || !node.has_certificate(&args.name).await? {
         // Stopping first ensures that a crash cannot leave a node running with outdated settings.
         service.stop(&config.node.data_dir).await?;
         if let Some(text) = change {
@@ -106,6 +116,10 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
         outln!("Starting the node with {}.", layout.config().display());
         started_ms = node::now_ms();
         service.start()?;
+    }
+    if let Some(restore) = &restore {
+        node.wait_restorable(&mut service, args.timeout).await?;
+        restore.run(&layout, &node).await?;
     }
     node.wait_ready(&mut service, args.timeout).await?;
     service.enable()?;
@@ -120,6 +134,10 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     let url = acme.url(node.client_port);
     outln!("\nMessenger is running at {url}. Its certificate renews automatically.");
     outln!("For operator commands, first run: . {}", layout.cluster().join("operator.env").display());
+    if args.restore.is_requested() {
+        outln!("Check the restored data and its legal holds, and then run: messenger cluster confirm-restore");
+        outln!("Backups contain no configuration, so add sections such as [backup] and [mail] to node.toml again.");
+    }
     match node.first_admin(&args.admin_user, &url).await? {
         Some(link) => {
             outln!("\nOpen this link within one hour to set the password of {}:\n\n  {link}", args.admin_user);

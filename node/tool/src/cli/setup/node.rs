@@ -92,7 +92,26 @@ impl LocalNode {
     }
 
     pub(super) async fn wait_ready(&self, service: &mut Service, limit: Duration) -> Result<(), CliError> {
-        let (started, call) = (Instant::now(), Call::new(Method::GET, "/readyz"));
+        self.wait_for("/readyz", service, limit).await
+    }
+
+    /// Waits until the node accepts a restore. It becomes ready only after one.
+    pub(super) async fn wait_restorable(&self, service: &mut Service, limit: Duration) -> Result<(), CliError> {
+        self.wait_for("/admin/restore", service, limit).await
+    }
+
+    /// This program as an operator of the node, whichever cluster the shell's variables select.
+    pub(super) fn operator_command(&self, layout: &Layout) -> Result<tokio::process::Command, CliError> {
+        let mut command = tokio::process::Command::new(std::env::current_exe()?);
+        command.env("MESSENGER_ADMIN", format!("https://{}", self.address));
+        command.env("MESSENGER_CA", layout.cluster().join(CA_CERT));
+        command.env("MESSENGER_CREDENTIAL_FILE", layout.cluster().join("operator.secret"));
+        command.env_remove("MESSENGER_CREDENTIAL").kill_on_drop(true);
+        Ok(command)
+    }
+
+    async fn wait_for(&self, path: &'static str, service: &mut Service, limit: Duration) -> Result<(), CliError> {
+        let (started, call) = (Instant::now(), Call::new(Method::GET, path));
         loop {
             let cause = match timeout(READY_REQUEST_TIMEOUT, self.admin.download(&self.address, &call)).await {
                 Ok(Ok(_)) => return Ok(()),

@@ -1,0 +1,211 @@
+//! `messenger setup --restore`: fills a new server from a backup.
+//!
+//! Owns: the options, whether this server can be restored, its configuration for a restore, and running `messenger restore`.
+//! Must not know: how a backup is read or loaded.
+//! Invariants: only a cluster that was created for this restore is changed, and no data is deleted. [`PENDING`] exists from
+//! before the node first starts until the restore is complete.
+
+use super::layout::{self, Layout, has_data, write_private};
+use super::node::LocalNode;
+use super::old_keys::OldKeys;
+use crate::cli::backup::KeyArgs;
+use crate::cli::backup::restore::RestoreArgs;
+use crate::cli::config::test_store;
+use crate::cli::{CliError, environment};
+use clap::Args;
+use messenger_base::variables;
+use messenger_proto::ids::BackupId;
+use std::ffi::OsString;
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Files in the cluster's directory. The first is renamed to the second, and both hold the requested backup and time.
+const PENDING: &str = "restore-pending";
+const COMPLETE: &str = "restore-complete";
+
+/// The options of a restore.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Restore")]
+pub(super) struct RestoreOptions {
+    /// Restore the newest backup from this directory or bucket
+    #[arg(long, value_name = "PLACE")]
+    restore: Option<String>,
+    /// Restore this backup instead of the newest
+    #[arg(long, value_name = "ID", requires = "restore")]
+    backup: Option<BackupId>,
+    /// Restore a continuous backup to `latest` or to a time, as with `messenger restore --at`
+    #[arg(long, value_name = "TIME", requires = "restore")]
+    at: Option<String>,
+    #[command(flatten)]
+    key: KeyArgs,
+    /// The old server's keys: a copy of /etc/messenger or of its `cluster` directory, or a keys file
+    #[arg(long, value_name = "PATH", requires = "restore")]
+    old_keys: Option<PathBuf>,
+    /// File storage of the restored server. For a bucket, the `AWS_*` variables are saved in node.env [default: the usual
+    /// directory, with any files that it contains]
+    #[arg(long, value_name = "PLACE", requires = "restore")]
+    media: Option<String>,
+    /// Revoke all API keys, because the backup may contain keys that were revoked later
+    #[arg(long, requires = "restore")]
+    revoke_api_keys: bool,
+    /// Restore without the old keys; users with an authenticator app then need a recovery code or a passkey
+    #[arg(long, requires = "restore")]
+    ignore_missing_totp_keys: bool,
+    /// Other options of `messenger restore`, such as --no-files
+    #[arg(last = true, value_name = "RESTORE_OPTIONS", requires = "restore")]
+    forwarded: Vec<OsString>,
+}
+
+/// A restore that has passed its checks.
+pub(super) struct Restore {
+    request: String,
+    arguments: Vec<OsString>,
+    keys: Option<OldKeys>,
+    media: Option<String>,
+}
+
+/// How to replace an installation without deleting anything.
+fn start_over(layout: &Layout) -> String {
+    let data = if layout.is_system { format!(" and {}", layout.data.display()) } else { String::new() };
+    let etc = layout.etc.display();
+    format!("stop the node, move {etc}{data} elsewhere, and run the command again with --old-keys and the moved {etc}")
+}
+
+impl RestoreOptions {
+    pub(super) fn is_requested(&self) -> bool {
+        self.restore.is_some()
+    }
+
+    /// Checks the server and the options, without changing the server. Returns `None` if there is nothing to restore.
+    pub(super) async fn check(&self, layout: &Layout) -> Result<Option<Restore>, CliError> {
+        let is_pending = layout.cluster().join(PENDING).exists();
+        let Some(place) = &self.restore else {
+            let why = "the restore of this server is incomplete: run the command again with --restore";
+            return if is_pending { Err(CliError::Usage(why.into())) } else { Ok(None) };
+        };
+        let request = format!("{}\n{:?}\n{:?}\n", place.trim_end_matches('/'), self.backup, self.at);
+        if has_data(&layout.data)
+            && fs::read_to_string(layout.cluster().join(COMPLETE)).is_ok_and(|done| done == request)
+        {
+            outln!("This server is already restored, and keeps its keys and all later changes.");
+            return Ok(None);
+        }
+        require_unused(layout)?;
+        let arguments = self.arguments(place)?;
+        let keys = self.old_keys.as_deref().map(OldKeys::read).transpose()?;
+        self.check_backups(place, layout).await?;
+        let media = match &self.media {
+            Some(path) if !path.contains("://") => Some(std::path::absolute(path)?.to_string_lossy().into_owned()),
+            other => other.clone(),
+        };
+        if let Some(media) = &media {
+            test_store("--media", media).await?;
+        }
+        Ok(Some(Restore { request, arguments, keys, media }))
+    }
+
+    async fn check_backups(&self, place: &str, layout: &Layout) -> Result<(), CliError> {
+        let store = self.key.open(place).await?;
+        let backups = store.backups().await?;
+        let Some(backup) = backups.into_iter().rfind(|found| self.backup.is_none_or(|wanted| wanted == *found)) else {
+            let id = self.backup.map(|id| format!(" {id}")).unwrap_or_default();
+            return Err(CliError::Usage(format!("no backup{id} found in {store}")));
+        };
+        let lacks_files = store.manifest(backup).await.is_ok_and(|manifest| manifest.files().is_none());
+        if lacks_files && self.media.is_none() && !has_data(&layout.media) {
+            eprintln!("warning: backup {backup} includes no photos or files, and {} is empty", layout.media.display());
+        }
+        Ok(())
+    }
+
+    /// The validated command line of `messenger restore`.
+    fn arguments(&self, place: &str) -> Result<Vec<OsString>, CliError> {
+        let mut arguments: Vec<OsString> = vec!["restore".into(), place.into()];
+        arguments.extend(self.backup.map(|backup| format!("--backup={backup}").into()));
+        arguments.extend(self.at.as_ref().map(|time| format!("--at={time}").into()));
+        arguments.extend(self.key.key_file.iter().flat_map(|file| ["--key-file".into(), file.into()]));
+        arguments.extend(self.revoke_api_keys.then(|| "--revoke-api-keys".into()));
+        arguments.extend(self.ignore_missing_totp_keys.then(|| "--ignore-missing-totp-keys".into()));
+        arguments.extend(self.forwarded.iter().cloned());
+        let command = environment::read_as_written(RestoreArgs::augment_args(clap::Command::new("restore")));
+        command.try_get_matches_from(&arguments).map_err(|error| {
+            CliError::Usage(error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").into())
+        })?;
+        Ok(arguments)
+    }
+}
+
+/// An empty data directory is not enough: its disk may be unmounted, and a restore needs a new cluster id.
+fn require_unused(layout: &Layout) -> Result<(), CliError> {
+    let is_used = layout.is_configured() || layout.is_complete() || has_data(&layout.data);
+    if is_used && !layout.cluster().join(PENDING).exists() {
+        let why = "nothing was changed, because this server has an existing installation";
+        return Err(CliError::WrongData(format!("{why}. To replace it, {}", start_over(layout))));
+    }
+    Ok(())
+}
+
+impl Restore {
+    /// Installs the configuration of a node that waits for a restore. The caller holds the lock.
+    pub(super) fn prepare(&self, layout: &Layout, group: Option<u32>) -> Result<(), CliError> {
+        // Another run may have finished between the checks and the lock.
+        require_unused(layout)?;
+        write_private(&layout.cluster().join(PENDING), self.request.as_bytes(), None)?;
+        self.configure(&layout.cluster().join("node-1"), None)?;
+        layout.install(group)?;
+        // An earlier run may have installed other settings.
+        self.configure(&layout.etc, group)
+    }
+
+    fn configure(&self, directory: &Path, group: Option<u32>) -> Result<(), CliError> {
+        if let Some(keys) = &self.keys {
+            keys.install(directory, group)?;
+        }
+        let file = directory.join("node.toml");
+        let (config, mut text) = (layout::read(&file)?, fs::read_to_string(&file)?);
+        if !config.cluster.restore {
+            text = text.replacen("\n[cluster]\n", "\n[cluster]\nrestore = true\n", 1);
+        }
+        if let Some((new, old)) = self.media.as_ref().zip(config.media) {
+            let line = |place: &str| format!("\nplace = {}\n", toml::Value::from(place));
+            if !text.contains(&line(&old.place)) {
+                return Err(CliError::Config(format!("media.place in {} was edited: omit --media", file.display())));
+            }
+            text = text.replacen(&line(&old.place), &line(new), 1);
+            if new.contains("://") {
+                save_bucket_variables(&directory.join("node.env"), group)?;
+            }
+        }
+        write_private(&file, text.as_bytes(), group)
+    }
+
+    /// Restores the backup into the running node.
+    pub(super) async fn run(&self, layout: &Layout, node: &LocalNode) -> Result<(), CliError> {
+        let status = node.operator_command(layout)?.args(&self.arguments).status().await?;
+        if !status.success() {
+            let keys = if self.keys.is_none() { " (--old-keys supplies missing encryption keys)" } else { "" };
+            let message = format!(
+                "the restore is incomplete: fix the cause{keys}, and run this command again. If it requires a new cluster, {}",
+                start_over(layout)
+            );
+            let status = status.code().and_then(|code| code.try_into().ok()).unwrap_or(1);
+            return Err(CliError::Node { status, message });
+        }
+        fs::rename(layout.cluster().join(PENDING), layout.cluster().join(COMPLETE))?;
+        Ok(())
+    }
+}
+
+/// Replaces all `AWS_*` variables in a file with those of this process, so that two sets of credentials are never mixed.
+fn save_bucket_variables(file: &Path, group: Option<u32>) -> Result<(), CliError> {
+    let old = fs::read_to_string(file).map_err(|error| layout::failed(file, &error))?;
+    let others = old.lines().filter(|line| !line.trim_start().starts_with("AWS_"));
+    let mut text: String = others.flat_map(|line| [line, "\n"]).collect();
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    for name in names.filter(|name| name.starts_with("AWS_")) {
+        // Writing to a String cannot fail.
+        let _ = writeln!(text, "{name}='{}'", variables::value(&name).unwrap_or_default());
+    }
+    write_private(file, text.as_bytes(), group)
+}
