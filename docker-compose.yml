@@ -20,6 +20,8 @@ x-node: &node
   restart: on-failure
   stop_grace_period: 1m
   read_only: true
+  # `messenger restore` and `messenger backup verify` replay the log here.
+  tmpfs: ["/tmp:mode=1777"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   # `docker compose up --wait` waits for this check.

@@ -117,8 +117,12 @@ backup:
   place: "" # s3://BUCKET/PREFIX; if set, the chart creates a CronJob
   schedule: "0 3 * * *"
   intervalSeconds: 86400 # the longest gap in `schedule`; MessengerBackupOld fires after twice this time
-  # Also ship every change to `place`, for point-in-time restores. The nodes do this with the credentials of `bucket`.
+  # Also ship every change to `place`, for point-in-time restores.
   continuous: false
+  # The Secret with which the nodes access `place`. It can be `existingSecret`. Default: the credentials and endpoint of `bucket`.
+  nodeSecret: ""
+  # The volume source of /tmp in the Jobs, such as `ephemeral` or `persistentVolumeClaim`. Default: an emptyDir.
+  tmpVolume: {}
   # A Secret with backup.key, from `messenger backup keygen`. If set, backups are encrypted.
   keySecret: ""
   keep: 0 # the number of backups to keep; 0 keeps all

@@ -50,7 +50,7 @@ class Pod:
             elif secret := volume.get("secret"):
                 files = self.secret(secret["secretName"])
                 files = {item["path"]: files[item["key"]] for item in secret.get("items", [])} or files
-            else:
+            elif "emptyDir" not in volume:
                 files = self.api.request(f"/configmaps/{volume['configMap']['name']}")["data"]
             directory.mkdir(parents=True, exist_ok=True)
             self.volumes[volume["name"]] = directory
@@ -63,7 +63,8 @@ class Pod:
     def environment(self) -> dict[str, str]:
         variables = {"PATH": "/image:/usr/bin", "MESSENGER_CONFIG": "/etc/messenger/node.toml"}
         for source in self.containers[0].get("envFrom", []):
-            variables |= self.secret(source["secretRef"]["name"])
+            secret = self.secret(source["secretRef"]["name"])
+            variables |= {source.get("prefix", "") + name: value for name, value in secret.items()}
         for variable in self.containers[0]["env"]:
             source = variable.get("valueFrom", {})
             if reference := source.get("configMapKeyRef"):

@@ -9,6 +9,7 @@ envFrom:
 {{- end }}
 resources: {{ toJson .Values.backup.resources }}
 volumeMounts:
+  - { name: tmp, mountPath: /tmp }
   {{- include "messenger.secretMounts" . | nindent 2 }}
   {{- if .Values.backup.keySecret }}{{ include "messenger.backupKeyMount" . | nindent 2 }}{{ end }}
 {{- end }}
@@ -47,6 +48,8 @@ spec:
               {{- include "messenger.backupContainer" . | nindent 14 }}
           {{- end }}
           volumes:
+            # A Job that is created from this one to restore or verify a backup replays the log here.
+            - {{ merge (dict "name" "tmp") ($backup.tmpVolume | default (dict "emptyDir" dict)) | toJson }}
             {{- include "messenger.jobVolumes" . | nindent 12 }}
             {{- if $backup.keySecret }}{{ include "messenger.backupKeyVolume" . | nindent 12 }}{{ end }}
 {{- end }}

@@ -93,9 +93,14 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
-          {{- with .Values.bucket.existingSecret }}
+          {{- if or .Values.bucket.existingSecret .Values.backup.nodeSecret }}
           envFrom:
+            {{- with .Values.bucket.existingSecret }}
             - secretRef: { name: {{ quote . }} }
+            {{- end }}
+            {{- with .Values.backup.nodeSecret }}
+            - { prefix: MESSENGER_BACKUP_, secretRef: { name: {{ quote . }} } }
+            {{- end }}
           {{- end }}
           ports:
             - { name: client, containerPort: 7401 }
@@ -123,6 +128,7 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/messenger }
+            - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/messenger, readOnly: true }
             {{- include "messenger.secretMounts" . | nindent 12 }}
             {{- range $index, $secret := .Values.extraSecrets }}
@@ -131,6 +137,7 @@ spec:
             {{- if $needsBackupKey }}{{ include "messenger.backupKeyMount" . | nindent 12 }}{{ end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
+        - { name: tmp, emptyDir: {} }
         - name: config
           configMap: { name: {{ $name }}-config }
         - name: keys
