@@ -103,7 +103,8 @@ pub fn start(
     pages.name_servers(&config.web.servers);
     let stop = CancellationToken::new();
     let gateway = shared.gateway(config, node, &realtime, pages.clone(), &stop);
-    let status = StatusSource::new(node.handler.clone(), node.transport.clone(), node.readiness.clone());
+    let scrubber = super::scrub::start(config, node, Arc::clone(&shared.clock), &stop);
+    let status = StatusSource::new(node.handler.clone(), node.transport.clone(), node.readiness.clone(), scrubber);
     let context = Opaque::new(shared.context(node));
     let comparison = Comparison::new(context.clone());
     node.sessions.compare(Arc::clone(&comparison));
@@ -116,8 +117,7 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(retiring));
     spawn(stop.clone().run_until_cancelled_owned(shared.name_upgrade(node).follow()));
     spawn(stop.clone().run_until_cancelled_owned(shared.ldap_schedule(node)));
-    let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
-    spawn(stop.clone().run_until_cancelled_owned(digests));
+    update_led_shards(node, &stop);
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
     spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
@@ -132,16 +132,9 @@ pub fn start(
         balancers: Balancers::of(&shared.rates),
         ..ServeLimits::new(node.limits.connections.clone())
     };
-    let admin_limits = ServeLimits {
-        listener: "admin",
-        // There is room for few, and who holds it without a word must not keep operators and probes out.
-        head_time: ADMIN_HEAD_TIME,
-        grace: Duration::from_secs(1),
-        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
-    };
     let tasks = vec![
         spawn(serve(client, secured.client.clone(), clients, client_limits, stop.clone().cancelled_owned())),
-        spawn(serve(admin, secured.admin.clone(), operators, admin_limits, stop.clone().cancelled_owned())),
+        spawn(serve(admin, secured.admin.clone(), operators, admin_limits(), stop.clone().cancelled_owned())),
     ];
     let Shared { audit, rates, authenticator, origins, accounts, .. } = shared;
     let (limits, mailer, pusher) = (node.limits.clone(), node.mailer.clone(), node.pusher.clone());
@@ -162,6 +155,23 @@ pub fn start(
         settings: Arc::clone(&node.settings),
     };
     Ok(Serving { realtime, audit, in_force, traces, stop, tasks })
+}
+
+fn update_led_shards(node: &Node, stop: &CancellationToken) {
+    let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
+    spawn(stop.clone().run_until_cancelled_owned(digests));
+    let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
+    spawn(stop.clone().run_until_cancelled_owned(confirmation));
+}
+
+fn admin_limits() -> ServeLimits {
+    ServeLimits {
+        listener: "admin",
+        // The listener allows few connections, so silent ones must not lock out operators and probes.
+        head_time: ADMIN_HEAD_TIME,
+        grace: Duration::from_secs(1),
+        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
+    }
 }
 
 /// The REST API, with the routes of the crates above the gateway.

@@ -83,6 +83,7 @@ macro_rules! command_table {
             371 => DeleteForUser($crate::own_deletions::DeleteForUser) -> Done, Replies, thread, |op| op.messages.len() * ITEM;
             121 => SetContacts(SetContacts) -> Done, MessageRequests, user;
             95 => LoadRows(LoadRows) -> Loaded, Core, for_shard, |op| op.rows.len();
+            17 => UpdateGap($crate::cold::UpdateGap) -> Done, ColdGaps, thread;
             1880 => SetColdPolicy($crate::cold::SetColdPolicy) -> Done, ColdHistory, webhooks;
             1881 => ContinueColdSchedule($crate::cold::ContinueColdSchedule) -> Done, ColdHistory, webhooks;
             1882 => StartColdPasses($crate::cold::StartColdPasses) -> Done, ColdHistory, thread;
@@ -93,6 +94,8 @@ macro_rules! command_table {
             1887 => DropSegments($crate::cold::DropSegments) -> Done, ColdHistory, for_shard, |op| op.segments.len() * ITEM;
             1888 => DiscardBlock($crate::cold::DiscardBlock) -> Done, ColdHistory, thread;
             1889 => AdvanceColdHeartbeat($crate::cold::AdvanceColdHeartbeat) -> Done, ColdHistory, webhooks;
+            1910 => SaveScrubState($crate::scrub::SaveScrubState) -> Done, Scrub, webhooks, $crate::scrub::SaveScrubState::weight;
+            1900 => ResumeDeletions($crate::restore::ResumeDeletions) -> Done, RestoreConfirmation, for_shard;
             100 => ClaimName(ClaimName) -> NameHolder, Accounts, name;
             101 => ReleaseName(ReleaseName) -> Done, Accounts, name;
             102 => SettleName(SettleName) -> NameSettled, Accounts, user;

@@ -21,6 +21,7 @@ mod people;
 mod redundancy;
 mod regions;
 mod reports;
+mod scrub;
 mod senders;
 mod settings;
 mod signing_secret;
@@ -37,7 +38,9 @@ pub use accounts::{
 pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow};
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
 pub use audit::{AuditEnd, AuditRecords};
-pub use backup::{BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
+pub use backup::{
+    BackupSource, BackupSplit, Hidden, RestoreBegun, RestoreConfirmed, RestoreKnown, RestoreRequest, RowsTaken,
+};
 pub use cold_history::{
     ColdDiscardReport, ColdDiscardRequest, ColdHistoryRequest, ColdHistoryState, ColdHistoryStatus,
 };
@@ -53,6 +56,7 @@ pub use people::{People, PersonRow};
 pub use redundancy::{LearnerRow, RedundancyRow, ReplicaCount, SurvivedFailures};
 pub use regions::RegionsRow;
 pub use reports::{ReportRow, Reports};
+pub use scrub::{RestorableRow, ScrubActivity, ScrubPassRow, ScrubStatus};
 pub use senders::{FanOut, SenderRow, Senders};
 pub use settings::{MissingSections, SettingDifference, SettingValue, SettingsRow};
 pub use signing_secret::{RotationRequest, SecretRotated};

@@ -3,7 +3,7 @@
 //! Owns: the JSON of `GET /v1/cluster/status`, which `cluster status --output json` prints.
 //! Must not know: where it comes from, how it is shown to people.
 
-use super::{MovesRow, RedundancyRow, RegionsRow, SettingsRow, SplitsRow};
+use super::{MovesRow, RedundancyRow, RegionsRow, ScrubStatus, SettingsRow, SplitsRow};
 use serde::{Deserialize, Serialize};
 
 /// The cluster.
@@ -18,6 +18,9 @@ pub struct ClusterStatus {
     /// How many failures the cluster survives now. Earlier releases omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundancy: Option<RedundancyRow>,
+    /// The condition of files, cold history and backups. Earlier releases omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scrub: Option<ScrubStatus>,
     /// What is to be moved.
     pub moves: MovesRow,
     /// Whether shards split automatically, and the split in progress.
@@ -26,6 +29,9 @@ pub struct ClusterStatus {
     /// Shards whose replicas were found to hold different rows at the same applied index.
     #[serde(default)]
     pub differing: Vec<u32>,
+    /// Whether the cluster was restored, and postpones deletions until an operator confirms that.
+    #[serde(default)]
+    pub restore_unconfirmed: bool,
     /// How the nodes' settings differ.
     #[serde(default)]
     pub settings: SettingsRow,
@@ -192,6 +198,7 @@ mod tests {
             "splits": {"auto_split": true, "current": {"shard": 0, "child": 1, "at": 8_192, "state": "preparing",
                 "percent": 40, "waits_for": [1]}},
             "differing": [0],
+            "restore_unconfirmed": true,
             "regions": {"round_trip_ms": 150, "leader_zones": ["a"]},
             "settings": {"missing": [{"node": 1, "sections": ["mail"]}], "not_compared": [2],
                 "differences": [{"setting": "[mail]", "values": [{"value": null, "nodes": [1]}]}]},

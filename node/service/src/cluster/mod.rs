@@ -6,4 +6,6 @@
 pub mod acme;
 pub mod backup;
 pub mod cold;
+pub mod restore_confirmation;
+pub mod scrub;
 pub mod splits;

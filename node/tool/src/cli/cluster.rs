@@ -5,12 +5,14 @@
 //! operators say of moves (see [`super::moves`]).
 
 mod cold_history;
+mod confirm_restore;
 mod copies;
 mod drain;
 pub mod moves;
 mod regions;
 mod replicas;
 mod rotate_secret;
+pub(super) mod scrub;
 mod split;
 mod status;
 
@@ -101,6 +103,9 @@ enum ClusterCommand {
     /// Store old messages in file storage instead of on the nodes
     #[command(after_help = cold_history::EXAMPLES)]
     ColdHistory(cold_history::ColdHistoryArgs),
+    /// Check files, cold history and backups for damage, or show the last result
+    #[command(after_help = scrub::EXAMPLES)]
+    Scrub(scrub::ScrubArgs),
     /// Activate the next version once every node supports it
     #[command(after_help = format!("{FINALIZE_EXAMPLES}{}", Versions::SPOKEN.newest_first().map(features).collect::<String>()))]
     Finalize(ChangeArgs),
@@ -128,6 +133,9 @@ enum ClusterCommand {
     /// Replace the secret that signs the tokens, codes and links of built-in accounts
     #[command(after_help = rotate_secret::EXAMPLES)]
     RotateSecret(rotate_secret::RotateSecretArgs),
+    /// Allow a restored cluster to delete files and apply maximum ages
+    #[command(after_help = confirm_restore::EXAMPLES)]
+    ConfirmRestore(ChangeArgs),
 }
 
 #[derive(Debug, Args)]
@@ -201,6 +209,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         }
         ClusterCommand::Replicas(args) => replicas::run(&args).await,
         ClusterCommand::ColdHistory(args) => cold_history::run(&args).await,
+        ClusterCommand::Scrub(args) => scrub::run(&args).await,
         ClusterCommand::Finalize(args) => args.ask(Method::POST, "/admin/finalize", finalized_text).await,
         ClusterCommand::Rebalance(args) => moves::rebalance(&args).await,
         ClusterCommand::Cancel(args) => moves::cancel(&args).await,
@@ -208,6 +217,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         ClusterCommand::Split(args) => split::split(&args).await,
         ClusterCommand::AutoSplit(args) => split::auto_split(&args).await,
         ClusterCommand::RotateSecret(args) => rotate_secret::run(&args).await,
+        ClusterCommand::ConfirmRestore(args) => confirm_restore::run(&args).await,
         ClusterCommand::Pause(args) => change_moves(&args, "/admin/moves/pause").await,
         ClusterCommand::Resume(args) => change_moves(&args, "/admin/moves/resume").await,
     }

@@ -10,6 +10,7 @@ use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::thread_retention::ThreadRetentionKey;
 use super::{preserved, retention_delay};
+use crate::cluster::restore_confirmation;
 use crate::cold::Outlines;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
@@ -156,6 +157,7 @@ impl Rule for SetThreadMaxAge {
 impl Rule for EraseOldMessages {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Retention)?;
+        restore_confirmation::require_confirmed(step)?;
         let (thread, now) = (self.thread, step.now);
         if let Some((by, max_age)) = retention_delay::take_due_in_thread(step, thread, self.run)? {
             set_own_max_age(step, thread, &by, max_age, command.id)?;
@@ -168,7 +170,7 @@ impl Rule for EraseOldMessages {
             let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
-            erase(step, &messages)?;
+            crate::cold::paced(step, thread, command.id, |step| erase(step, &messages))?;
             let current = step.get(&ThreadRetentionKey { thread })?.map(|row| row.run);
             if let Some(own) = own.filter(|_| self.run.is_some() && self.run == current) {
                 let first = kept.first().map_or(after(now, u64::from(own) * 1_000), |(_, meta)| due_at(meta, own));

@@ -131,6 +131,7 @@ pub fn render(status: &ClusterStatus) -> String {
     if let Some(redundancy) = &status.redundancy {
         let _ = writeln!(text, "{}", super::replicas::status_text(redundancy));
     }
+    text.push_str(super::confirm_restore::status_text(status));
     text.push_str(&super::regions::text(status));
     text.push_str(&moves::text(&status.moves));
     let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
@@ -138,6 +139,7 @@ pub fn render(status: &ClusterStatus) -> String {
         let shards = moves::listed(&status.differing);
         let _ = writeln!(text, "replicas have diverged: shards {shards}; see docs/troubleshooting/replicas-differ.md");
     }
+    text.extend(status.scrub.iter().map(super::scrub::status_text));
     text.push_str(&settings_text(&status.settings));
     let _ = writeln!(
         text,
@@ -288,6 +290,7 @@ mod tests {
                 replicas: vec![replica(1, Role::Leader, Some(3)), replica(2, Role::Learner, Some(3))],
             },
             redundancy: None,
+            scrub: None,
             moves: MovesRow {
                 paused: false,
                 in_flight: 0,
@@ -300,6 +303,7 @@ mod tests {
             splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![1],
             settings: SettingsRow::default(),
+            restore_unconfirmed: false,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: vec![
                 ShardRow { id: 0, slots: [0, 8_191], bytes: Some(3 << 20), leader: Some(1), replicas: first },

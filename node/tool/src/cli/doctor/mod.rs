@@ -9,10 +9,13 @@ mod certificates;
 mod cluster;
 mod host;
 mod node;
+mod permissions;
 mod process;
 mod public_url;
 mod redundancy;
 mod report;
+mod restore;
+mod scrub;
 mod services;
 mod settings;
 mod sign_in;
@@ -101,7 +104,9 @@ const CHECKS: &[(&str, Check)] = &[
     ("certificates", |node| wait_for(certificates::check(node))),
     ("peers", |node| wait_for(cluster::peers(node))),
     ("redundancy", |node| wait_for(redundancy::check(node))),
+    ("restore", |node| wait_for(restore::check(node))),
     ("storage", |node| wait_for(services::storage(node))),
+    ("scrub", |node| wait_for(scrub::check(node))),
     ("mail", |node| wait_for(services::mail(node))),
     ("ldap", |node| wait_for(services::ldap(node))),
     ("sign-in", |node| wait_for(sign_in::check(node))),

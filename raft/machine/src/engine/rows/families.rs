@@ -63,6 +63,7 @@ families! {
     cluster::cluster_node::ClusterNodeKey => Copied, // one per node, in the meta group alone
     cluster::cluster_shard::ClusterShardKey => Copied, // one per shard, in the meta group alone
     cluster::cluster_split::ClusterSplitKey => Copied, // one per split, in the meta group alone
+    cluster::cold_gap::ColdGapKey => Prefix, // one per device that has skipped unavailable messages of a thread
     threads::thread::ThreadKey => Prefix, // one per thread
     threads::head::HeadKey => Prefix, // one per thread
     threads::member::MemberKey => Prefix, // one per member there ever was
@@ -199,6 +200,7 @@ families! {
     messages::saved_message::SavedMessageKey => Prefix, // one per saved message, up to 1,000 per user
     messages::reminder::ReminderKey => Prefix, // one per reminder, up to 200 per user
     messages::scheduled_message::ScheduledMessageKey => Prefix, // one per message that is not sent yet, up to 100 per user
+    cluster::scrub_state::ScrubStateKey => Prefix, // one in the cluster, after the scrubber has started a pass
     threads::cluster_limits::ClusterLimitsKey => Prefix, // one in the cluster, if its limits were set
     threads::last_post::LastPostKey => Prefix, // one per channel member who has posted under slow mode
     cluster::cold_policy::ColdPolicyKey => Prefix, // one in the cluster, if cold history was ever set
