@@ -63,6 +63,30 @@ pub(super) enum Step {
 
 const KINDS: usize = 40;
 
+/// Whether a step concerns a feature: cold history, the continuous backup, or retention. Other numbers include every step.
+fn concerns(feature: u64, step: Step) -> bool {
+    use Step::*;
+    match feature {
+        0 => matches!(
+            step,
+            Wait | Send
+                | React(_)
+                | Split(_)
+                | Claim
+                | Scheduled(_)
+                | RevertDisks(_)
+                | RevertBucket(Store::Media, _)
+                | Damage(_, "history/", ..)
+        ),
+        1 => matches!(
+            step,
+            Wait | SendFile(_) | Delete(_) | Outage(Store::Backups) | EndOutage | Failover | Split(_) | Kill(_)
+        ),
+        2 => matches!(step, Wait | SendFile(_) | Hold(..) | MaxAge(_) | Backup { .. } | Restore(_) | Confirm),
+        _ => true,
+    }
+}
+
 fn step(kind: usize, random: &mut StdRng) -> Step {
     let (number, is_usual): (u8, _) = (random.random(), random.random_ratio(3, 4));
     let store = if random.random() { Store::Media } else { Store::Backups };
@@ -106,14 +130,21 @@ fn step(kind: usize, random: &mut StdRng) -> Step {
     }
 }
 
-/// Each sequence uses a random subset of the kinds of steps, which makes long chains of a few kinds likely.
+/// Each sequence uses the steps of one feature or a random subset, which makes long chains of a few kinds likely.
 pub(super) fn generate(seed: u64) -> Vec<Step> {
     let random = &mut StdRng::seed_from_u64(seed);
-    let kinds: Vec<usize> = (0..KINDS).filter(|kind| (4..8).contains(kind) || random.random_ratio(2, 5)).collect();
+    let feature = seed % 8;
+    let kinds: Vec<usize> = if feature < 3 {
+        (3..KINDS).collect()
+    } else {
+        (0..KINDS).filter(|kind| (4..8).contains(kind) || random.random_ratio(2, 5)).collect()
+    };
     let mut steps = vec![Step::Continuous, Step::Cold(true), Step::Wait, Step::Backup { files: true }];
-    steps.retain(|_| random.random_ratio(2, 3));
+    steps.retain(|_| random.random_ratio(if feature == 0 { 1 } else { 2 }, 3));
+    steps.extend((feature == 0).then_some(Step::Cold(true)));
     for _ in 0..random.random_range(6..20) {
-        steps.push(step(kinds[random.random_range(0..kinds.len())], random));
+        let mut candidates = std::iter::repeat_with(|| step(kinds[random.random_range(0..kinds.len())], random));
+        steps.extend(candidates.find(|step| concerns(feature, *step)));
     }
     steps.extend([
         Step::EndOutage,

@@ -17,7 +17,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 pub(super) const HOUR: u64 = 3_600_000;
-const MAX_AGE: u64 = 5 * HOUR;
+const MAX_AGE: u64 = HOUR;
 
 /// A message, with its file if it has one.
 pub(super) struct Message {
