@@ -162,9 +162,12 @@ features! {
         WebhookNames: "A post of an incoming webhook keeps the webhook's name.",
     }
     11 => {
+        ColdCompression: "New segments of cold history are compressed.",
+        ObjectGenerations: "Progress and heartbeat objects change their names regularly, for buckets that limit the versions of a key.",
+        RestoreNotes: "A cluster records the point in time that it restores, so a repeated command selects the same one.",
         ColdGaps: "A device skips unavailable cold history when it catches up, and receives those messages later.",
         PacedErasure: "Erasure in cold history returns blocks to file storage as it proceeds.",
-        Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies.",
+        Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies. It deletes an old segment only if the replacement is intact.",
         RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
     }
 }

@@ -138,6 +138,8 @@ shard_wide! {
     crate::cold::ColdUsageQuery,
     crate::cold::DueSegmentsQuery,
     crate::cold::SegmentBlocksQuery,
+    crate::cold::NextSegmentQuery,
+    crate::scrub::StoredFilesQuery,
     crate::cold::DropSegments,
     app::AppDevicesQuery,
     app::AppsQuery,

@@ -29,7 +29,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{BackupId, CommandId, Millis, ShardId};
 use messenger_proto::meta::{BeginRestore, ClusterState, EndRestore, MetaCommand};
 use messenger_proto::request::CommandHeader;
-use messenger_proto::restore::{LoadRows, Loaded, Whole};
+use messenger_proto::restore::{LoadRows, Loaded, NoteRestore, Whole};
 use messenger_proto::slot::Slot;
 use messenger_proto::version::Versions;
 use messenger_router::placement;
@@ -41,6 +41,12 @@ pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/restore", methods: || get(known).merge(post(begin)), role: Role::Full, recorded: true },
     Route { path: "/admin/restore/end", methods: || post(end), role: Role::Full, recorded: true },
     Route { path: "/admin/restore/confirm", methods: || post(confirm), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/restore/note",
+        methods: || post(note).layer(DefaultBodyLimit::max(NOTE_MAX)),
+        role: Role::Full,
+        recorded: true,
+    },
     // What lies between a beginning and an end that are recorded: one request for each chunk.
     Route {
         path: "/admin/restore/shards/{shard_id}",
@@ -52,6 +58,8 @@ pub(super) const ROUTES: &[Route] = &[
 
 /// Bytes of rows that come at once at most: what a chunk can have.
 const ROWS_MAX: usize = 4 << 20;
+/// The maximum size of a note, which has a number for each shard.
+const NOTE_MAX: usize = 256 << 10;
 /// Shards that are asked at once whether they have all.
 const ASKED: usize = 16;
 /// So far may the clock here be behind the one that a backup was made by.
@@ -78,7 +86,15 @@ pub(super) async fn known(State(context): State<Opaque<AdminContext>>) -> Result
         encryption_key_ids,
         backup_id: backup.map(|backup| backup.to_string()),
         cluster_id: Some(record.cluster.to_string()),
+        note: record.version.has(Feature::RestoreNotes).then(|| record.restore_note.unwrap_or_default()),
     })
+}
+
+/// `POST /admin/restore/note`; the body is the text.
+async fn note(State(context): State<Opaque<AdminContext>>, _: Named, note: String) -> Result<Response, Problem> {
+    record(&context).await?.version.require(Feature::RestoreNotes)?;
+    context.meta.decide(MetaCommand::NoteRestore(NoteRestore { note }), AdminContext::deadline()).await?;
+    json(&serde_json::json!({}))
 }
 
 /// `POST /admin/restore`

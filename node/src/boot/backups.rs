@@ -4,9 +4,14 @@
 //! Must not know: when or how they run.
 
 use super::node::Node;
-use crate::control::backups::{Backups, MakeBackup};
+use crate::control::backups::{Backups, MakeBackup, open_store};
 use crate::control::log_shipping::LogShipping;
+use futures_util::FutureExt;
 use messenger_base::config::Config;
+use messenger_raft::clock::HybridClock;
+use messenger_service::cluster::backup::BackupStoreError;
+use messenger_service::cluster::backup::log::CopyBeforeDeletion;
+use messenger_service::files::media::Media;
 use tokio_util::task::AbortOnDropHandle;
 
 /// The bytes of log that the store retains for a continuous backup.
@@ -26,4 +31,15 @@ pub(super) fn start(
     });
     let ship = |config| LogShipping::start(config, node.host.clone(), node.clock.clone(), node.media.clone());
     (schedule, config.backup.clone().filter(|backup| backup.continuous).map(ship))
+}
+
+/// Makes deletions from file storage wait for the continuous backup, if there is one.
+pub(super) fn guard_deletions(config: &Config, media: &Media) {
+    let Some(backup) = config.backup.clone().filter(|backup| backup.continuous) else { return };
+    let copies_files = backup.files;
+    let open = move || {
+        let backup = backup.clone();
+        async move { open_store(&backup).await.map_err(BackupStoreError::Unusable) }.boxed()
+    };
+    media.guard_deletions(CopyBeforeDeletion::new(Box::new(open), HybridClock::system(), copies_files));
 }

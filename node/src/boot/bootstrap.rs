@@ -39,6 +39,7 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
         restore,
         restored: None,
         restore_unconfirmed: false,
+        restore_note: None,
         incarnation: Some(IncarnationId(rand::random())),
         signing_secrets: Vec::new(),
         splits: Vec::new(),

@@ -81,6 +81,7 @@ pub async fn run(
     let media = config.media.as_ref().map(|media| Media::open(media, files)).transpose();
     let media = media.map_err(|error| BootError::Config(format!("media.place: {error}")))?;
     if let Some(media) = &media {
+        super::backups::guard_deletions(&config, media);
         media.forbid(Forbidden::configured(media.config()).map_err(BootError::Config)?);
     }
     let first = first_record_of(&config, versions)?;

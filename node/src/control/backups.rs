@@ -1,22 +1,21 @@
 //! Scheduled backups.
 //!
-//! Owns: when a backup is due, which node makes it, how many are kept, and what is told of them.
+//! Owns: when a backup is due, which node makes it, which backups are kept, and their metrics.
 //! Must not know: how a backup is made.
-//! Invariants: the node that leads the meta group makes each backup, and gives it up when another one leads; whoever leads
-//! goes by the backups that are there, so that one whose node died is made by the next. One that failed is tried again after a
-//! pause that grows, and none is deleted for it.
+//! Invariants: the meta group's leader makes each backup, and abandons it if it loses leadership. The schedule depends only on the
+//! stored backups, so a new leader continues it. A failed backup is retried with backoff. Only this cluster's backups are pruned.
 
 use futures_util::future::BoxFuture;
 use messenger_base::config::BackupConfig;
 use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST, BACKUP_LOG_GAP};
 use messenger_base::readiness::Readiness;
-use messenger_proto::ids::{BackupId, Millis};
+use messenger_proto::ids::Millis;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::Host;
 use messenger_raft::types::META_GROUP;
 use messenger_service::cluster::backup::manifest::{Manifest, Origin};
-use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at, fresh_id, log, prune};
+use messenger_service::cluster::backup::{BackupStore, BackupStoreError, PrunePolicy, fresh_id, log, prune};
 use metrics::{counter, gauge};
 use std::fmt::Display;
 use std::time::Duration;
@@ -32,6 +31,8 @@ const PAUSE: Duration = Duration::from_mins(1);
 const PAUSE_MAX: Duration = Duration::from_hours(1);
 /// The number of shipments between two checks for a gap in a continuous backup.
 const GAP_CHECK_SHIPMENTS: u32 = 3;
+/// An idle node checks the location in one of this many rounds.
+const IDLE_ROUNDS: u32 = 20;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Makes a backup of the cluster in a place, through nodes' listeners for operators at these addresses, unless the last argument
@@ -50,11 +51,30 @@ struct Rule {
     failures: u32,
     /// Whether the last check found that the shipped log does not continue from the newest backup.
     has_gap: bool,
+    /// The time of the newest backup at the last check.
+    newest: Option<Millis>,
+    /// This node's role, and the sum of its applied indexes, in the last round.
+    activity: (bool, u64),
+    rounds: log::IdleRounds,
 }
 
 impl Rule {
     fn new(every: Duration) -> Self {
-        Self { every, failures: 0, has_gap: false }
+        Self {
+            every,
+            failures: 0,
+            has_gap: false,
+            newest: None,
+            activity: (false, 0),
+            rounds: log::IdleRounds::default(),
+        }
+    }
+
+    /// Whether this round needs no request to the location.
+    fn skips(&mut self, activity: (bool, u64), now: Millis) -> bool {
+        let is_unchanged = std::mem::replace(&mut self.activity, activity) == activity;
+        self.rounds
+            .skips(is_unchanged && self.failures == 0 && !self.has_gap && !self.is_due(self.newest, now), IDLE_ROUNDS)
     }
 
     fn is_due(&self, newest: Option<Millis>, now: Millis) -> bool {
@@ -74,8 +94,8 @@ impl Rule {
     }
 }
 
-/// How many of these backups are kept; `None` for all.
-fn kept(config: &BackupConfig, backups: &[BackupId], now: Millis) -> Option<usize> {
+/// Which backups are kept; `None` for all.
+fn kept(config: &BackupConfig, cluster: Origin, now: Millis) -> Option<PrunePolicy> {
     // Without a schedule, the command that makes the regular backups also prunes them.
     if config.keep == 0 || config.every_seconds == 0 {
         return None;
@@ -85,9 +105,8 @@ fn kept(config: &BackupConfig, backups: &[BackupId], now: Millis) -> Option<usiz
         // The extra backups that close gaps must not shorten the restorable period.
         period = period.max(u64::from(config.keep) * u64::from(config.every_seconds) * 1_000);
     }
-    let since = now.0.saturating_sub(period);
-    let lately = backups.iter().filter(|backup| period > 0 && begun_at(**backup).0 >= since).count();
-    Some(lately.max(config.keep as usize))
+    let since = (period > 0).then(|| Millis(now.0.saturating_sub(period)));
+    Some(PrunePolicy { keep: config.keep as usize, since, only: Some(cluster), ..PrunePolicy::default() })
 }
 
 /// The schedule of a node.
@@ -110,7 +129,9 @@ impl Backups {
             while !(self.readiness.is_serving() || self.readiness.is_misconfigured()) {
                 sleep(LEADS_EVERY).await;
             }
-            let looked = self.look(&mut rule).await;
+            let activity = (self.leads(), self.host.replicas().iter().map(|replica| replica.applied_index().0).sum());
+            let looked =
+                if rule.skips(activity, self.clock.agreed()) { Ok(()) } else { Box::pin(self.look(&mut rule)).await };
             let mut pause = rule.pause(looked.is_ok());
             if self.config.continuous {
                 // No later time can be restored until a gap is closed, so checks and retries are frequent.
@@ -137,8 +158,9 @@ impl Backups {
         let had_gap = std::mem::take(&mut rule.has_gap);
         let store = open_store(&self.config).await?;
         let cluster = Origin::of(&self.host.record().borrow());
-        let newest = store.newest_of(cluster).await.map_err(one_line)?;
-        let known = show_newest(newest.as_ref());
+        let newest = find_newest(&store, cluster).await.map_err(one_line)?;
+        let known = newest.as_ref().map(|newest| newest.made_at.0);
+        rule.newest = known;
         if self.config.continuous {
             rule.has_gap = match &newest {
                 // The check reads every node's progress, so only one node runs it.
@@ -149,7 +171,11 @@ impl Backups {
         }
         // A new gap gets time to close, because another replica may have the missing entries.
         let needs_base = rule.has_gap && (had_gap || known.is_none());
-        if !self.leads() || !(needs_base || rule.is_due(known, self.clock.agreed())) {
+        let is_damaged = match newest.filter(|_| self.leads() && (self.config.continuous || !rule.every.is_zero())) {
+            Some(newest) => log::marked_damaged(&store, cluster).await.map_err(one_line)? == Some(newest.backup_id),
+            None => false,
+        };
+        if !self.leads() || !(needs_base || is_damaged || rule.is_due(known, self.clock.agreed())) {
             return Ok(());
         }
         if needs_base && known.is_some() {
@@ -159,9 +185,10 @@ impl Backups {
         let made = (self.make)(store.clone(), self.listeners(), Box::pin(superseded(self.host.clone()))).await?;
         tracing::info!(made, "scheduled backup completed");
         rule.has_gap = false;
-        show_newest(store.newest_of(cluster).await.map_err(one_line)?.as_ref());
-        if let Err(error) = self.let_go(&store).await {
-            tracing::warn!(%error, "failed to delete old backups; retrying after the next backup");
+        if let Some(newest) = find_newest(&store, cluster).await.map_err(one_line)? {
+            rule.newest = Some(newest.made_at.0);
+            counter!(BACKUP_FAILURES).increment((newest.missing_segments() > 0).into());
+            self.prune_after(&store, &newest).await;
         }
         Ok(())
     }
@@ -173,38 +200,27 @@ impl Backups {
         own.into_iter().chain(others).map(|node| node.admin_addr.clone()).collect()
     }
 
-    /// Deletes what is not to be kept.
-    async fn let_go(&self, store: &BackupStore) -> Result<(), BackupStoreError> {
+    async fn prune_after(&self, store: &BackupStore, newest: &Manifest) {
         let now = self.clock.agreed();
-        let mut backups = Vec::new();
-        for backup in store.backups().await? {
-            if !(self.config.continuous && store.manifest(backup).await?.replayed) {
-                backups.push(backup);
-            }
-        }
-        let Some(keep) = kept(&self.config, &backups, now) else { return Ok(()) };
-        match prune(store, keep, fresh_id(now)).await {
-            Ok(pruned) if pruned.backups.is_empty() => Ok(()),
+        let Some(policy) = kept(&self.config, newest.origin(), now) else { return };
+        match prune(store, PrunePolicy { checked: Some(newest.backup_id), ..policy }, fresh_id(now)).await {
             Ok(pruned) => {
-                tracing::info!(
-                    backups = pruned.backups.len(),
-                    bytes = pruned.bytes + pruned.file_bytes + pruned.log_bytes,
-                    "deleted old backups"
-                );
-                Ok(())
+                for warning in &pruned.warnings {
+                    tracing::warn!("{warning}");
+                }
+                if !pruned.backups.is_empty() {
+                    let bytes = pruned.bytes + pruned.file_bytes + pruned.log_bytes;
+                    tracing::info!(backups = pruned.backups.len(), bytes, "deleted old backups");
+                }
             }
-            // The next one does so, too.
-            Err(BackupStoreError::Busy(why)) => {
-                tracing::info!(why, "deletion of old backups postponed");
-                Ok(())
-            }
-            Err(error) => Err(error),
+            Err(BackupStoreError::Busy(why)) => tracing::info!(why, "deletion of old backups postponed"),
+            Err(error) => tracing::warn!(%error, "failed to delete old backups; retrying after the next backup"),
         }
     }
 }
 
 /// Opens the backup location.
-pub(super) async fn open_store(config: &BackupConfig) -> Result<BackupStore, String> {
+pub(crate) async fn open_store(config: &BackupConfig) -> Result<BackupStore, String> {
     let config = config.clone();
     // A directory may be on a disk that does not respond.
     blocking::run(move || BackupStore::configured(&config)).await.map_err(one_line)?.map_err(one_line)
@@ -219,11 +235,17 @@ pub(super) fn seconds(time: Millis) -> u32 {
     u32::try_from(time.0 / 1_000).unwrap_or(u32::MAX)
 }
 
-/// Publishes and returns the time of the newest backup.
-fn show_newest(newest: Option<&Manifest>) -> Option<Millis> {
-    let time = newest.map(|newest| newest.made_at.0);
-    gauge!(BACKUP_LAST).set(time.map_or(0, seconds));
-    time
+/// Returns the newest backup, and publishes the time of the newest one that has all messages.
+async fn find_newest(store: &BackupStore, cluster: Origin) -> Result<Option<Manifest>, BackupStoreError> {
+    let newest = store.newest_of(cluster).await?;
+    let complete = match &newest {
+        Some(backup) if backup.missing_segments() > 0 => {
+            store.newest(|it| it.origin() == cluster && it.missing_segments() == 0).await?
+        }
+        newest => newest.clone(),
+    };
+    gauge!(BACKUP_LAST).set(complete.map_or(0, |backup| seconds(backup.made_at.0)));
+    Ok(newest)
 }
 
 /// Resolves once another node is to make backups.
@@ -260,11 +282,16 @@ mod tests {
     #[test]
     fn as_many_are_kept_as_either_bound_wants() {
         let now = Millis(100 * DAY_MS);
-        let backups: Vec<BackupId> = (90..100).map(|day| fresh_id(Millis(day * DAY_MS))).collect();
+        let cluster = Origin::of(&messenger_fixtures::cluster_state());
         let kept = |keep: u32, keep_days: u32| {
             let config = serde_json::json!({ "place": "b", "keep": keep, "keep_days": keep_days });
-            kept(&serde_json::from_value(config).unwrap(), &backups, now)
+            let policy = kept(&serde_json::from_value(config).unwrap(), cluster, now)?;
+            assert_eq!(policy.only, Some(cluster));
+            Some((policy.keep, policy.since.map(|since| since.0 / DAY_MS)))
         };
-        assert_eq!([kept(3, 0), kept(3, 7), kept(8, 7), kept(0, 7)], [Some(3), Some(7), Some(8), None]);
+        assert_eq!(
+            [kept(3, 0), kept(3, 7), kept(8, 7), kept(0, 7)],
+            [Some((3, None)), Some((3, Some(93))), Some((8, Some(93))), None]
+        );
     }
 }

@@ -12,7 +12,6 @@ use messenger_raft::group::host::Host;
 use messenger_raft::group::replica::Replica;
 use messenger_service::cluster::backup::BackupStore;
 use messenger_service::cluster::backup::log::{ShardLog, Shipper};
-use messenger_service::cluster::backup::manifest::Origin;
 use messenger_service::files::media::Media;
 use metrics::{counter, gauge};
 use std::sync::Arc;
@@ -21,8 +20,8 @@ use tokio::sync::{Notify, OnceCell};
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-/// The time limit of one shipment.
-const SHIP_WITHIN: Duration = Duration::from_mins(2);
+/// The time limit of one shipment. It allows a full segment on the slowest link that an upload tolerates.
+const SHIP_WITHIN: Duration = Duration::from_mins(15);
 /// The time limit of the last shipment, when the node stops.
 const FINISH_WITHIN: Duration = Duration::from_secs(5);
 /// The number of intervals after which followers ship the entries that their leader has not.
@@ -124,7 +123,6 @@ impl Worker {
 
     async fn copy_files(&self) -> Result<(), String> {
         let Some(store) = self.store.get() else { return Ok(()) };
-        let origin = Origin::of(&self.host.record().borrow());
-        self.shipper.copy_files(store, origin).await.map_err(|error| error.to_string())
+        self.shipper.copy_files(store).await.map_err(|error| error.to_string())
     }
 }

@@ -116,7 +116,23 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// The location of a block's bytes.
     #[derive(Copy, Hash)]
-    pub struct BlockLocation { 1 => segment: SegmentId, 2 => offset: u32, 3 => length: u32, 4 => checksum: [u8; 16] }
+    pub struct BlockLocation {
+        1 => segment: SegmentId,
+        2 => offset: u32,
+        /// The length of the encoded rows.
+        3 => length: u32,
+        4 => checksum: [u8; 16],
+        /// The stored length, if the block is compressed.
+        5 [ColdCompression] => compressed: Option<u32>,
+    }
+}
+
+impl BlockLocation {
+    /// The block's bytes within its segment.
+    #[must_use]
+    pub fn range(&self) -> std::ops::Range<u64> {
+        u64::from(self.offset)..u64::from(self.offset) + u64::from(self.compressed.unwrap_or(self.length))
+    }
 }
 
 crate::wire_struct! {
@@ -372,4 +388,25 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// See [`ColdUsageQuery`].
     pub struct ColdUsage { 1 => policy: ColdPolicy, 2 => messages: u64, 3 => bytes: u64, 4 => has_segments: bool }
+}
+
+crate::wire_struct! {
+    /// Requests the blocks of the next segment that a shard references. There are none after the last segment.
+    pub struct NextSegmentQuery { 1 => after: Option<SegmentId> }
+}
+
+crate::wire_struct! {
+    /// Requests the blocks that hold any of a thread's messages from `first` through `last`.
+    pub struct ThreadBlocksQuery { 1 => thread: ThreadId, 2 => first: Seq, 3 => last: Seq }
+}
+
+crate::wire_struct! {
+    /// A referenced block, and its number of messages.
+    #[derive(Copy)]
+    pub struct StoredBlock { 1 => block: ColdBlock, 2 => messages: u32 }
+}
+
+crate::wire_struct! {
+    /// See [`NextSegmentQuery`] and [`ThreadBlocksQuery`].
+    pub struct StoredBlocks { 1 => blocks: Vec<StoredBlock> }
 }

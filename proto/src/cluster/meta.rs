@@ -125,6 +125,8 @@ crate::wire_struct! {
         103 => acme: Option<Box<AcmeRevision>>,
         /// The cluster was restored, and postpones deletions until [`MetaCommand::ConfirmRestore`].
         1900 [RestoreConfirmation] => restore_unconfirmed: bool,
+        /// See [`crate::restore::NoteRestore`].
+        1901 [RestoreNotes] => restore_note: Option<String>,
     }
 }
 
@@ -219,6 +221,8 @@ crate::wire_enum! {
         96 => EndRestore(EndRestore),
         /// Allows a restored cluster to delete data.
         1900 [RestoreConfirmation] => ConfirmRestore(crate::restore::ConfirmRestore),
+        /// Replaces the note of a restore that has not begun.
+        1901 [RestoreNotes] => NoteRestore(crate::restore::NoteRestore),
         /// A new secret to sign with; the one before the last is worth nothing any more.
         98 => AddSigningSecret(AddSigningSecret),
         /// Starts a split. This command and the next three require version 8: an older program cannot read them in its log.

@@ -66,6 +66,11 @@ crate::wire_struct! {
     pub struct ResumeDeletions {}
 }
 
+crate::wire_struct! {
+    /// Records what `messenger restore` has selected, so that it can resume on any machine. Only that command reads the text.
+    pub struct NoteRestore { 1 => note: String }
+}
+
 /// The digest of all rows up to this one.
 #[must_use]
 pub fn chain(digest: u64, key: &[u8], value: &[u8]) -> u64 {

@@ -3,6 +3,7 @@
 //! Owns: that state, and the command and query that store and read it.
 //! Must not know: when a pass runs, or what its cursor means.
 
+use crate::asset::{AssetId, KeptAsset};
 use crate::ids::{IncarnationId, Millis};
 use crate::wire::{Wire, WireError};
 use bytes::Bytes;
@@ -85,4 +86,19 @@ impl SaveScrubState {
 crate::wire_struct! {
     /// Reads the state.
     pub struct ScrubStateQuery {}
+}
+
+crate::wire_struct! {
+    /// Requests the next files of a shard, including incomplete and deleted ones.
+    pub struct StoredFilesQuery { 1 => after: Option<AssetId> }
+}
+
+impl StoredFilesQuery {
+    /// The maximum number of files in a response.
+    pub const PAGE: usize = 16;
+}
+
+crate::wire_struct! {
+    /// See [`StoredFilesQuery`].
+    pub struct StoredFiles { 1 => files: Vec<KeptAsset> }
 }

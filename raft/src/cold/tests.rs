@@ -26,7 +26,13 @@ impl SegmentStore for SlowStore {
 }
 
 fn block(offset: u32) -> ColdBlock {
-    let location = BlockLocation { segment: SegmentId(1), offset, length: 1, checksum: codec::checksum(&content()) };
+    let location = BlockLocation {
+        segment: SegmentId(1),
+        offset,
+        length: 1,
+        checksum: codec::checksum(&content()),
+        compressed: None,
+    };
     ColdBlock { span: BlockSpan { thread: ThreadId([1; 16]), first: Seq(1), last: Seq(2) }, location }
 }
 

@@ -185,6 +185,7 @@ pub(super) fn no_record() -> ClusterState {
         restore: None,
         restored: None,
         restore_unconfirmed: false,
+        restore_note: None,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),

@@ -133,6 +133,7 @@ mod tests {
             restore: None,
             restored: None,
             restore_unconfirmed: false,
+            restore_note: None,
             incarnation: None,
             signing_secrets: Vec::new(),
             splits: Vec::new(),

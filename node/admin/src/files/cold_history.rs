@@ -5,12 +5,13 @@
 
 use crate::AdminContext;
 use crate::accounts::body;
-use crate::answer::{Problem, json, with_detail};
+use crate::answer::{Asked, Problem, json, with_detail};
 use crate::auth::Named;
 use crate::routes::Route;
 use axum::Json;
 use axum::extract::State;
 use axum::extract::rejection::JsonRejection;
+use axum::http::Uri;
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
@@ -26,6 +27,7 @@ pub(crate) const ROUTES: &[Route] = &[
     Route { path: "/admin/cold-history", methods: || get(status), role: Role::Watch, recorded: false },
     Route { path: "/admin/cold-history/on", methods: || post(turn_on), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/off", methods: || post(turn_off), role: Role::Full, recorded: true },
+    Route { path: "/admin/cold-history/damaged", methods: || get(damaged), role: Role::Full, recorded: false },
     Route { path: "/admin/cold-history/claim", methods: || post(claim), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/discard", methods: || post(discard), role: Role::Full, recorded: true },
 ];
@@ -99,4 +101,12 @@ async fn discard(
     threads.dedup();
     let report = ColdDiscardReport { threads, discarded, remaining: lost.len() - discarded };
     Ok(with_detail(json(&report)?, format!("segment={segment} discarded={discarded}")))
+}
+
+/// `GET /admin/cold-history/damaged`
+async fn damaged(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri) -> Result<Response, Problem> {
+    let mut asked = Asked::of(&uri)?;
+    let cursor = asked.take("cursor", "must be the next_cursor of a response", |text| serde_json::from_str(text).ok());
+    asked.finish()?;
+    json(&cold::damaged_blocks(&context.router, super::media(&context)?, cursor.unwrap_or_default()).await?)
 }

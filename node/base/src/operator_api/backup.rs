@@ -123,6 +123,9 @@ pub struct RestoreKnown {
     /// The cluster's own id. Releases up to 0.3.0 omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
+    /// The text of the last `POST /admin/restore/note`, which is empty before the first. `None` before version 11.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
 }
 
 /// How far a shard is, and what rows that were sent are answered with.

@@ -9,9 +9,9 @@ mod create;
 mod fetch;
 mod key;
 mod moment;
-mod point_in_time;
 pub mod recover;
 pub mod restore;
+mod source;
 mod storage;
 mod totp_keys;
 mod verify;
@@ -26,14 +26,12 @@ use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
 use messenger_service::cluster::backup::log::History;
 use messenger_service::cluster::backup::manifest::Manifest;
-use messenger_service::cluster::backup::{
-    BackupStore, BackupStoreError, RestoredFiles, fresh_id, prune, restore_files, restore_segments,
-};
+use messenger_service::cluster::backup::{BackupStore, BackupStoreError, PrunePolicy, Restorer, fresh_id, prune};
 use nix::sys::stat::{Mode, umask};
 use serde_json::json;
 use std::path::PathBuf;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
-use storage::ClusterFiles;
+pub(super) use storage::ClusterFiles;
 
 const CREATE_EXAMPLES: &str = "Examples:
   messenger backup create /var/backups/messenger
@@ -55,13 +53,15 @@ const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
-Reads the entire backup (the newest by default), with its files and later log, and lists damaged or missing data.";
+Reads all backups with their files and logs, and lists damaged or missing data. It writes nothing.";
 
 const PRUNE_EXAMPLES: &str = "Examples:
+  messenger backup prune /var/backups/messenger --keep 14 --dry-run
   messenger backup prune /var/backups/messenger --keep 14
 
 Also deletes files that only the deleted backups included, the log before the oldest remaining backup, and data left
-by incomplete backups. Fails while a backup is in progress.";
+by interrupted backups. Older backups are kept until a later one is verified to have all of its messages. Fails while a
+backup is in progress.";
 
 /// Create, list, verify and prune backups
 #[derive(Debug, Args)]
@@ -78,7 +78,7 @@ enum BackupCommand {
     /// List backups, and the times that a continuous backup can restore
     #[command(after_help = LIST_EXAMPLES)]
     List(ListArgs),
-    /// Verify the integrity of a backup
+    /// Verify that all backups and listed times can be restored
     #[command(after_help = VERIFY_EXAMPLES)]
     Verify(VerifyArgs),
     /// Delete all but the newest backups
@@ -124,7 +124,7 @@ impl PlaceArgs {
 struct CreateArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Read all rows, not only the changes since the last backup
+    /// Read all rows instead of only the changes, and verify every stored object that is reused
     #[arg(long)]
     full: bool,
     /// Include photos and files; only those that the backup location lacks are copied
@@ -144,7 +144,7 @@ struct ListArgs {
 struct VerifyArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Backup id [default: the newest backup]
+    /// Verify only this backup and the log that follows it
     #[arg(long, value_name = "ID")]
     backup: Option<BackupId>,
     /// Also check that the backup's photos and files exist in this media location (`media.place`)
@@ -156,9 +156,12 @@ struct VerifyArgs {
 struct PruneArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Number of backups to keep
+    /// Number of backups to keep for each cluster
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: u32,
+    /// Show what would be deleted, and change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl From<BackupStoreError> for CliError {
@@ -218,15 +221,22 @@ async fn make(args: &CreateArgs) -> Result<(), CliError> {
             outln!("{}, {} new, in {seconds:.1} s", line(&manifest), size(written + files_written));
         }
     }
+    if manifest.missing_segments() > 0 {
+        return Err(CliError::CorruptData(format!("backup {} was stored, but is incomplete", manifest.backup_id)));
+    }
     Ok(())
+}
+
+fn missing_messages(manifest: &Manifest) -> u64 {
+    manifest.shards.iter().map(|shard| shard.missing_messages).sum()
 }
 
 /// The warning for a backup that lacks files because file storage had lost them.
 pub(super) fn missing_files_warning(manifest: &Manifest) -> Option<String> {
-    let segments: u64 = manifest.shards.iter().map(|shard| shard.missing_segments).sum();
+    let (segments, messages) = (manifest.missing_segments(), missing_messages(manifest));
     if segments > 0 {
         return Some(format!(
-            "backup {} lacks old messages: {segments} segments of cold history could not be copied; `messenger backup \
+            "backup {} lacks {messages} old messages: {segments} segments of cold history could not be copied; `messenger backup \
              verify` lists them, and any missing files",
             manifest.backup_id
         ));
@@ -241,24 +251,13 @@ pub(super) fn missing_files_warning(manifest: &Manifest) -> Option<String> {
 
 /// Copies the files of a backup that a cluster's file storage lacks.
 pub(super) async fn copy_files_back(
-    store: &BackupStore,
+    restorer: &mut Restorer<'_, ClusterFiles>,
     manifest: &Manifest,
-    admin: &AdminArgs,
-) -> Result<RestoredFiles, CliError> {
+) -> Result<(), CliError> {
     let bar = terminal::count("files", manifest.files().map_or(0, |files| files.count));
-    let restored = restore_files(store, manifest, &ClusterFiles::new(admin), |files| bar.inc(files)).await;
+    let result = Box::pin(restorer.files_of(manifest, |files| bar.inc(files))).await;
     bar.finish_and_clear();
-    restored
-}
-
-/// Copies the segments of cold history that a cluster's file storage lacks. Returns `None` if the backup references none.
-pub(super) async fn copy_segments_back(
-    store: &BackupStore,
-    manifest: &Manifest,
-    admin: &AdminArgs,
-    with_later: bool,
-) -> Result<Option<RestoredFiles>, CliError> {
-    restore_segments(store, manifest, &ClusterFiles::new(admin), with_later).await
+    result
 }
 
 /// A backup that was named, or else the newest.
@@ -289,9 +288,14 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
     let mut windows = Vec::new();
     for history in History::read_all(&store).await? {
         let cluster = history.origin().cluster.to_string();
+        if history.has_damaged_progress() {
+            eprintln!(
+                "warning: the log of cluster {cluster} has a damaged progress object, so later times may be restorable too"
+            );
+        }
         for window in history.windows() {
             if args.place.output == Output::Text {
-                outln!("restorable with --at: {}  cluster {cluster}", point_in_time::period(window));
+                outln!("restorable with --at: {window}  cluster {cluster}");
             }
             windows.push(json!({ "cluster_id": cluster, "from": Rfc3339(window.from), "to": Rfc3339(window.to) }));
         }
@@ -305,7 +309,11 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
 async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-    let pruned = prune(&store, args.keep as usize, fresh_id(Millis(now as u64))).await?;
+    let policy = PrunePolicy { keep: args.keep as usize, is_dry_run: args.dry_run, ..PrunePolicy::default() };
+    let pruned = prune(&store, policy, fresh_id(Millis(now as u64))).await?;
+    for warning in &pruned.warnings {
+        eprintln!("warning: {warning}");
+    }
     let backups: Vec<String> = pruned.backups.iter().map(ToString::to_string).collect();
     match args.place.output {
         Output::Json => outln!(
@@ -313,15 +321,20 @@ async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
             json!({
                 "backups": backups, "chunks": pruned.chunks, "bytes": pruned.bytes,
                 "file_parts": pruned.file_parts, "file_bytes": pruned.file_bytes, "log_bytes": pruned.log_bytes,
+                "dry_run": args.dry_run, "warnings": pruned.warnings,
             })
         ),
         Output::Text => {
-            outln!("deleted {} backups and {} chunks, {}", backups.len(), pruned.chunks, size(pruned.bytes));
+            let verb = if args.dry_run { "would delete" } else { "deleted" };
+            for backup in backups.iter().filter(|_| args.dry_run) {
+                outln!("{verb} backup {backup}");
+            }
+            outln!("{verb} {} backups and {} chunks, {}", backups.len(), pruned.chunks, size(pruned.bytes));
             if pruned.log_bytes > 0 {
-                outln!("deleted {} of log", size(pruned.log_bytes));
+                outln!("{verb} {} of log", size(pruned.log_bytes));
             }
             if pruned.file_parts > 0 {
-                outln!("deleted {} parts of files, {}", pruned.file_parts, size(pruned.file_bytes));
+                outln!("{verb} {} parts of files, {}", pruned.file_parts, size(pruned.file_bytes));
             }
         }
     }
@@ -348,6 +361,8 @@ pub(super) fn row(manifest: &Manifest) -> serde_json::Value {
         "bytes": bytes,
         "included_files": files,
         "replayed": manifest.replayed,
+        "missing_segments": manifest.missing_segments(),
+        "missing_messages": missing_messages(manifest),
     })
 }
 
@@ -359,7 +374,8 @@ pub(super) fn line(manifest: &Manifest) -> String {
     let files = manifest.files().map(|files| format!("  {} files  {}", files.count, size(files.bytes)));
     let (shards, bytes, files) = (shards.len(), size(bytes), files.unwrap_or_default());
     let kind = if manifest.replayed { "  (point in time)" } else { "" };
-    format!("{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}{kind}")
+    let state = if manifest.missing_segments() > 0 { "  (incomplete)" } else { "" };
+    format!("{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}{kind}{state}")
 }
 
 pub(super) fn size(bytes: u64) -> String {

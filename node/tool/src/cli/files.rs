@@ -4,7 +4,7 @@
 //! Must not know: what makes an object an orphan; the nodes decide that, and decide it again before each deletion.
 //! Invariants: all orphans are listed before the first is deleted.
 
-use super::backup::{PlaceArgs, chosen, copy_files_back, copy_segments_back, size};
+use super::backup::{ClusterFiles, PlaceArgs, chosen, copy_files_back, size};
 use super::operators::{AdminArgs, AdminPool, Query};
 use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
@@ -12,7 +12,7 @@ use http::Method;
 use messenger_base::operator_api::{FILES_PER_REQUEST, OrphanDeletion, OrphanPage, OrphanRow, OrphansDeleted};
 use messenger_client::Call;
 use messenger_proto::ids::BackupId;
-use messenger_service::cluster::backup::RestoredFiles;
+use messenger_service::cluster::backup::{RestoredFiles, Restorer, by_segment};
 use serde_json::json;
 use std::time::Duration;
 
@@ -30,8 +30,8 @@ const RESTORE_EXAMPLES: &str = "Examples:
   messenger files restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
 
 Copies the files that a running cluster references but its file storage lacks. Files that were deleted after the
-backup stay deleted. If the command is interrupted, run it again to resume. It also replaces damaged
-or missing segments of cold history.";
+backup stay deleted. If the command is interrupted, run it again to resume. It also replaces damaged files, and
+rebuilds damaged or missing segments of cold history from any copies in the location.";
 
 /// Find orphaned files, and recover lost files from a backup
 #[derive(Debug, Args)]
@@ -161,20 +161,26 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
     let manifest = chosen(&store, args.backup).await?;
     let backup_id = manifest.backup_id.to_string();
-    let segments = copy_segments_back(&store, &manifest, &args.admin, true).await?;
-    if manifest.files().is_none() && segments.is_none() {
+    let storage = ClusterFiles::new(&args.admin);
+    let (mut restorer, blocks) = (Restorer::new(&store, &storage, true), storage.damaged_blocks().await?);
+    let mut has_content = Box::pin(restorer.shipped_after(&manifest, blocks.is_none())).await?;
+    if let Some(blocks) = blocks {
+        has_content |= !blocks.is_empty() || restorer.has_segments(&manifest).await?;
+        Box::pin(restorer.blocks(&by_segment(blocks))).await?;
+    } else if Box::pin(restorer.segments_of(&manifest)).await? {
+        has_content = true;
+        eprintln!("note: before version 11, only the segments of cold history that this backup contains are checked");
+    }
+    if manifest.files().is_some() {
+        copy_files_back(&mut restorer, &manifest).await?;
+    } else if !has_content {
         return Err(CliError::Usage(format!(
             "backup {backup_id} does not include files: see `messenger backup list`, and select another with --backup"
         )));
     }
-    let files = copy_files_back(&store, &manifest, &args.admin).await?;
-    if segments.is_some() {
-        eprintln!("note: segments of cold history that this backup does not contain were neither checked nor repaired");
-    }
-    let RestoredFiles { count, bytes, damaged } = segments.unwrap_or_default();
-    let (count, bytes, damaged) = (count + files.count, bytes + files.bytes, [damaged, files.damaged].concat());
+    let RestoredFiles { count, bytes, damaged, lost_messages } = restorer.restored;
     if args.place.output == Output::Json {
-        let files = json!({ "count": count, "bytes": bytes, "damaged": damaged });
+        let files = json!({ "count": count, "bytes": bytes, "damaged": damaged, "lost_messages": lost_messages });
         outln!("{}", json!({ "backup_id": backup_id, "restored_files": files }));
     } else {
         for line in &damaged {
@@ -185,5 +191,10 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     if damaged.is_empty() {
         return Ok(());
     }
-    Err(CliError::CorruptData(format!("{} files are damaged or missing in backup {backup_id}", damaged.len())))
+    let messages =
+        if lost_messages > 0 { format!(", including segments with {lost_messages} messages") } else { String::new() };
+    Err(CliError::CorruptData(format!(
+        "{} files are damaged or missing in backup {backup_id}{messages}",
+        damaged.len()
+    )))
 }

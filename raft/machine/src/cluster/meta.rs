@@ -50,6 +50,7 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
             Op::Meta(MetaCommand::Finalize(finalize)) => version::finalize(step, finalize),
             Op::Meta(MetaCommand::BeginRestore(begin)) => restore::begin(step, begin),
             Op::Meta(MetaCommand::EndRestore(end)) => restore::end(step, end),
+            Op::Meta(MetaCommand::NoteRestore(op)) => restore::note(step, &op.note),
             Op::Meta(MetaCommand::ConfirmRestore(_)) => restore::confirm(step),
             Op::Meta(MetaCommand::AddSigningSecret(add)) => signing::add(step, add),
             Op::Meta(MetaCommand::RotateSigningSecret(rotate)) => signing::rotate(step, rotate),

@@ -31,6 +31,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, Millis, ThreadId, UserId};
 use messenger_proto::job::NewJob;
+use messenger_proto::scrub::{StoredFiles, StoredFilesQuery};
 use messenger_proto::slot::Slot;
 use messenger_proto::wire::Wire;
 
@@ -257,6 +258,19 @@ impl Lookup for AssetQuery {
         Ok(AssetAnswer {
             asset: asset.map(Box::new),
             threads: threads.into_iter().map(|(key, _)| key.thread).collect(),
+        })
+    }
+}
+
+impl Lookup for StoredFilesQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<StoredFiles, Stop> {
+        let mut range = KeyWriter::of::<AssetKey>().range();
+        if let Some(asset) = self.after {
+            range = range.after(&AssetKey { asset });
+        }
+        let rows = rows::collect::<AssetKey>(tables, &range, Direction::Forward, Self::PAGE)?;
+        Ok(StoredFiles {
+            files: rows.into_iter().map(|(key, row)| KeptAsset { id: key.asset, asset: Box::new(row) }).collect(),
         })
     }
 }

@@ -42,6 +42,7 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         restore: None,
         restored: None,
         restore_unconfirmed: false,
+        restore_note: None,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),

@@ -272,6 +272,7 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         restore: None,
         restored: None,
         restore_unconfirmed: false,
+        restore_note: None,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),

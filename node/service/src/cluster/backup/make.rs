@@ -1,20 +1,22 @@
 //! Creation of a backup.
 //!
-//! Owns: the way of a shard's rows into a store, and when a backup is one.
-//! Must not know: how nodes are asked.
-//! Invariants: a chunk of which the node was told that it is there is not written again; a backup is written last, and only
-//! stays if all it names is there. What was written of one that did not come so far is taken up by the next one, or goes when
-//! old backups are pruned.
+//! Owns: storing a shard's rows, and completing the backup.
+//! Must not know: how nodes are reached.
+//! Invariants: an existing chunk is reused only as [`Reuse`] permits, and is replaced if it is damaged. The manifest is written last,
+//! and remains only if everything that it lists exists. The next backup reuses what an interrupted one wrote.
 
 use super::chunks::ChunkName;
-use super::files::{self, CopiedFiles, FileSource};
+use super::files::{self, Spares};
 use super::frames::{BadFrame, ShardEnd, ShardFrame};
 use super::lease::{Job, Lease};
+use super::log;
 use super::manifest::{ChunkEntry, Manifest, ShardEntry};
-use super::store::{BackupStore, BackupStoreError};
+use super::reuse::Reuse;
+use super::store::{BackupStore, BackupStoreError, unless_damaged};
 use futures_util::{Stream, TryStreamExt};
 use messenger_proto::ids::BackupId;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Chunks of a shard that are being written at once.
 const WRITES: usize = 8;
@@ -31,6 +33,9 @@ pub enum MakeError {
     /// The rest did not come: it may be asked for again.
     #[error("the shard's row stream was interrupted: {0}")]
     Cut(String),
+    /// Stored chunks are damaged. The next attempt replaces them.
+    #[error("chunks of earlier backups are damaged")]
+    DamagedChunks,
 }
 
 /// A shard that was backed up.
@@ -46,19 +51,64 @@ pub struct MadeShard {
     pub end_slot: Option<u32>,
 }
 
-/// A backup in the making.
+/// A backup in progress.
 pub struct Making {
     pub(super) store: BackupStore,
-    lease: Lease,
+    pub(super) spares: Spares,
+    pub(super) copying_segments: tokio::sync::Mutex<()>,
+    reuse: Mutex<Reuse>,
+    /// There is none if the location is not modified.
+    lease: Option<Lease>,
 }
 
 impl Making {
-    /// Begins one, unless old ones are being pruned.
+    pub(super) fn new(store: &BackupStore, lease: Option<Lease>) -> Self {
+        Self {
+            store: store.clone(),
+            spares: Spares::new(store),
+            copying_segments: tokio::sync::Mutex::default(),
+            reuse: Mutex::default(),
+            lease,
+        }
+    }
+
+    /// Starts a backup that verifies every object that it reuses.
     ///
     /// # Errors
-    /// [`BackupStoreError`].
+    /// [`BackupStoreError::Busy`] during pruning, or the location's error.
     pub async fn begin(store: &BackupStore, backup: BackupId) -> Result<Self, BackupStoreError> {
-        Ok(Self { store: store.clone(), lease: Lease::begin(store, Job::Backup, backup).await? })
+        Ok(Self::new(store, Some(Lease::begin(store, Job::Backup, backup).await?)))
+    }
+
+    pub(super) fn reuse(&self) -> MutexGuard<'_, Reuse> {
+        self.reuse.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Verifies only a sample of a large earlier backup, unless that is known to be damaged.
+    ///
+    /// # Errors
+    /// The location's error.
+    pub async fn build_on(&self, earlier: &Manifest) -> Result<(), BackupStoreError> {
+        let is_sound = earlier.missing_segments() == 0
+            && log::marked_damaged(&self.store, earlier.origin()).await? != Some(earlier.backup_id);
+        self.reuse().trusted_before = is_sound.then_some(earlier.made_at.0);
+        Ok(())
+    }
+
+    /// Whether the sample had damage, so that all shards must be backed up again, with every reused object verified.
+    pub fn must_repeat(&self) -> bool {
+        self.reuse().must_repeat()
+    }
+
+    /// The stored chunks of a shard with their sizes, except those that were found to be damaged.
+    ///
+    /// # Errors
+    /// The location's error.
+    pub async fn reusable_chunks(&self, shard: u32) -> Result<BTreeMap<ChunkName, u64>, BackupStoreError> {
+        let mut chunks = self.store.chunks(shard).await?;
+        let reuse = self.reuse();
+        chunks.retain(|name, size| *size > 0 && reuse.chunks.get(&(shard, *name)) != Some(&false));
+        Ok(chunks)
     }
 
     /// Keeps the rows of a shard.
@@ -90,6 +140,9 @@ impl Making {
             if rows != end.rows {
                 return Err(MakeError::Cut("rows are missing".into()));
             }
+            if chunks.iter().any(|chunk| self.reuse().chunks.get(&(shard, chunk.name)) == Some(&false)) {
+                return Err(MakeError::DamagedChunks);
+            }
             let list = serde_json::to_vec(&chunks).map_err(|error| MakeError::Cut(error.to_string()))?;
             let list = self.store.put_chunk(shard, list.into()).await?;
             let bytes: u64 = chunks.iter().map(|chunk| chunk.bytes).sum();
@@ -103,26 +156,24 @@ impl Making {
                 list,
                 files: None,
                 missing_segments: 0,
+                missing_messages: 0,
             };
             return Ok(MadeShard { entry, written, read: bytes.saturating_sub(end.unread), end_slot });
         }
         Err(MakeError::Cut("the end marker is missing".into()))
     }
 
-    /// Copies the files that a shard's rows reference, unless an earlier backup has them.
-    ///
-    /// # Errors
-    /// The error of either store; the next attempt reuses what was copied.
-    pub async fn files<S: FileSource>(&self, entry: &ShardEntry, storage: &S) -> Result<CopiedFiles, S::Error> {
-        files::copy(&self.store, entry, storage).await
-    }
-
-    /// Copies the segments of cold history that a shard's rows reference, unless an earlier backup has them. Returns their bytes.
-    ///
-    /// # Errors
-    /// The error of either store; the next attempt reuses what was copied.
-    pub async fn segments<S: FileSource>(&self, entry: &mut ShardEntry, storage: &S) -> Result<u64, S::Error> {
-        files::segments::copy(&self.store, entry, storage).await
+    async fn check_reused(&self, shard: u32, name: ChunkName, bytes: u64) -> Result<(), BackupStoreError> {
+        let is_known = self.reuse().chunks.contains_key(&(shard, name));
+        if is_known || self.reuse().skips(bytes) {
+            return Ok(());
+        }
+        let is_intact = unless_damaged(self.store.chunk(shard, name).await)?.is_some();
+        self.reuse().chunks.insert((shard, name), is_intact);
+        if !is_intact {
+            self.reuse().found_damage();
+        }
+        Ok(())
     }
 
     async fn keep(&self, shard: u32, frame: ShardFrame) -> Result<Kept, MakeError> {
@@ -130,10 +181,12 @@ impl Making {
             ShardFrame::Chunk(chunk) => {
                 let bytes = chunk.content.len() as u64;
                 let name = self.store.put_chunk(shard, chunk.content).await?;
+                self.reuse().chunks.insert((shard, name), true);
                 Kept::Chunk(ChunkEntry { name, bytes, rows: chunk.rows, first: chunk.first }, true)
             }
             ShardFrame::Known(chunk) => {
                 let name = chunk.called().ok_or_else(|| MakeError::Cut("a chunk has no name".into()))?;
+                self.check_reused(shard, name, chunk.bytes).await?;
                 Kept::Chunk(ChunkEntry { name, bytes: chunk.bytes, rows: chunk.rows, first: chunk.first }, false)
             }
             ShardFrame::Extent(extent) => Kept::EndSlot(extent.to),
@@ -149,20 +202,24 @@ impl Making {
         let whole = async {
             self.store.put_manifest(manifest).await?;
             // Whoever prunes from now on reads it first; whoever did before may have deleted what it counts on.
-            self.lease.alone().await?;
+            if let Some(lease) = &self.lease {
+                lease.alone().await?;
+            }
             self.check(manifest).await
         };
         let mut outcome = whole.await;
         if outcome.is_err() {
             outcome = outcome.and(self.store.delete_manifest(manifest.backup_id).await);
         }
-        self.lease.end().await;
+        self.give_up().await;
         outcome
     }
 
     /// Ends it without a backup.
     pub async fn give_up(self) {
-        self.lease.end().await;
+        if let Some(lease) = self.lease {
+            lease.end().await;
+        }
     }
 
     /// Makes sure that all chunks are there, as long as they were. Those that are not go, to be written anew.
@@ -188,7 +245,7 @@ impl Making {
 
     async fn check_files(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
         for entry in &manifest.shards {
-            let absent_segments = files::segments::absent(&self.store, entry).await?.len() as u64;
+            let absent_segments = files::segments::count_absent(&self.store, entry).await?;
             if files::count_absent(&self.store, entry).await? > 0 || absent_segments > entry.missing_segments {
                 let why =
                     "copies of files or segments were deleted during the backup: run the backup again to rewrite them";

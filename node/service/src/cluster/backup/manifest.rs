@@ -155,6 +155,12 @@ impl Manifest {
         BackupSplit::table(self.shards.len() as u32, &self.splits)
     }
 
+    /// The number of segments that could not be copied. Unless it is 0, the backup is incomplete.
+    #[must_use]
+    pub fn missing_segments(&self) -> u64 {
+        self.shards.iter().map(|shard| shard.missing_segments).sum()
+    }
+
     /// The totals over all shards, if the backup includes files.
     #[must_use]
     pub fn files(&self) -> Option<FilesEntry> {
@@ -192,6 +198,9 @@ pub struct ShardEntry {
     /// The number of segments of cold history that its rows reference, but that could not be copied.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub missing_segments: u64,
+    /// The number of messages that those segments lack. Release 0.4.0 did not record it.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub missing_messages: u64,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -314,7 +323,7 @@ pub(super) mod tests {
                 let digest = Some(digest).filter(|digest| !digest.is_multiple_of(3));
                 let list = ChunkName::of(b"x");
                 let files = digest.map(|count| FilesEntry { count, bytes: rows, missing: 1, missing_list: Some(list) });
-                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files, missing_segments: 0 }
+                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files, missing_segments: 0, missing_messages: 0 }
             };
             let manifest = manifest(9, (0u32..).zip(numbers).map(entry).collect());
             let mut file = seal(&manifest).unwrap();
@@ -358,6 +367,7 @@ pub(super) mod tests {
             list,
             files: None,
             missing_segments: 0,
+            missing_messages: 0,
         };
         let even = manifest(9, vec![entry(0), entry(1)]);
         assert_eq!(even.format, 1);

@@ -10,6 +10,7 @@
 //! and what is read is checked by its name. Where a node knows what changed since the [`prior`] backup, it reads no more than
 //! that.
 
+mod catalog;
 pub mod chunks;
 pub mod coverage;
 mod encryption;
@@ -25,19 +26,27 @@ pub mod prior;
 mod prune;
 mod read;
 pub mod recovery;
+mod reuse;
+mod selection;
+mod spool;
 mod store;
 #[cfg(test)]
 mod tests;
 mod totp_keys;
+mod verify;
 
-pub use files::segments::restore_segments;
-pub use files::{BackupFile, CopiedFiles, FileSource, FileStorage, RestoredFiles, restore_files};
+pub use files::segments::by_segment;
+pub use files::{
+    BackupFile, Condition, CopiedFiles, FileSink, FileSource, FileStorage, LocalFiles, RestoredFiles, Restorer, Spares,
+};
 pub use key::BackupKey;
 pub use make::{MadeShard, MakeError, Making};
-pub use prune::{Pruned, prune};
-pub use read::{Part, Verified, parts, verify};
+pub use prune::{PrunePolicy, Pruned, prune};
+pub use read::{Part, parts};
+pub use selection::{Selected, Target, latest_of, select};
 pub use store::{BackupStore, BackupStoreError};
 pub use totp_keys::count_unreadable_totp;
+pub use verify::{Scope, Verification, Verified};
 
 use messenger_proto::ids::{BackupId, Millis};
 

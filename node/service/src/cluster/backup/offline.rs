@@ -141,7 +141,19 @@ impl Making {
         applied: LogIndex,
         tables: Arc<dyn Tables + Send + Sync>,
     ) -> Result<MadeShard, MakeError> {
-        let existing = self.store.chunks(shard).await?;
+        match self.try_rows(shard, applied, Arc::clone(&tables)).await {
+            Err(MakeError::DamagedChunks) => self.try_rows(shard, applied, tables).await,
+            made => made,
+        }
+    }
+
+    async fn try_rows(
+        &self,
+        shard: u32,
+        applied: LogIndex,
+        tables: Arc<dyn Tables + Send + Sync>,
+    ) -> Result<MadeShard, MakeError> {
+        let existing = self.reusable_chunks(shard).await?;
         let (sender, mut frames) = mpsc::channel::<Result<ShardFrame, MakeError>>(QUEUED);
         tokio::task::spawn_blocking(move || {
             let end = cut(&*tables, applied, |Chunk { first, content, rows }| {

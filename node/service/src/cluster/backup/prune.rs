@@ -1,101 +1,208 @@
 //! Pruning of old backups.
 //!
-//! Owns: which go, and that what no other backup has goes with them.
-//! Must not know: what is in a chunk.
-//! Invariants: backups go before their chunks, so that whatever is cut off leaves none that lacks something; a backup that
-//! can't be read stops it, as nobody knows what that has; what backups left behind that did not come to an end goes as well.
+//! Owns: which backups are deleted, and with them the objects that no other backup needs.
+//! Must not know: when pruning is due.
+//! Invariants: a cluster's backups and log are deleted only if a later backup is known to have all of its messages. Manifests are
+//! deleted first, so an interruption leaves no backup that lacks objects. Nothing that an unreadable backup may reference is deleted.
 
-use super::chunks::ChunkName;
-use super::files;
+use super::files::{self, segments};
 use super::lease::{Job, Lease};
-use super::log;
+use super::log::{self, LOG};
 use super::make::names;
-use super::manifest::ShardEntry;
-use super::store::{BackupStore, BackupStoreError, CHUNKS, FILES};
-use messenger_proto::ids::BackupId;
-use std::collections::{BTreeMap, BTreeSet};
+use super::manifest::{Manifest, Origin, ShardEntry};
+use super::store::{BackupStore, BackupStoreError, CHUNKS, HISTORY, unless_damaged};
+use super::verify::has_all_messages;
+use futures_util::future::try_join_all;
+use messenger_proto::ids::{BackupId, Millis};
+use object_store::ObjectMeta;
+use std::collections::BTreeMap;
 
-/// What went.
+/// The number of objects that are deleted concurrently.
+const CONCURRENCY: usize = 8;
+
+/// What to keep.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct PrunePolicy {
+    /// The number of each cluster's newest backups; at least one is kept.
+    pub keep: usize,
+    /// Also keep the backups from this time on.
+    pub since: Option<Millis>,
+    /// Keep everything of all other clusters.
+    pub only: Option<Origin>,
+    /// A backup that was just made, and whose objects need not be checked again.
+    pub checked: Option<BackupId>,
+    /// Only report what would be deleted.
+    pub is_dry_run: bool,
+}
+
+/// What was deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Pruned {
-    /// Backups.
+    /// The backups, oldest first.
     pub backups: Vec<BackupId>,
-    /// Chunks.
+    /// The number of chunks.
     pub chunks: u64,
     /// Their bytes.
     pub bytes: u64,
-    /// Parts of files.
+    /// The number of segments and parts of files.
     pub file_parts: u64,
     /// Their bytes.
     pub file_bytes: u64,
-    /// Bytes of shipped log, with its files.
+    /// The bytes of shipped log, with its files.
     pub log_bytes: u64,
+    /// The reasons for keeping more than the policy asks for.
+    pub warnings: Vec<String>,
 }
 
-/// Keeps the newest `keep` backups of each cluster, at least one, and the log that follows them. Deletes the rest.
+/// Deletes the backups that the policy does not keep, and the log that precedes the remaining ones.
 ///
 /// # Errors
-/// [`BackupStoreError`]; doing it again goes on.
-pub async fn prune(store: &BackupStore, keep: usize, id: BackupId) -> Result<Pruned, BackupStoreError> {
-    let lease = Lease::begin(store, Job::Prune, id).await?;
-    let pruned = work(store, keep.max(1), &lease).await;
-    lease.end().await;
-    pruned
+/// [`BackupStoreError`]; calling it again resumes.
+pub async fn prune(store: &BackupStore, policy: PrunePolicy, id: BackupId) -> Result<Pruned, BackupStoreError> {
+    let lease = if policy.is_dry_run { None } else { Some(Lease::begin(store, Job::Prune, id).await?) };
+    let mut pruner = Pruner { store, policy, lease, pruned: Pruned::default() };
+    let result = Box::pin(pruner.run()).await;
+    if let Some(lease) = pruner.lease {
+        lease.end().await;
+    }
+    result.map(|()| pruner.pruned)
 }
 
-async fn work(store: &BackupStore, keep: usize, lease: &Lease) -> Result<Pruned, BackupStoreError> {
-    store.only_backups().await?;
-    let (mut backups, mut kept, mut oldest) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-    let mut needed: BTreeMap<u32, BTreeSet<ChunkName>> = BTreeMap::new();
-    let mut with_files: BTreeMap<u32, Vec<ShardEntry>> = BTreeMap::new();
-    let mut kept_shards = Vec::new();
-    // The newest first.
-    for backup in store.backups().await?.into_iter().rev() {
-        let manifest = store.manifest(backup).await?;
-        let of_cluster: &mut usize = kept.entry(manifest.origin()).or_default();
-        if *of_cluster == keep {
-            backups.push(backup);
-            continue;
+struct Pruner<'a> {
+    store: &'a BackupStore,
+    policy: PrunePolicy,
+    /// A dry run has none.
+    lease: Option<Lease>,
+    pruned: Pruned,
+}
+
+impl Pruner<'_> {
+    async fn run(&mut self) -> Result<(), BackupStoreError> {
+        let store = self.store;
+        store.only_backups().await?;
+        let catalog = store.catalog().await?;
+        if let Some((_, why)) = catalog.unreadable.first() {
+            return Err(BackupStoreError::Damaged(format!(
+                "{why}; nothing is pruned until you repair or delete that manifest"
+            )));
         }
-        // Trial restores must not displace the backups that the log starts from.
-        if !manifest.replayed {
-            *of_cluster += 1;
-            oldest.insert(manifest.origin(), manifest.made_at.0);
+        let mut clusters: BTreeMap<Origin, Vec<Manifest>> = BTreeMap::new();
+        for backup in catalog.backups.into_iter().rev() {
+            clusters.entry(backup.origin()).or_default().push(backup);
         }
-        kept_shards.extend_from_slice(&manifest.shards);
-        for entry in manifest.shards {
-            needed.entry(entry.shard).or_default().extend(names(store, &entry).await?);
-            if entry.files.is_some() {
-                with_files.entry(entry.shard).or_default().push(entry);
+        let (mut kept, mut log_starts) = (Vec::new(), BTreeMap::new());
+        for (origin, mut backups) in clusters {
+            let oldest = if self.policy.only.is_none_or(|only| only == origin) {
+                self.oldest_kept(&backups).await?
+            } else {
+                None
+            };
+            log_starts.insert(origin, oldest.map_or(Millis(0), |oldest| backups[oldest].made_at.0));
+            if let Some(oldest) = oldest {
+                self.pruned.backups.extend(backups.drain(oldest + 1..).map(|backup| backup.backup_id));
+            }
+            kept.extend(backups.into_iter().flat_map(|backup| backup.shards));
+        }
+        self.pruned.backups.sort_unstable();
+        let (log, log_files) = log::obsolete(store, &log_starts, self.policy.only).await?;
+        // This can move a file to a remaining backup, which must precede the deletion of the manifest that leads to it.
+        let unused = unless_damaged(self.unused_files(&kept, log_files).await)?;
+        if let Some(lease) = &self.lease {
+            for backup in &self.pruned.backups {
+                lease.check()?;
+                store.delete_manifest(*backup).await?;
+            }
+            store.sweep().map_err(|error| BackupStoreError::Unusable(format!("{store}: {error}")))?;
+        }
+        self.delete(&log).await?;
+        let Some(unused) = unused else {
+            let why = "unused objects were kept, because a remaining backup is damaged and may reference them";
+            self.pruned.warnings.push(format!("{why}; see `messenger backup verify`"));
+            return Ok(());
+        };
+        self.delete_chunks(&kept).await?;
+        self.delete(&unused).await
+    }
+
+    /// The position of the oldest backup to keep, among those of one cluster, newest first; `None` if none is complete.
+    async fn oldest_kept(&mut self, backups: &[Manifest]) -> Result<Option<usize>, BackupStoreError> {
+        let PrunePolicy { keep, since, checked, .. } = self.policy;
+        // Restores by 0.4.0 stored their results, which must not displace the backups that the log starts from.
+        let counted: Vec<usize> = (0..backups.len()).filter(|index| !backups[*index].replayed).collect();
+        let recent =
+            counted.iter().filter(|index| since.is_some_and(|since| backups[**index].made_at.0 >= since)).count();
+        let Some(&by_policy) = counted.iter().take(keep.max(recent).max(1)).next_back() else { return Ok(None) };
+        for index in counted {
+            let backup = &backups[index];
+            if (checked == Some(backup.backup_id) && backup.missing_segments() == 0)
+                || has_all_messages(self.store, backup).await?
+            {
+                if index > by_policy {
+                    self.pruned.warnings.push(format!("backup {} and all later ones were kept, because the later ones lack messages; see `messenger backup verify`", backup.backup_id));
+                }
+                return Ok(Some(index.max(by_policy)));
             }
         }
+        self.pruned.warnings.push(format!(
+            "all backups of cluster {} were kept, because each lacks messages; see `messenger backup verify`",
+            backups[0].cluster_id
+        ));
+        Ok(None)
     }
-    backups.reverse();
-    for backup in &backups {
-        lease.check()?;
-        store.delete_manifest(*backup).await?;
+
+    /// The copies of files and segments that the `kept` shards do not need.
+    async fn unused_files(
+        &self,
+        kept: &[ShardEntry],
+        of_log: Vec<ObjectMeta>,
+    ) -> Result<Vec<ObjectMeta>, BackupStoreError> {
+        let mut copies = segments::copies(self.store, HISTORY).await?;
+        for entry in kept {
+            if !copies.is_empty() {
+                for (segment, _) in segments::referenced(self.store, entry).await? {
+                    copies.remove(&segment);
+                }
+            }
+        }
+        let mut unused = files::unused(self.store, kept, of_log, self.policy.is_dry_run).await?;
+        unused.extend(copies.into_values());
+        Ok(unused)
     }
-    lease.check()?;
-    store.sweep().map_err(|error| BackupStoreError::Unusable(format!("{store}: {error}")))?;
-    let mut pruned = Pruned { backups, ..Pruned::default() };
-    for shard in store.shards(CHUNKS).await? {
-        let needed = needed.remove(&shard).unwrap_or_default();
-        let there = store.chunks(shard).await?;
-        let gone: Vec<_> = there.into_iter().filter(|(name, _)| !needed.contains(name)).collect();
-        pruned.chunks += gone.len() as u64;
-        pruned.bytes += gone.iter().map(|(_, bytes)| bytes).sum::<u64>();
-        lease.check()?;
-        store.delete_chunks(shard, gone.into_iter().map(|(name, _)| name).collect()).await?;
+
+    async fn delete_chunks(&mut self, kept: &[ShardEntry]) -> Result<(), BackupStoreError> {
+        for shard in self.store.shards(CHUNKS).await? {
+            let mut unused = self.store.chunks(shard).await?;
+            for entry in kept {
+                if entry.shard == shard {
+                    let needed = names(self.store, entry).await?;
+                    unused.retain(|name, _| !needed.contains(name));
+                }
+            }
+            self.pruned.chunks += unused.len() as u64;
+            self.pruned.bytes += unused.values().sum::<u64>();
+            if let Some(lease) = &self.lease {
+                lease.check()?;
+                self.store.delete_chunks(shard, unused.into_keys().collect()).await?;
+            }
+        }
+        Ok(())
     }
-    for shard in store.shards(FILES).await? {
-        let kept = with_files.remove(&shard).unwrap_or_default();
-        let (parts, bytes) = files::prune(store, shard, &kept, lease).await?;
-        pruned.file_parts += parts;
-        pruned.file_bytes += bytes;
+
+    async fn delete(&mut self, objects: &[ObjectMeta]) -> Result<(), BackupStoreError> {
+        for object in objects {
+            if object.location.as_ref().starts_with(LOG) {
+                self.pruned.log_bytes += object.size;
+            } else {
+                self.pruned.file_parts += 1;
+                self.pruned.file_bytes += object.size;
+            }
+        }
+        let Some(lease) = &self.lease else { return Ok(()) };
+        for batch in objects.chunks(CONCURRENCY) {
+            lease.check()?;
+            let deletions: Vec<_> = batch.iter().map(|object| self.store.delete(&object.location)).collect();
+            try_join_all(deletions).await?;
+        }
+        Ok(())
     }
-    let (segments, bytes) = files::segments::prune(store, &kept_shards, lease).await?;
-    pruned.file_parts += segments;
-    pruned.file_bytes += bytes;
-    pruned.log_bytes = log::prune(store, &oldest, lease).await?;
-    Ok(pruned)
 }

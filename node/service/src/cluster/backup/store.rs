@@ -17,18 +17,21 @@ use super::chunks::ChunkName;
 use super::encryption::Encryption;
 use super::key::BackupKey;
 use super::log::LOG;
-use super::manifest::{self, ChunkEntry, Manifest, Origin, ShardEntry};
+use super::manifest::{ChunkEntry, ShardEntry};
+use super::spool::Spool;
+use crate::files::media::Pace;
 use crate::files::objects::{self, Kept, Unusable};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
 use messenger_base::config::BackupConfig;
-use messenger_proto::ids::BackupId;
+use messenger_proto::error::Refusal;
+use messenger_proto::ids::Millis;
 use object_store::path::Path as Place;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 pub(super) const BACKUPS: &str = "backups";
@@ -64,6 +67,29 @@ pub struct BackupStore {
     store: Arc<dyn ObjectStore>,
     name: Arc<str>,
     encryption: Arc<Encryption>,
+    pace: Pace,
+    /// If it is set, new chunks are stored here instead of in the location.
+    scratch: Option<Arc<Mutex<ChunkSpool>>>,
+}
+
+type ChunkSpool = Spool<(u32, ChunkName)>;
+
+/// Converts damage to `None`, and keeps the errors of an outage.
+pub(super) fn unless_damaged<T>(result: Result<T, BackupStoreError>) -> Result<Option<T>, BackupStoreError> {
+    match result {
+        Err(BackupStoreError::Damaged(_)) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+pub(super) fn modified(object: &ObjectMeta) -> Millis {
+    Millis(u64::try_from(object.last_modified.timestamp_millis()).unwrap_or(0))
+}
+
+impl From<Refusal> for BackupStoreError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Unusable(refusal.detail)
+    }
 }
 
 impl fmt::Display for BackupStore {
@@ -97,7 +123,18 @@ fn sweep_log(directory: &Path) -> std::io::Result<()> {
 impl BackupStore {
     pub(super) fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
         let encryption = Arc::new(Encryption::new(Arc::clone(&store), Arc::clone(&name), key));
-        Self { store, name, encryption }
+        Self { store, name, encryption, pace: Pace::default(), scratch: None }
+    }
+
+    /// The same location, with a limit on reads.
+    #[must_use]
+    pub fn paced(&self, pace: Pace) -> Self {
+        Self { pace, ..self.clone() }
+    }
+
+    /// The same location, except that new chunks are stored in a temporary file.
+    pub(super) fn with_scratch(&self) -> Result<Self, BackupStoreError> {
+        Ok(Self { scratch: Some(Arc::new(Mutex::new(Spool::new()?))), ..self.clone() })
     }
 
     /// The place of a name: `s3://BUCKET/PREFIX`, or a directory that is there.
@@ -168,8 +205,36 @@ impl BackupStore {
     pub(super) async fn get(&self, place: &Place) -> Result<Bytes, BackupStoreError> {
         self.check_key().await?;
         let read = async { self.store.get(place).await?.bytes().await };
-        let object = read.await.map_err(self.failed(place))?;
+        let object = match read.await {
+            Err(error) if objects::is_unreadable(&error) => {
+                return Err(BackupStoreError::Damaged(
+                    format!("{place} in {self} is archived or unreadable: {error}").replace('\n', " "),
+                ));
+            }
+            read => read.map_err(self.failed(place))?,
+        };
+        self.pace.charge(object.len()).await;
         self.encryption.decode(place, object).await
+    }
+
+    /// Reads an object; `None` if it is missing, or cannot be read or decrypted.
+    pub(super) async fn find(&self, place: &Place) -> Result<Option<Bytes>, BackupStoreError> {
+        unless_damaged(Box::pin(self.get(place)).await)
+    }
+
+    pub(super) async fn exists(&self, place: &Place) -> Result<bool, BackupStoreError> {
+        Ok(unless_damaged(self.store.head(place).await.map_err(self.failed(place)))?.is_some())
+    }
+
+    /// Whether an object may exist, but cannot be read now.
+    pub(super) async fn is_unreadable(&self, place: &Place) -> bool {
+        self.store.get(place).await.is_err_and(|error| !matches!(error, object_store::Error::NotFound { .. }))
+    }
+
+    /// The objects in a folder whose names follow `after`.
+    pub(super) async fn list_after(&self, folder: &str, after: &str) -> Result<Vec<ObjectMeta>, BackupStoreError> {
+        let (place, offset) = (Place::from(folder), Place::from(format!("{folder}/{after}")));
+        self.store.list_with_offset(Some(&place), &offset).try_collect().await.map_err(self.failed(&place))
     }
 
     /// Deletes an object; one that is gone is fine.
@@ -210,7 +275,10 @@ impl BackupStore {
     /// [`BackupStoreError`].
     pub async fn put_chunk(&self, shard: u32, content: Bytes) -> Result<ChunkName, BackupStoreError> {
         let name = ChunkName::of(&content);
-        self.put(&self.chunk_place(shard, name), content).await?;
+        match &self.scratch {
+            Some(scratch) => scratch.lock().unwrap_or_else(PoisonError::into_inner).put((shard, name), &content)?,
+            None => self.put(&self.chunk_place(shard, name), content).await?,
+        }
         Ok(name)
     }
 
@@ -219,6 +287,11 @@ impl BackupStore {
     /// # Errors
     /// [`BackupStoreError::Damaged`] when it is missing, or something else by now.
     pub async fn chunk(&self, shard: u32, name: ChunkName) -> Result<Bytes, BackupStoreError> {
+        if let Some(scratch) = &self.scratch
+            && let Some(content) = scratch.lock().unwrap_or_else(PoisonError::into_inner).get(&(shard, name))?
+        {
+            return Ok(content);
+        }
         let place = self.chunk_place(shard, name);
         let content = self.get(&place).await?;
         if ChunkName::of(&content) == name {
@@ -261,9 +334,13 @@ impl BackupStore {
 
     /// The shards that have objects under [`CHUNKS`] or [`FILES`].
     pub(super) async fn shards(&self, folder: &str) -> Result<Vec<u32>, BackupStoreError> {
+        Ok(self.subfolders(folder).await?.iter().filter_map(|prefix| prefix.filename()?.parse().ok()).collect())
+    }
+
+    pub(super) async fn subfolders(&self, folder: &str) -> Result<Vec<Place>, BackupStoreError> {
         let place = Place::from(folder);
         let found = self.store.list_with_delimiter(Some(&place)).await.map_err(self.failed(&place))?;
-        Ok(found.common_prefixes.iter().filter_map(|prefix| prefix.filename()?.parse().ok()).collect())
+        Ok(found.common_prefixes)
     }
 
     /// The chunks of a shard of a backup, in the order of their rows.
@@ -275,67 +352,5 @@ impl BackupStore {
         let unreadable =
             |error| BackupStoreError::Damaged(format!("the list of chunks {} can't be read: {error}", entry.list));
         serde_json::from_slice(&list).map_err(unreadable)
-    }
-
-    fn manifest_place(backup: BackupId) -> Place {
-        Place::from(format!("{BACKUPS}/{backup}.json"))
-    }
-
-    /// All backups, the oldest first.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`].
-    pub async fn backups(&self) -> Result<Vec<BackupId>, BackupStoreError> {
-        let found = self.list(BACKUPS).await?;
-        let id = |meta: &ObjectMeta| meta.location.filename()?.strip_suffix(".json")?.parse().ok();
-        let mut backups: Vec<BackupId> = found.iter().filter_map(id).collect();
-        backups.sort_unstable();
-        Ok(backups)
-    }
-
-    /// Makes sure that nothing lies among the backups that may be one under another name: nobody would know what it counts
-    /// on.
-    pub(super) async fn only_backups(&self) -> Result<(), BackupStoreError> {
-        let known = |name: &str| name.strip_suffix(".json").is_some_and(|id| id.parse::<BackupId>().is_ok());
-        let found = self.list(BACKUPS).await?;
-        // What was cut off while it was written has a mark in its name.
-        let strange =
-            found.iter().filter_map(|meta| meta.location.filename()).find(|it| !known(it) && !it.contains('#'));
-        let Some(strange) = strange else { return Ok(()) };
-        let why = "is not a valid backup name: restore the original name, or move the file elsewhere";
-        Err(BackupStoreError::Unusable(format!("{BACKUPS}/{strange} in {self} {why}")))
-    }
-
-    /// What a backup says of itself.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`].
-    pub async fn manifest(&self, backup: BackupId) -> Result<Manifest, BackupStoreError> {
-        let file = self.get(&Self::manifest_place(backup)).await?;
-        manifest::open(&file).map_err(|why| BackupStoreError::Damaged(format!("backup {backup} in {self}: {why}")))
-    }
-
-    /// The newest readable backup of a cluster, except for those that a restore built from the log.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`] when it is not known which there are.
-    pub async fn newest_of(&self, cluster: Origin) -> Result<Option<Manifest>, BackupStoreError> {
-        for backup in self.backups().await?.into_iter().rev() {
-            match self.manifest(backup).await {
-                Ok(manifest) if manifest.origin() == cluster && !manifest.replayed => return Ok(Some(manifest)),
-                Ok(_) | Err(BackupStoreError::Damaged(_)) => {}
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(None)
-    }
-
-    pub(super) async fn put_manifest(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
-        let file = manifest::seal(manifest).map_err(|error| BackupStoreError::Unusable(error.to_string()))?;
-        self.put(&Self::manifest_place(manifest.backup_id), file.into()).await
-    }
-
-    pub(super) async fn delete_manifest(&self, backup: BackupId) -> Result<(), BackupStoreError> {
-        self.delete(&Self::manifest_place(backup)).await
     }
 }

@@ -6,7 +6,8 @@
 //! Owns: deciding that no shard references a block or an object.
 //! Must not know: why a block was recalled.
 //! Invariants: objects are listed before the shards are queried. A record precedes its object and is never created again, so a listed
-//! object without a record can never be referenced by this cluster. [`super::ownership`] protects its copies.
+//! object without a record can never be referenced by this cluster. [`super::ownership`] protects its copies, and
+//! [`super::damage`] the messages whose current block is lost.
 
 use super::{Pass, RUN_FOR, deadline, slots_around};
 use messenger_machine::cold::codec;
@@ -132,7 +133,12 @@ impl Pass {
                     if !self.may_delete().await? {
                         return Ok(());
                     }
-                    self.media.delete_segment(object).await?;
+                    if !object.is_temporary() && !Box::pin(self.is_redundant(object.segment)).await? {
+                        continue;
+                    }
+                    if !self.media.delete_segment(object).await? {
+                        return Ok(());
+                    }
                     metrics::counter!(COLD_SEGMENTS, OUTCOME => "deleted").increment(1);
                     self.pause_at("deleted").await;
                 }

@@ -6,9 +6,10 @@
 //! read, and the command ignores a block that has moved since.
 
 use super::{deadline, header};
-use crate::files::media::Media;
+use crate::files::media::{Media, Pace};
 use messenger_machine::cold::codec;
-use messenger_proto::cold::{ColdBlock, DiscardBlock, SegmentBlocksQuery, SegmentId};
+use messenger_machine::cold::salvage::Salvage;
+use messenger_proto::cold::{ColdBlock, DiscardBlock, SegmentBlocksQuery, SegmentId, StoredBlock};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_router::Router;
@@ -18,7 +19,7 @@ use tokio::time::Instant;
 /// How long one request discards blocks.
 const DISCARD_FOR: Duration = Duration::from_secs(2);
 
-/// The referenced blocks of a segment that are damaged or missing.
+/// The referenced blocks of a segment that are damaged or missing. Those that another segment has are repaired instead.
 ///
 /// # Errors
 /// [`ErrorCode::NotFound`] if no block references the segment, or the error of a shard or of file storage.
@@ -36,6 +37,13 @@ pub async fn lost_blocks(router: &Router, media: &Media, segment: SegmentId) -> 
         let object = media.segment(segment).await?.unwrap_or_default();
         media.check_history_store().await?;
         blocks.retain(|block| codec::extract(&object, block).is_none());
+    }
+    if !blocks.is_empty() {
+        let needed: Vec<_> = blocks.iter().map(|&block| StoredBlock { block, messages: 1 }).collect();
+        let mut salvage = Salvage::new(segment, &needed, media.confirmed_segment(segment).await?);
+        media.search(&media.segment_index().await?, &Pace::default(), &mut salvage).await?;
+        media.repair_segment(&salvage).await?;
+        blocks.retain(|block| salvage.lacks(block.span));
     }
     Ok(blocks)
 }

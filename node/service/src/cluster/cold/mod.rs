@@ -5,12 +5,14 @@
 //! Invariants: a job can be interrupted at any step, and can run on two nodes at once.
 
 mod cleanup;
+mod damage;
 mod discard;
 mod offload;
 mod ownership;
 mod pause;
 
 pub(crate) use cleanup::referenced_bytes;
+pub use damage::{CheckedSegment, DamagedBlocks, SegmentCursor, damaged_blocks, next_segment};
 pub use discard::{discard, lost_blocks};
 pub use ownership::claim;
 

@@ -11,10 +11,12 @@ use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::cold::{
     BlockContent, COLD_OFFLOAD, ColdBlock, ColdCandidatesQuery, CommitBlocks, OffloadCursor, OpenSegment, RecallBlocks,
 };
-use messenger_proto::error::Refusal;
+use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::request::{Operation, ShardQuery};
 use messenger_proto::wire::Wire;
 use messenger_raft::background::WorkKind;
+use messenger_raft::blocking;
 use messenger_raft::metric_names::{COLD_SEGMENTS, OUTCOME};
 use tokio::time::Instant;
 
@@ -107,7 +109,9 @@ impl Pass {
         let bytes = blocks.iter().map(|block| block.content.len() as u64).sum();
         let segment =
             self.execute(OpenSegment { first: first.span.thread, last: last.span.thread, bytes }).await?.segment;
-        let (object, located) = codec::encode_segment(segment, blocks);
+        let (contents, compresses) = (blocks.to_vec(), self.router.has(Feature::ColdCompression));
+        let encoded = blocking::run(move || codec::encode_segment(segment, &contents, compresses)).await;
+        let (object, located) = encoded.map_err(|error| Refusal::new(ErrorCode::Internal, error.to_string()))?;
         self.pause_at("opened").await;
         let stored = self.media.put_segment(segment, object).await;
         if !bug_injection::is(Bug::DropBeforeUpload) {

@@ -31,7 +31,7 @@ async fn advance(router: &Router, media: &Media, number: u64) -> Result<(), Refu
     let heartbeat = ColdHeartbeat { number, nonce: rand::random() };
     router.run(header(), AdvanceColdHeartbeat { heartbeat }, deadline()).await?;
     let own = router.ask(ColdHeartbeatQuery {}, deadline()).await?;
-    media.put_heartbeat(own.heartbeat).await
+    media.put_heartbeat(own.heartbeat, router.has(Feature::ObjectGenerations)).await
 }
 
 /// Returns whether there is a conflict.

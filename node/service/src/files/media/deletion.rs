@@ -7,6 +7,7 @@
 
 use super::inventory::unavailable;
 use super::{Media, refused};
+use messenger_proto::asset::AssetId;
 use messenger_proto::error::{ErrorCode, Refusal};
 use object_store::path::Path as Place;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
@@ -35,7 +36,24 @@ impl Deleter<'_> {
     }
 }
 
+/// A step that must succeed before a file or a segment is deleted.
+#[async_trait::async_trait]
+pub trait DeletionGuard: Send + Sync {
+    /// Returns an error to postpone the deletion.
+    async fn permit(&self, media: &Media, file: AssetId, part: u64) -> Result<(), Refusal>;
+}
+
 impl Media {
+    /// Sets the guard. Call it before any job runs.
+    pub fn guard_deletions(&self, guard: impl DeletionGuard + 'static) {
+        self.0.guard.get_or_init(|| Box::new(guard));
+    }
+
+    pub(super) async fn ask_guard(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
+        let Some(guard) = self.0.guard.get() else { return Ok(()) };
+        guard.permit(self, file, part).await
+    }
+
     /// Checks that the cluster has no unconfirmed restore. A store that was opened outside a node has no record, and passes.
     ///
     /// # Errors
@@ -65,7 +83,6 @@ mod tests {
     use bytes::Bytes;
     use messenger_base::config::MediaConfig;
     use messenger_fixtures::cluster_state;
-    use messenger_proto::asset::AssetId;
     use messenger_proto::meta::{ClusterState, Restore};
     use object_store::memory::InMemory;
     use std::sync::Arc;

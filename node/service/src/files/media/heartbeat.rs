@@ -17,6 +17,12 @@ use object_store::{Error, ObjectStoreExt};
 
 const HEARTBEAT: &str = "heartbeat";
 const CONFLICT: &str = "conflict";
+/// The object gets a new name after this many heartbeats, because some versioned buckets refuse a key after 10,000 writes.
+const GENERATION_LENGTH: u64 = 4_096;
+
+fn heartbeat_name(generation: u64) -> String {
+    if generation == 0 { HEARTBEAT.to_owned() } else { format!("{HEARTBEAT}-{generation}") }
+}
 
 impl Media {
     fn owner_object(&self, name: &str) -> Result<Place, Refusal> {
@@ -30,7 +36,13 @@ impl Media {
 
     /// The heartbeat that any copy wrote last, or the default before the first.
     pub(crate) async fn heartbeat(&self) -> Result<ColdHeartbeat, Refusal> {
-        let place = self.owner_object(HEARTBEAT)?;
+        let listed =
+            self.0.store.list_with_delimiter(Some(&self.owner_object("")?)).await.map_err(|error| refused(&error))?;
+        let generations = listed
+            .objects
+            .iter()
+            .filter_map(|it| it.location.filename()?.strip_prefix(HEARTBEAT)?.strip_prefix('-')?.parse().ok());
+        let place = self.owner_object(&heartbeat_name(generations.max().unwrap_or(0)))?;
         let Some(object) = self.read_object(&place).await? else { return Ok(ColdHeartbeat::default()) };
         object
             .split_first_chunk::<16>()
@@ -39,10 +51,19 @@ impl Media {
             .ok_or_else(|| unavailable(format!("the object {place} is damaged; delete it if this error persists")))
     }
 
-    pub(crate) async fn put_heartbeat(&self, heartbeat: ColdHeartbeat) -> Result<(), Refusal> {
+    pub(crate) async fn put_heartbeat(&self, heartbeat: ColdHeartbeat, rotates: bool) -> Result<(), Refusal> {
         let content = heartbeat.to_wire();
         let object = [&codec::checksum(&content)[..], &content[..]].concat();
-        self.put_owner_object(HEARTBEAT, object.into()).await
+        let generation = if rotates { heartbeat.number / GENERATION_LENGTH } else { 0 };
+        self.put_owner_object(&heartbeat_name(generation), object.into()).await?;
+        // The first object remains, because a copy that runs 0.4.0 reads only that one.
+        if generation > 2
+            && heartbeat.number.is_multiple_of(GENERATION_LENGTH)
+            && let Err(error) = self.0.store.delete(&self.owner_object(&heartbeat_name(generation - 2))?).await
+        {
+            tracing::debug!(%error, "failed to delete an old heartbeat");
+        }
+        Ok(())
     }
 
     /// Whether a copy of this cluster has found another copy's heartbeat.

@@ -147,21 +147,30 @@ impl Media {
         Ok(())
     }
 
-    /// Reads a part; `None` if it does not exist.
+    /// Reads a part; `None` if it does not exist, or if only this object is unreadable, as an archived one is.
     ///
     /// # Errors
     /// [`ErrorCode::StorageUnavailable`], also if the whole store is absent, as an unmounted volume is.
     pub async fn export_part(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, Refusal> {
         match SegmentId::of_part(file, part) {
             Some(segment) => self.export_segment(segment).await,
-            None => self.read_object(&Self::place(file, part)).await,
+            None => self.read_if_readable(&Self::place(file, part)).await,
         }
     }
 
     pub(super) async fn read_object(&self, place: &Place) -> Result<Option<Bytes>, Refusal> {
+        self.read_whole(place, false).await
+    }
+
+    pub(super) async fn read_if_readable(&self, place: &Place) -> Result<Option<Bytes>, Refusal> {
+        self.read_whole(place, true).await
+    }
+
+    async fn read_whole(&self, place: &Place, skips_unreadable: bool) -> Result<Option<Bytes>, Refusal> {
         let read = async { self.0.store.get(place).await?.bytes().await };
         match read.await {
             Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if skips_unreadable && objects::is_unreadable(&error) => Ok(None),
             Err(object_store::Error::NotFound { .. }) => match mark::is_there(&*self.0.store).await {
                 Ok(true) => Ok(None),
                 Ok(false) => Err(unavailable("media.place has no store-id object")),

@@ -7,7 +7,7 @@
 //! | object | what |
 //! |---|---|
 //! | `store-id` | tells this store from others |
-//! | `clusters/NAME` | records that a cluster uses this store |
+//! | `clusters/DAY/NAME` | records that a cluster uses this store |
 //! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
 //! | `history/NAME/NNNN/ID` | a segment of the cold history of the cluster `NAME` |
 //! | `history-clusters/NAME` | records that this store holds that history |
@@ -24,15 +24,20 @@ mod heartbeat;
 mod inventory;
 mod mark;
 mod missing;
+mod pace;
 pub mod pictures;
 mod reading;
+mod search;
 mod segments;
 mod transfers;
 
 pub use claims::{CLAIM_EVERY, Claim};
+pub use deletion::DeletionGuard;
 pub use forbidden::Forbidden;
 pub use hashing::Hashing;
 pub use inventory::{StoredObject, sized_parts};
+pub use pace::Pace;
+pub use search::SegmentIndex;
 pub use segments::{LateRecord, SegmentObject};
 pub use transfers::{TransferRoom, Transfers};
 
@@ -91,6 +96,8 @@ struct Inner {
     cluster: OnceLock<ClusterId>,
     /// See [`Media::use_record`].
     record: OnceLock<LateRecord>,
+    /// See [`Media::guard_deletions`].
+    guard: OnceLock<Box<dyn DeletionGuard>>,
 }
 
 /// Whether a failure is that of a full disk, or of a bucket that takes no more.
@@ -165,6 +172,7 @@ impl Media {
             pictures,
             cluster: OnceLock::new(),
             record: OnceLock::new(),
+            guard: OnceLock::new(),
             forbidden,
         }))
     }
@@ -324,6 +332,9 @@ impl Media {
         let folder = Place::from(Self::folder(asset));
         let all: Vec<_> = self.0.store.list(Some(&folder)).try_collect().await.map_err(|error| refused(&error))?;
         for object in all {
+            if let Some(part) = object.location.filename().and_then(|name| u64::from_str_radix(name, 16).ok()) {
+                self.ask_guard(asset, part).await?;
+            }
             if deleter.delete(&object.location).await? {
                 metrics::counter!(MEDIA_DELETED).increment(object.size);
             }

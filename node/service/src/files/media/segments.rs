@@ -12,6 +12,7 @@ use futures_util::TryStreamExt;
 use futures_util::future::BoxFuture;
 use messenger_erased::boxed;
 use messenger_machine::cold::codec;
+use messenger_machine::cold::salvage::{Salvage, blocks_in};
 use messenger_proto::cold::{BlockLocation, SegmentId};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::meta::ClusterState;
@@ -24,7 +25,7 @@ use std::sync::{Arc, OnceLock};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-const HISTORY: &str = "history";
+pub(super) const HISTORY: &str = "history";
 const MARKERS: &str = "history-clusters";
 /// The memory for cached blocks per core, for 2 to 32 cores.
 const CACHE_BYTES_PER_CORE: usize = 32 << 20;
@@ -41,6 +42,14 @@ pub struct SegmentObject {
     temporary: Option<PathBuf>,
 }
 
+impl SegmentObject {
+    /// Whether it is the remainder of an unfinished write.
+    #[must_use]
+    pub fn is_temporary(&self) -> bool {
+        self.temporary.is_some()
+    }
+}
+
 fn place(root: &str, segment: SegmentId) -> Place {
     Place::from(format!("{root}/{:04}/{segment}", segment.folder()))
 }
@@ -48,15 +57,21 @@ fn place(root: &str, segment: SegmentId) -> Place {
 impl SegmentStore for Media {
     fn read(&self, location: BlockLocation) -> BoxFuture<'_, Result<Option<Bytes>, Refusal>> {
         boxed(async move {
-            let (place, start) = (place(&self.history_root()?, location.segment), u64::from(location.offset));
-            let end = start + u64::from(location.length);
-            let mut read = self.0.store.get_range(&place, start..end).await;
-            // A download can be corrupted in transit, so a second one must confirm the damage.
-            if read.as_ref().is_ok_and(|bytes| codec::checksum(bytes) != location.checksum) {
-                read = self.0.store.get_range(&place, start..end).await;
-            }
+            let (place, end) = (place(&self.history_root()?, location.segment), location.range().end);
+            let download = || async {
+                self.0
+                    .store
+                    .get_range(&place, location.range())
+                    .await
+                    .map(|stored| codec::content_of(&location, &stored))
+            };
+            let read = match download().await {
+                // A download can be corrupted in transit, so a second one must confirm the damage.
+                Ok(None) => download().await,
+                read => read,
+            };
             let error = match read {
-                Ok(bytes) => return Ok(Some(bytes)),
+                Ok(content) => return Ok(content),
                 Err(error) => error,
             };
             let is_lost = if matches!(error, Error::NotFound { .. }) {
@@ -89,7 +104,7 @@ impl Media {
         Ok(format!("{HISTORY}/{}", self.history_name()?))
     }
 
-    pub(super) fn history_name(&self) -> Result<String, Refusal> {
+    pub(crate) fn history_name(&self) -> Result<String, Refusal> {
         let record = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone());
         let name = record.filter(|record| record.epoch > 0).map(|record| claims::name(&record));
         name.ok_or_else(|| Refusal::new(ErrorCode::Unavailable, "the node is starting"))
@@ -146,7 +161,33 @@ impl Media {
     /// Stores a segment that an operator restores.
     pub(super) async fn import_segment(&self, segment: SegmentId, object: Bytes) -> Result<(), Refusal> {
         self.claim_history_store().await?;
+        self.replace_segment(segment, object).await
+    }
+
+    /// Stores the result of a search, if it found anything.
+    pub(crate) async fn repair_segment(&self, salvage: &Salvage) -> Result<(), Refusal> {
+        let Some(object) = salvage.repaired() else { return Ok(()) };
+        self.replace_segment(salvage.segment(), object).await
+    }
+
+    /// A rebuilt segment may lack blocks, so it replaces neither the original nor an object that cannot be read.
+    async fn replace_segment(&self, segment: SegmentId, object: Bytes) -> Result<(), Refusal> {
+        if codec::is_intact(segment, &object)
+            && !codec::is_original(segment, &object)
+            && self.segment(segment).await?.is_some_and(|it| codec::is_original(segment, &it))
+        {
+            return Ok(());
+        }
         self.put_segment(segment, object).await
+    }
+
+    /// Reads a segment that may be damaged; `None` if it is unreadable, or if the damage differs in a second download.
+    pub(crate) async fn confirmed_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        let first = self.export_segment(segment).await?;
+        if first.as_ref().is_none_or(|it| codec::is_intact(segment, it)) {
+            return Ok(first);
+        }
+        Ok(self.export_segment(segment).await?.filter(|it| codec::is_intact(segment, it) || Some(it) == first.as_ref()))
     }
 
     /// Stores a segment, and verifies it by reading it back.
@@ -174,20 +215,25 @@ impl Media {
         self.read_object(&place(&self.history_root()?, segment)).await
     }
 
-    /// An intact copy of a segment from any cluster's folder.
+    /// The original of a segment from any cluster's folder, or else the copy with the most blocks.
     async fn find_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        let mut copies = Vec::new();
         for root in self.subfolders(HISTORY).await? {
-            let object = self.read_object(&place(root.as_ref(), segment)).await?;
-            if object.as_ref().is_some_and(|object| codec::is_intact(segment, object)) {
-                return Ok(object);
+            match self.read_if_readable(&place(root.as_ref(), segment)).await? {
+                Some(object) if codec::is_original(segment, &object) => return Ok(Some(object)),
+                object => copies.extend(object),
             }
         }
-        Ok(None)
+        Ok(copies.into_iter().max_by_key(|object| (blocks_in(object).len(), codec::is_intact(segment, object))))
     }
 
     /// Reads a segment for a backup. A recovery runs without a cluster, and searches all folders.
-    pub(super) async fn export_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
-        if self.0.record.get().is_some() { self.segment(segment).await } else { self.find_segment(segment).await }
+    pub(crate) async fn export_segment(&self, segment: SegmentId) -> Result<Option<Bytes>, Refusal> {
+        if self.0.record.get().is_some() {
+            self.read_if_readable(&place(&self.history_root()?, segment)).await
+        } else {
+            self.find_segment(segment).await
+        }
     }
 
     /// Whether this cluster has an intact segment, after copying it from another cluster's folder if necessary.
@@ -195,10 +241,14 @@ impl Media {
     /// # Errors
     /// The store's error.
     pub async fn adopt_segment(&self, segment: SegmentId) -> Result<bool, Refusal> {
-        if self.segment(segment).await?.is_some_and(|object| codec::is_intact(segment, &object)) {
+        let existing = self.export_segment(segment).await?;
+        if existing.as_ref().is_some_and(|object| codec::is_intact(segment, object)) {
             return Ok(true);
         }
-        let Some(object) = self.find_segment(segment).await? else { return Ok(false) };
+        let is_better = |object: &Bytes| {
+            codec::is_original(segment, object) || (existing.is_none() && codec::is_intact(segment, object))
+        };
+        let Some(object) = self.find_segment(segment).await?.filter(is_better) else { return Ok(false) };
         self.import_segment(segment, object).await.map(|()| true)
     }
 
@@ -242,15 +292,20 @@ impl Media {
         Ok(found)
     }
 
-    /// Deletes an object, if it still exists.
+    /// Deletes an object, if it still exists. Returns false if the deletion must wait for a backup.
     ///
     /// # Errors
     /// The store's error.
-    pub async fn delete_segment(&self, object: &SegmentObject) -> Result<(), Refusal> {
+    pub async fn delete_segment(&self, object: &SegmentObject) -> Result<bool, Refusal> {
         let deleter = self.deleter().await?;
-        match &object.temporary {
-            Some(path) => deleter.delete_temporary(path).await,
-            None => deleter.delete(&place(&self.history_root()?, object.segment)).await.map(drop),
+        if let Some(path) = &object.temporary {
+            return deleter.delete_temporary(path).await.map(|()| true);
         }
+        let (file, part) = object.segment.as_part();
+        if let Err(refusal) = self.ask_guard(file, part).await {
+            tracing::warn!(%refusal, "keeping unreferenced segments until the next pass");
+            return Ok(false);
+        }
+        deleter.delete(&place(&self.history_root()?, object.segment)).await.map(|_| true)
     }
 }

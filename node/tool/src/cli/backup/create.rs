@@ -76,9 +76,16 @@ pub async fn create(
     let bar = bar(source.shards.into());
     let all = async {
         let newest = if full { None } else { store.newest_of(Origin { cluster, incarnation }).await? };
+        if let Some(newest) = &newest {
+            making.build_on(newest).await?;
+        }
         let earlier = newest.and_then(|newest| earlier_shards(newest, &source)).unwrap_or_default();
         let reader = Reader { making: &making, store, admin, storage: &storage, files, earlier: Earlier::of(earlier) };
-        let read = reader.read_all(&source, &bar).await?;
+        let mut read = Box::pin(reader.read_all(&source, &bar)).await?;
+        if making.must_repeat() {
+            bar.reset();
+            read = Box::pin(reader.read_all(&source, &bar)).await?;
+        }
         // Rows may be of a version that was put in force meanwhile.
         Ok((read, describe(admin).await?))
     };

@@ -43,8 +43,8 @@ impl Earlier {
     }
 
     /// What there is of a shard: the chunks of all backups, and which of them the earlier one has, if a node can go on from that.
-    async fn held(&self, store: &BackupStore, shard: u32) -> Result<Held, BackupStoreError> {
-        let there = store.chunks(shard).await?;
+    async fn held(&self, making: &Making, store: &BackupStore, shard: u32) -> Result<Held, BackupStoreError> {
+        let there = making.reusable_chunks(shard).await?;
         let names: Vec<u8> = there.keys().take(KNOWN_MAX).flat_map(|name| name.0).collect();
         let nothing = Held { applied: LogIndex(0), chunks: vec![], names: names.into(), end_slot: 0 };
         let entry = self.0.iter().find(|(entry, _)| entry.shard == shard);
@@ -107,7 +107,7 @@ async fn attempt(
     let leader = status.shards.iter().find(|row| row.id == shard).and_then(|row| row.leader);
     let node = leader.and_then(|leader| status.nodes.iter().find(|node| node.id == leader));
     let Some(node) = node else { return Err(CliError::Unreachable(format!("shard {shard} has no leader"))) };
-    let held = earlier.held(store, shard).await?;
+    let held = earlier.held(making, store, shard).await?;
     let call = |path: &str, body: Bytes| {
         let octets = HeaderValue::from_static("application/octet-stream");
         let call = Call::new(Method::POST, format!("/admin/backup/shards/{shard}{path}"));

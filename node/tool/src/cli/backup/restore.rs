@@ -5,12 +5,9 @@
 //! Invariants: whatever is asked twice is done once, so the command may be killed and run again at any moment; what is read
 //! is checked before it is sent.
 
-use super::moment::Moment;
-use super::point_in_time;
+use super::source::{At, Request, Source, Summary, warn_of_later_changes};
 use super::totp_keys::TotpKeyArgs;
-use crate::cli::backup::{
-    PlaceArgs, chosen, copy_files_back, copy_segments_back, line, missing_files_warning, row, size,
-};
+use crate::cli::backup::{ClusterFiles, PlaceArgs, copy_files_back, line, row, size};
 use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
 use bytes::Bytes;
@@ -23,10 +20,9 @@ use messenger_proto::ids::BackupId;
 use messenger_proto::restore::{Rows, Whole, chain};
 use messenger_proto::wire::Wire;
 use messenger_service::cluster::backup::manifest::{Manifest, ShardEntry};
-use messenger_service::cluster::backup::{BackupStore, RestoredFiles, parts};
+use messenger_service::cluster::backup::{BackupStore, RestoredFiles, Restorer, parts};
 use serde::de::DeserializeOwned;
 use serde_json::json;
-use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -46,7 +42,7 @@ deleted users exist again. See docs/operating/restore.md.";
 /// Shards that take rows at once.
 const SHARDS: usize = 4;
 /// How long nothing may go on.
-const PATIENCE: Duration = Duration::from_mins(3);
+pub(super) const PATIENCE: Duration = Duration::from_mins(3);
 /// How long shards may take to tell each other who is in which thread, when all rows are there.
 const AGREE_WITHIN: Duration = Duration::from_hours(1);
 
@@ -62,7 +58,7 @@ pub struct RestoreArgs {
     /// Restore a continuous backup to `latest`, a time (local unless it has an offset or UTC), or an age such as "15 minutes ago";
     /// --backup then only selects the cluster
     #[arg(long, value_name = "TIME")]
-    at: Option<Moment>,
+    at: Option<At>,
     /// Revoke all API keys before the cluster serves clients, because the backup may contain keys that were revoked later
     #[arg(long)]
     revoke_api_keys: bool,
@@ -83,37 +79,38 @@ pub struct RestoreArgs {
 /// # Errors
 /// [`CliError`].
 pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
-    let store = args.place.open().await?;
-    let admin = &args.admin;
-    let started = if args.at.is_some() { begun_with(admin).await? } else { None };
-    let backup = match args.at {
-        Some(moment) => Some(match started {
-            Some(started) => point_in_time::resume(&store, moment, started).await?,
-            None => point_in_time::build(&store, moment, args.backup, admin).await?,
-        }),
-        None => args.backup,
+    // This only reports a mistyped location before the cluster is contacted.
+    BackupStore::open(&args.place.place)?;
+    let (admin, output) = (&args.admin, args.place.output);
+    let mut request = Request::new(admin, args.at.as_ref(), args.backup).await?;
+    let (store, manifest) = match Box::pin(request.resolve(&args.place.open().await?)).await? {
+        Source::Backup(store, manifest) => (store, manifest),
+        Source::Restored(summary) => {
+            report_unchanged(summary, output);
+            return Ok(());
+        }
     };
-    let (manifest, is_complete) = begin(&store, backup, args.totp_keys, admin).await?;
-    if is_complete {
-        report_unchanged(&manifest, args.place.output);
+    if begin(&store, &manifest, args.totp_keys, admin).await? {
+        report_unchanged(Summary::of(&manifest), output);
         return Ok(());
     }
     if args.at.is_none() && args.backup.is_none() {
-        point_in_time::warn_of_later_changes(&store, &manifest).await;
+        warn_of_later_changes(&store, &manifest).await;
     }
-    restore_cold_history(&store, &manifest, &args).await?;
-    let mut files = None;
+    let (storage, mut files) = (ClusterFiles::new(admin), None);
+    let lost_messages =
+        restore_cold_history(Restorer::new(&store, &storage, false), &manifest, args.allow_missing_history).await?;
     if !args.no_files && manifest.files().is_some() {
-        files = Some(copy_files_back(&store, &manifest, admin).await.map_err(suggest_no_files)?);
+        let mut restorer = Restorer::new(&store, &storage, false);
+        copy_files_back(&mut restorer, &manifest).await.map_err(suggest_no_files)?;
+        files = Some(restorer.restored);
     }
     load(&store, &manifest, admin).await?;
     let revoked = if args.revoke_api_keys { Some(key::revoke_all(admin).await?.len()) } else { None };
     let end = of(&manifest).of("/admin/restore/end");
     let ended: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
-    report(&manifest, files.as_ref(), revoked, args.place.output);
-    // A backup that an earlier run built may be of `latest`, which has no cutoff.
-    let has_cutoff = started.is_none() && args.at.is_some_and(|moment| moment != Moment::Latest);
-    warn_of_undone_changes(&manifest, has_cutoff, revoked.is_some());
+    report(&manifest, files.as_ref(), revoked, lost_messages, request.warnings(), output);
+    warn_of_undone_changes(&manifest, request.has_cutoff(), revoked.is_some());
     print_next_step(&ended);
     Ok(())
 }
@@ -127,17 +124,23 @@ fn print_next_step(restore: &RestoreBegun) {
     }
 }
 
-async fn restore_cold_history(store: &BackupStore, manifest: &Manifest, args: &RestoreArgs) -> Result<(), CliError> {
-    let damaged = copy_segments_back(store, manifest, &args.admin, false).await?.unwrap_or_default().damaged;
+/// Returns the number of messages that have no intact copy.
+async fn restore_cold_history(
+    mut restorer: Restorer<'_, ClusterFiles>,
+    manifest: &Manifest,
+    allows_missing: bool,
+) -> Result<u64, CliError> {
+    Box::pin(restorer.segments_of(manifest)).await?;
+    let RestoredFiles { damaged, lost_messages, .. } = restorer.restored;
     for damage in &damaged {
         eprintln!("warning: {damage}");
     }
-    if damaged.is_empty() || args.allow_missing_history {
-        return Ok(());
+    if damaged.is_empty() || allows_missing {
+        return Ok(lost_messages);
     }
     Err(CliError::CorruptData(format!(
-        "{} segments of cold history are damaged or missing: copy `history/` from the old file storage to the \
-         new one and run the command again, or use `messenger restore` with --allow-missing-history",
+        "{} segments of cold history are damaged or missing, with {lost_messages} messages: copy `history/` from the old \
+         file storage to the new one and run the command again, or use `messenger restore` with --allow-missing-history",
         damaged.len()
     )))
 }
@@ -152,15 +155,14 @@ fn suggest_no_files(error: CliError) -> CliError {
 }
 
 /// Repeating a completed restore succeeds, because the first run may have been interrupted before it could report its result.
-fn report_unchanged(manifest: &Manifest, output: Output) {
+fn report_unchanged(Summary { mut row, line }: Summary, output: Output) {
     if output == Output::Json {
-        let mut row = row(manifest);
         row["restored_files"] = json!(null);
         row["revoked_api_keys"] = json!(null);
         row["already_restored"] = json!(true);
         outln!("{row}");
     } else {
-        outln!("{}: already restored", line(manifest));
+        outln!("{line}: already restored");
     }
     eprintln!(
         "warning: nothing was changed. This cluster restored the backup earlier, and keeps all changes made since then. \
@@ -168,13 +170,22 @@ fn report_unchanged(manifest: &Manifest, output: Output) {
     );
 }
 
-fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<usize>, output: Output) {
+fn report(
+    manifest: &Manifest,
+    files: Option<&RestoredFiles>,
+    revoked: Option<usize>,
+    lost_messages: u64,
+    warnings: &[String],
+    output: Output,
+) {
     if output == Output::Json {
         let mut row = row(manifest);
         row["restored_files"] =
             json!(files.map(|it| json!({ "count": it.count, "bytes": it.bytes, "damaged": it.damaged })));
         row["revoked_api_keys"] = json!(revoked);
         row["already_restored"] = json!(false);
+        row["missing_messages"] = json!(lost_messages);
+        row["warnings"] = json!(warnings);
         outln!("{row}");
     } else {
         outln!("{}: restored", line(manifest));
@@ -188,8 +199,9 @@ fn report(manifest: &Manifest, files: Option<&RestoredFiles>, revoked: Option<us
     for damage in files.iter().flat_map(|files| &files.damaged) {
         eprintln!("warning: a file was not restored: {damage}");
     }
-    if let Some(warning) = missing_files_warning(manifest) {
-        eprintln!("warning: {warning}");
+    let lost_files = files.map_or(0, |files| files.damaged.len());
+    if lost_messages > 0 || lost_files > 0 {
+        eprintln!("warning: the restored cluster lacks {lost_messages} messages and {lost_files} files");
     }
 }
 
@@ -214,27 +226,18 @@ fn warn_of_undone_changes(manifest: &Manifest, has_cutoff: bool, has_revoked_key
     );
 }
 
-/// Starts or resumes a restore, and returns the backup and whether its restore is already complete. The default backup is the
-/// one that the cluster has started to restore, or else the newest.
+/// Starts or resumes a restore, and returns whether it is already complete.
 async fn begin(
     store: &BackupStore,
-    backup: Option<BackupId>,
+    manifest: &Manifest,
     totp_keys: TotpKeyArgs,
     admin: &AdminArgs,
-) -> Result<(Manifest, bool), CliError> {
-    let backup = match backup {
-        Some(backup) => Some(backup),
-        None => begun_with(admin).await?,
-    };
-    if backup.is_none() {
-        of_one_cluster(store).await?;
-    }
-    let manifest = chosen(store, backup).await?;
+) -> Result<bool, CliError> {
     totp_keys
-        .check(store, &manifest, &insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?)
+        .check(store, manifest, &insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?)
         .await?;
     if manifest.recovered {
-        require_new_id(&manifest, admin).await?;
+        require_new_id(manifest, admin).await?;
     }
     let request = RestoreRequest {
         backup_id: manifest.backup_id.to_string(),
@@ -247,7 +250,7 @@ async fn begin(
     let request = serde_json::to_vec(&request).map_err(|error| CliError::Failed(error.to_string()))?;
     let call = Call::new(Method::POST, "/admin/restore").body(request);
     let answer: RestoreBegun = insist(admin, &call, PATIENCE).await?;
-    Ok((manifest, answer.restored))
+    Ok(answer.restored)
 }
 
 /// The cluster id is what keeps the old nodes out. With the same id, they could make the new nodes exit as stale copies.
@@ -280,35 +283,16 @@ async fn load(store: &BackupStore, manifest: &Manifest, admin: &AdminArgs) -> Re
     Ok(())
 }
 
-/// There may be newer ones by the time that a restore which was cut off goes on.
-async fn begun_with(admin: &AdminArgs) -> Result<Option<BackupId>, CliError> {
-    let known: RestoreKnown = insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?;
-    let unread = |_| CliError::Failed("the cluster returned an invalid backup id".into());
-    known.backup_id.map(|backup| backup.parse().map_err(unread)).transpose()
-}
-
-/// The newest backup of several clusters may be of another one than is meant.
-async fn of_one_cluster(store: &BackupStore) -> Result<(), CliError> {
-    let mut clusters = BTreeSet::new();
-    for backup in store.backups().await? {
-        // One that can't be read can't be taken in by mistake.
-        clusters.extend(store.manifest(backup).await.ok().map(|manifest| manifest.cluster_id));
-    }
-    if clusters.len() < 2 {
-        return Ok(());
-    }
-    Err(CliError::Usage(format!(
-        "{store} contains backups of {} clusters: select a backup with --backup",
-        clusters.len()
-    )))
-}
-
 fn of(manifest: &Manifest) -> Query {
     Query::default().with("backup", Some(manifest.backup_id)).with("made_at", Some(manifest.made_at))
 }
 
 /// Asks until there is an answer.
-async fn insist<T: DeserializeOwned>(admin: &AdminArgs, call: &Call, patience: Duration) -> Result<T, CliError> {
+pub(super) async fn insist<T: DeserializeOwned>(
+    admin: &AdminArgs,
+    call: &Call,
+    patience: Duration,
+) -> Result<T, CliError> {
     let begun = Instant::now();
     loop {
         match admin.ask(call).await {

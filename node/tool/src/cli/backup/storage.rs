@@ -5,25 +5,50 @@
 //! Invariants: this process needs neither access to file storage nor its credentials.
 
 use super::super::CliError;
-use super::super::operators::{AdminArgs, AdminPool};
+use super::super::operators::{AdminArgs, AdminPool, Query};
 use bytes::Bytes;
 use http::{HeaderValue, Method, header};
-use messenger_base::operator_api::{FileParts, MissingFiles, MissingFilesRequest};
+use messenger_base::operator_api::{FileParts, MissingFiles, MissingFilesRequest, RestoreKnown};
 use messenger_client::Call;
 use messenger_proto::asset::AssetId;
-use messenger_service::cluster::backup::{BackupFile, FileSource, FileStorage};
+use messenger_proto::cold::{StoredBlock, StoredBlocks};
+use messenger_proto::wire::Wire;
+use messenger_service::cluster::backup::{BackupFile, FileSink, FileSource, FileStorage};
+use messenger_service::cluster::cold::DamagedBlocks;
 use std::collections::BTreeMap;
 use tokio::sync::OnceCell;
 
 /// It connects on first use, because a backup may reference nothing in file storage.
-pub(super) struct ClusterFiles {
+pub(in crate::cli) struct ClusterFiles {
     admin: AdminArgs,
     pool: OnceCell<AdminPool>,
 }
 
 impl ClusterFiles {
-    pub(super) fn new(admin: &AdminArgs) -> Self {
+    pub(in crate::cli) fn new(admin: &AdminArgs) -> Self {
         Self { admin: admin.clone(), pool: OnceCell::new() }
+    }
+
+    /// The referenced blocks of all damaged segments; `None` if the cluster is too old to report them.
+    pub(in crate::cli) async fn damaged_blocks(&self) -> Result<Option<Vec<StoredBlock>>, CliError> {
+        let known: RestoreKnown = self.pool().await?.json(&Call::new(Method::GET, "/admin/restore")).await?;
+        if known.note.is_none() {
+            return Ok(None);
+        }
+        let (mut blocks, mut cursor) = (Vec::new(), None);
+        loop {
+            let path = Query::default().with("cursor", cursor).of("/admin/cold-history/damaged");
+            let page: DamagedBlocks = self.pool().await?.json(&Call::new(Method::GET, path)).await?;
+            blocks.extend(
+                StoredBlocks::from_wire(&page.blocks)
+                    .map_err(|error| CliError::Failed(format!("the cluster returned invalid blocks: {error}")))?
+                    .blocks,
+            );
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                return Ok(Some(blocks));
+            }
+        }
     }
 
     async fn pool(&self) -> Result<&AdminPool, CliError> {
@@ -43,14 +68,16 @@ impl FileSource for ClusterFiles {
     }
 }
 
-impl FileStorage for ClusterFiles {
+impl FileSink for ClusterFiles {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), CliError> {
         let octets = HeaderValue::from_static("application/octet-stream");
         let call = Call::new(Method::POST, path(file, part)).body(bytes).header(header::CONTENT_TYPE, octets);
         let response = self.pool().await?.send(&call).await?;
         response.map(drop).ok_or_else(|| CliError::Failed(format!("the cluster did not store a part of {file}")))
     }
+}
 
+impl FileStorage for ClusterFiles {
     async fn missing(&self, files: &[BackupFile]) -> Result<BTreeMap<AssetId, u64>, CliError> {
         let parts =
             |file: &BackupFile| FileParts { id: file.id.to_string(), parts: file.parts.clone(), size: file.size };

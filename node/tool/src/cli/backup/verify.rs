@@ -1,53 +1,61 @@
 //! `messenger backup verify`.
 //!
-//! Owns: what is printed about a backup's integrity, and the exit status.
+//! Owns: what is printed about the integrity of a location, and the exit status.
 //! Must not know: how a backup is checked.
 
 use super::super::{CliError, Output, terminal};
-use super::{VerifyArgs, chosen, line, size};
+use super::{VerifyArgs, line, size};
 use messenger_service::cluster::backup::manifest::Manifest;
-use messenger_service::cluster::backup::{BackupStore, Verified, log, verify};
-use messenger_service::files::media::Media;
+use messenger_service::cluster::backup::{LocalFiles, Scope, Verification, Verified};
+use messenger_service::files::media::{Media, Pace};
 use serde_json::json;
 
 pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
-    let manifest = chosen(&store, args.backup).await?;
     let media = match &args.media {
-        Some(place) => Some(Media::at(place).await.map_err(|error| CliError::Usage(error.to_string()))?),
+        Some(place) => Some(LocalFiles(
+            Media::at(place).await.map_err(|error| CliError::Usage(error.to_string()))?,
+            Pace::default(),
+        )),
         None => None,
     };
-    let bar = terminal::count("shards", manifest.shards.len() as u64);
-    let found = verify(&store, &manifest, media.as_ref(), || bar.inc(1)).await?;
-    let log_faults = log::verify(&store, &manifest).await?;
-    bar.finish_and_clear();
-    let Verified { faults, files, file_bytes, missing_files, damaged_files, omitted_files } = &found;
-    let omitted: Vec<String> = omitted_files.iter().map(ToString::to_string).collect();
+    let spinner = terminal::spinner("reading the backups");
+    let found =
+        Verification { scope: args.backup.map_or(Scope::All, Scope::Backup), media: media.as_ref(), repairs: false }
+            .run(&store)
+            .await;
+    spinner.finish_and_clear();
+    let found = found?;
+    let Some(newest) = found.backups.last() else {
+        return Err(found.faults.first().map_or_else(
+            || CliError::Usage(format!("no backup found in {store}")),
+            |why| CliError::CorruptData(why.clone()),
+        ));
+    };
+    let Verified { faults, log_faults, files, file_bytes, missing_files, damaged_files, .. } = &found;
+    let omitted: Vec<String> = found.omitted_files.iter().map(ToString::to_string).collect();
     if args.place.output == Output::Json {
+        let of_files = |list: &[String]| json!((newest.files().is_some() || !list.is_empty()).then_some(list));
         let result = json!({
-            "backup_id": manifest.backup_id.to_string(), "faults": faults, "files": files, "file_bytes": file_bytes,
-            "log_faults": log_faults,
-            "missing_files": media.is_some().then_some(missing_files),
-            "damaged_files": manifest.files().map(|_| damaged_files),
-            "omitted_files": manifest.files().map(|_| &omitted),
+            "backup_id": newest.backup_id.to_string(), "faults": faults, "files": files, "file_bytes": file_bytes,
+            "log_faults": log_faults, "missing_files": media.is_some().then_some(missing_files),
+            "damaged_files": of_files(damaged_files), "omitted_files": of_files(&omitted),
+            "pending_files": found.pending_files, "backups": found.backups.len(), "intact": found.is_intact(),
         });
         outln!("{result}");
-        return verdict(&manifest, &found, &log_faults);
+        return verdict(newest, &found);
     }
-    for problem in faults.iter().chain(damaged_files).chain(missing_files).chain(&log_faults) {
+    for problem in found.damage().chain(missing_files) {
         outln!("{problem}");
     }
     for file in omitted {
-        outln!("{file} is not included: it was missing or damaged in file storage when the backup was made");
+        outln!("{file} is not included: file storage had lost it, or files were not being backed up at that time");
     }
-    verdict(&manifest, &found, &log_faults)?;
-    outln!("{}: intact", line(&manifest));
-    if log_window(&store, &manifest).await.is_some() {
-        outln!("the log that follows it is intact");
-    }
+    verdict(newest, &found)?;
+    print_success(newest, &found);
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
-    } else if *files > 0 && manifest.files().is_none() {
+    } else if *files > 0 && newest.files().is_none() {
         outln!(
             "the backup references {files} photos and files, {}, which are stored separately; check them with \
              --media PLACE, or include them with `messenger backup create --files`",
@@ -57,43 +65,52 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     Ok(())
 }
 
-/// The restorable period that follows a backup. It is only informative, so a read error does not fail the verification.
-async fn log_window(store: &BackupStore, manifest: &Manifest) -> Option<log::Window> {
-    let finished = manifest.finished_at?.0;
-    let histories = log::History::read_all(store).await.ok()?;
-    let history = histories.iter().find(|history| history.origin() == manifest.origin())?;
-    history.windows().into_iter().find(|window| (window.from..=window.to).contains(&finished))
+fn print_success(newest: &Manifest, found: &Verified) {
+    if !found.is_intact() {
+        let (omitted, pending) = (found.omitted_files.len(), found.pending_files);
+        outln!("{}: no damage found", line(newest));
+        outln!(
+            "a restore can lack {omitted} files that are not included, and {pending} that the nodes have yet to copy"
+        );
+        return;
+    }
+    for backup in &found.backups {
+        outln!("{}: intact", line(backup));
+    }
+    if found.has_log {
+        outln!("the log that follows it is intact");
+    }
 }
 
-fn verdict(manifest: &Manifest, found: &Verified, log_faults: &[String]) -> Result<(), CliError> {
-    let problem = if !found.faults.is_empty() {
+fn verdict(newest: &Manifest, found: &Verified) -> Result<(), CliError> {
+    let advice = "`messenger backup create --full` stores everything that the cluster still has";
+    let problem = if found.damage().next().is_some() && !found.is_newest_damaged {
         format!(
-            "cannot be restored: {} chunks are damaged or missing. Delete the damaged chunks; the next backup \
-             rewrites the data that the cluster still has",
+            "can be restored, but {} other objects in the location are damaged or missing. Run `messenger cluster scrub --now` to repair them, or prune the older backups",
+            found.damage().count()
+        )
+    } else if !found.faults.is_empty() {
+        format!(
+            "cannot be restored whole: {} chunks or manifests in the location are damaged or missing. {advice}",
             found.faults.len()
         )
     } else if found.damaged_files.iter().any(|line| line.starts_with("history/")) {
-        "has damaged or missing segments of cold history. Delete any damaged copies, repair file storage with \
-         `messenger files restore` from another backup if it has lost them too, and back up again. Without them, \
-         `messenger restore` needs --allow-missing-history"
-            .to_owned()
+        format!("has damaged or missing segments of cold history. {advice}")
     } else if !found.damaged_files.is_empty() {
         format!(
-            "can be restored, but its copies of {} files are damaged or missing. Delete the damaged copies; the next \
-             backup rewrites the files that the cluster still has",
+            "can be restored, but the copies of {} files or segments are damaged or missing. {advice}, with --files for files",
             found.damaged_files.len()
         )
+    } else if !found.log_faults.is_empty() {
+        "can be restored, but the log that follows it is damaged. Create a new backup".to_owned()
     } else if !found.missing_files.is_empty() {
         format!(
-            "can be restored, but {} of its {} photos and files are missing: they were deleted after the backup, or \
-             lost",
+            "can be restored, but {} of its {} photos and files are missing: they were deleted after the backup, or lost",
             found.missing_files.len(),
             found.files
         )
-    } else if !log_faults.is_empty() {
-        "can be restored, but the log that follows it is damaged. Create a new backup".to_owned()
     } else {
         return Ok(());
     };
-    Err(CliError::CorruptData(format!("backup {} {problem}", manifest.backup_id)))
+    Err(CliError::CorruptData(format!("backup {} {problem}", newest.backup_id)))
 }

@@ -11,7 +11,7 @@ use crate::cli::config::{backup_key_mismatch, problems, purpose_of, stores, test
 use futures_util::future::join_all;
 use messenger_base::config::BackupConfig;
 use messenger_base::files;
-use messenger_service::cluster::backup::log::History;
+use messenger_service::cluster::backup::log::{History, IDLE_ROUNDS};
 use messenger_service::cluster::backup::{BackupStore, BackupStoreError, begun_at};
 use messenger_service::files::objects::{Purpose, variable_prefix};
 use std::path::Path;
@@ -132,7 +132,7 @@ async fn continuous_backup(node: &LocalNode, backup: &BackupConfig) -> Result<Fi
     };
     let lag = now_seconds().saturating_sub(time.0 / 1_000);
     let detail = format!("the continuous backup is {} behind", period(lag));
-    let is_late = lag > LOG_GRACE_SECONDS + 2 * u64::from(backup.continuous_seconds);
+    let is_late = lag > LOG_GRACE_SECONDS + u64::from(IDLE_ROUNDS * backup.continuous_seconds);
     Ok(if is_late { Finding::warning(detail, fix) } else { Finding::ok(detail) })
 }
 

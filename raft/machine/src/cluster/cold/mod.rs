@@ -19,6 +19,7 @@ mod offload;
 mod outline;
 mod pacing;
 mod reads;
+pub mod salvage;
 mod schedule;
 mod segments;
 mod tables;

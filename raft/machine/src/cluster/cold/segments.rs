@@ -5,6 +5,8 @@
 //! Invariants: a record exists before its object, and for as long as a block of the shard references it. The shard assigns the id, so
 //! a delayed command cannot create a dropped record again.
 
+use super::codec::SEGMENT_BLOCKS_MAX;
+use super::offload::block_from;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::cold_block::ColdBlockKey;
@@ -19,7 +21,8 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use messenger_proto::cold::{
     ColdBlock, ColdUsage, ColdUsageQuery, DropSegments, DueSegments, DueSegmentsQuery, KnownSegments,
-    KnownSegmentsQuery, OpenSegment, OpenedSegment, SegmentBlocks, SegmentBlocksQuery, SegmentId, SegmentUse,
+    KnownSegmentsQuery, NextSegmentQuery, OpenSegment, OpenedSegment, SegmentBlocks, SegmentBlocksQuery, SegmentId,
+    SegmentUse, StoredBlock, StoredBlocks, ThreadBlocksQuery,
 };
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::ids::Millis;
@@ -119,15 +122,44 @@ impl Lookup for DueSegmentsQuery {
     }
 }
 
+/// The referenced blocks of a segment, in order of offset.
+fn blocks_of(tables: &dyn Tables, segment: SegmentId) -> Result<Vec<StoredBlock>, TableError> {
+    let mut blocks = Vec::new();
+    for (ColdReferenceKey { thread, last, .. }, _) in references(tables, segment)? {
+        let key = ColdBlockKey { thread, last };
+        blocks.push(key.stored(&rows::expect(tables, &key)?));
+    }
+    blocks.sort_unstable_by_key(|it| it.block.location.offset);
+    Ok(blocks)
+}
+
 impl Lookup for SegmentBlocksQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<SegmentBlocks, Stop> {
-        let mut blocks = Vec::new();
-        for (ColdReferenceKey { thread, last, .. }, _) in references(tables, self.segment)? {
-            let key = ColdBlockKey { thread, last };
-            blocks.push(key.block(&rows::expect(tables, &key)?));
+        Ok(SegmentBlocks { blocks: blocks_of(tables, self.segment)?.iter().map(|it| it.block).collect() })
+    }
+}
+
+impl Lookup for NextSegmentQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<StoredBlocks, Stop> {
+        let mut range = KeyWriter::of::<ColdReferenceKey>().range();
+        if let Some(segment) = self.after {
+            range.from = references_to(segment).to;
         }
-        blocks.sort_unstable_by_key(|block| block.location.offset);
-        Ok(SegmentBlocks { blocks })
+        let next = rows::collect::<ColdReferenceKey>(tables, &range, Direction::Forward, 1)?.pop();
+        Ok(StoredBlocks { blocks: next.map_or(Ok(Vec::new()), |(key, _)| blocks_of(tables, key.segment))? })
+    }
+}
+
+impl Lookup for ThreadBlocksQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<StoredBlocks, Stop> {
+        let (mut blocks, mut from) = (Vec::new(), self.first);
+        while blocks.len() < SEGMENT_BLOCKS_MAX
+            && let Some((key, row)) = block_from(tables, self.thread, from)?.filter(|(_, row)| row.first <= self.last)
+        {
+            blocks.push(key.stored(&row));
+            from = key.last.next();
+        }
+        Ok(StoredBlocks { blocks })
     }
 }
 

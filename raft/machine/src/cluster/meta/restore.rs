@@ -74,3 +74,16 @@ pub(super) fn confirm(step: &mut Step<'_>) -> Result<Reply, Stop> {
     }
     save(step, state)
 }
+
+/// Replaces the note, unless the restore that it describes has begun.
+pub(super) fn note(step: &mut Step<'_>, note: &str) -> Result<Reply, Stop> {
+    let mut state = record(step)?;
+    if state.restore != Some(Restore { backup: None }) {
+        return refuse(
+            ErrorCode::Conflict,
+            "the cluster already has data: a backup can only be restored into a new cluster",
+        );
+    }
+    state.restore_note = Some(note.to_owned());
+    save(step, state)
+}

@@ -7,7 +7,7 @@
 
 use crate::engine::rows::key::row_key;
 use bytes::Bytes;
-use messenger_proto::cold::{BlockLocation, BlockSpan, ColdBlock};
+use messenger_proto::cold::{BlockLocation, BlockSpan, ColdBlock, StoredBlock};
 use messenger_proto::ids::{Seq, ThreadId};
 
 row_key! {
@@ -35,6 +35,12 @@ impl ColdBlockKey {
     #[must_use]
     pub fn of(span: BlockSpan) -> Self {
         Self { thread: span.thread, last: span.last }
+    }
+
+    /// The block that this key's row describes, with its number of messages.
+    #[must_use]
+    pub fn stored(self, row: &ColdBlockRow) -> StoredBlock {
+        StoredBlock { block: self.block(row), messages: row.messages }
     }
 
     /// The block that this key's row describes.

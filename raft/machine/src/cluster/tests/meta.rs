@@ -83,6 +83,7 @@ fn cluster(id: u8) -> ClusterState {
         restore: None,
         restored: None,
         restore_unconfirmed: false,
+        restore_note: None,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),

@@ -2,13 +2,15 @@
 //!
 //! Owns: which parts are copied, and the record of files that could not be.
 //! Must not know: how file storage is reached.
-//! Invariants: a file whose parts are all in the backup location is not read again. A file's last part is written only after
-//! its hash has been checked, so an interruption never leaves a complete copy that is wrong.
+//! Invariants: a file is read from file storage only if the location has no intact copy of it.
 
+use super::super::make::Making;
 use super::super::manifest::{FilesEntry, ShardEntry};
-use super::super::store::BackupStore;
-use super::{BackupFile, CONCURRENCY, Copies, FileSource, READ_AHEAD, copies, file_chunks, files_in, place};
-use crate::files::media::Hashing;
+use super::super::store::{BackupStore, BackupStoreError};
+use super::{
+    BackupFile, CONCURRENCY, Condition, Copies, FileSource, Folders, copies, file_chunks, files_in, folder, omitted,
+    place,
+};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::asset::AssetId;
 use std::collections::BTreeSet;
@@ -24,77 +26,99 @@ pub struct CopiedFiles {
     pub missing: BTreeSet<AssetId>,
 }
 
-/// Copies the files that a shard's rows reference and the backup location lacks.
-pub(in super::super) async fn copy<S: FileSource>(
-    store: &BackupStore,
-    entry: &ShardEntry,
-    storage: &S,
-) -> Result<CopiedFiles, S::Error> {
-    let shard = entry.shard;
-    let existing = &copies(store, shard).await?;
-    let mut copied = CopiedFiles::default();
-    for chunk in file_chunks(store, entry).await? {
-        let one = |file: BackupFile| async move {
-            copy_file(store, shard, &file, existing, storage).await.map(|written| (file, written))
-        };
-        let mut results = stream::iter(files_in(store, shard, &chunk).await?).map(one).buffer_unordered(CONCURRENCY);
-        while let Some((file, written)) = results.try_next().await? {
-            copied.written += written.unwrap_or(0);
-            if file.sha256.is_none() {
-                continue;
-            }
-            if written.is_some() {
-                copied.entry.count += 1;
-                copied.entry.bytes += file.size;
-            } else {
-                copied.missing.insert(file.id);
+impl Making {
+    /// Copies the files that a shard's rows reference, unless the location has intact copies.
+    ///
+    /// # Errors
+    /// The error of either store; the next attempt reuses what was copied.
+    pub async fn files<S: FileSource>(&self, entry: &ShardEntry, storage: &S) -> Result<CopiedFiles, S::Error> {
+        let (store, shard) = (&self.store, entry.shard);
+        let existing = &copies(store, shard).await?;
+        let mut copied = CopiedFiles::default();
+        for chunk in file_chunks(store, entry).await? {
+            let one = |file: BackupFile| async move {
+                self.file(shard, &file, existing, storage).await.map(|written| (file, written))
+            };
+            let mut results =
+                stream::iter(files_in(store, shard, &chunk).await?).map(one).buffer_unordered(CONCURRENCY);
+            while let Some((file, written)) = results.try_next().await? {
+                copied.written += written.unwrap_or(0);
+                if file.sha256.is_none() {
+                    continue;
+                }
+                if written.is_some() {
+                    copied.entry.count += 1;
+                    copied.entry.bytes += file.size;
+                } else {
+                    copied.missing.insert(file.id);
+                }
             }
         }
+        if !copied.missing.is_empty() {
+            let list: Vec<String> = copied.missing.iter().map(ToString::to_string).collect();
+            copied.entry.missing = list.len() as u64;
+            copied.entry.missing_list = Some(store.put_chunk(shard, list.join("\n").into()).await?);
+        }
+        Ok(copied)
     }
-    if !copied.missing.is_empty() {
-        let list: Vec<String> = copied.missing.iter().map(ToString::to_string).collect();
-        copied.entry.missing = list.len() as u64;
-        copied.entry.missing_list = Some(store.put_chunk(shard, list.join("\n").into()).await?);
+
+    /// Returns the bytes that were written, or `None` if the file has no intact copy.
+    async fn file<S: FileSource>(
+        &self,
+        shard: u32,
+        file: &BackupFile,
+        existing: &Copies,
+        storage: &S,
+    ) -> Result<Option<u64>, S::Error> {
+        let own = Folders(&self.store, vec![folder(shard)]);
+        if file.is_in(&self.store, existing) {
+            if self.reuse().skips(file.size) || file.condition(&own).await? == Condition::Intact {
+                return Ok(Some(0));
+            }
+            self.reuse().found_damage();
+        }
+        let mut is_copied = if file.parts.iter().any(|part| existing.contains_key(&(file.id, *part))) {
+            file.replace::<S, Folders<'_>, S::Error>(storage, &own).await?
+        } else {
+            let condition =
+                file.transfer::<S, Folders<'_>, S::Error>(storage, file.parts.last().map(|last| (&own, *last))).await?;
+            // If a part is only absent, a concurrent backup may have copied the whole file before it was deleted.
+            if condition == Condition::Damaged {
+                for part in file.parts.iter().rev().skip(1) {
+                    self.store.delete(&place(shard, file.id, *part)).await?;
+                }
+            }
+            condition == Condition::Intact
+        };
+        for spares in storage.spares().into_iter().chain([&self.spares]).collect::<Vec<_>>() {
+            is_copied = is_copied || spares.repair_file(file, &own).await?;
+        }
+        Ok(is_copied.then_some(file.size))
     }
-    Ok(copied)
 }
 
-/// Returns the bytes that were written, or `None` if the file is missing or damaged in file storage.
-async fn copy_file<S: FileSource>(
+/// Counts the complete files that a shard's rows reference and that meet a condition.
+pub(in super::super) async fn count(
     store: &BackupStore,
-    shard: u32,
-    file: &BackupFile,
-    existing: &Copies,
-    storage: &S,
-) -> Result<Option<u64>, S::Error> {
-    if file.is_in(store, existing) {
-        return Ok(Some(0));
-    }
-    let id = file.id;
-    let read = |(part, size): (u64, u64)| async move { storage.read(id, part).await.map(|bytes| (part, size, bytes)) };
-    let mut parts = stream::iter(file.sized_parts()).map(read).buffered(READ_AHEAD);
-    let (mut hashing, mut new_parts, mut written, mut held) = (Hashing::default(), Vec::new(), 0, None);
-    while let Some((part, size, bytes)) = parts.try_next().await? {
-        // The parts written so far stay: a concurrent backup may have copied the whole file before it was deleted.
-        let Some(bytes) = bytes.filter(|bytes| bytes.len() as u64 == size) else { return Ok(None) };
-        hashing.update(&bytes);
-        if store.has_size(existing.get(&(id, part)), size) {
-            continue;
-        }
-        written += size;
-        if let Some((part, bytes)) = held.replace((part, bytes)) {
-            store.put(&place(shard, id, part), bytes).await?;
-            new_parts.push(part);
+    entry: &ShardEntry,
+    matches: impl Fn(&BackupFile) -> bool,
+) -> Result<FilesEntry, BackupStoreError> {
+    let mut total = FilesEntry::default();
+    for chunk in file_chunks(store, entry).await? {
+        for file in
+            files_in(store, entry.shard, &chunk).await?.iter().filter(|file| file.sha256.is_some() && matches(file))
+        {
+            (total.count, total.bytes) = (total.count + 1, total.bytes + file.size);
         }
     }
-    if !file.has_hash(&hashing.finish()) {
-        for part in new_parts {
-            store.delete(&place(shard, id, part)).await?;
-        }
-        return Ok(None);
+    Ok(total)
+}
+
+/// Counts the files that a shard's backup includes, but whose copies are absent or have the wrong size.
+pub(in super::super) async fn count_absent(store: &BackupStore, entry: &ShardEntry) -> Result<u64, BackupStoreError> {
+    if entry.files.is_none() {
+        return Ok(0);
     }
-    if let Some((part, bytes)) = held {
-        store.put(&place(shard, id, part), bytes).await?;
-    }
-    Ok(Some(written))
+    let (copies, omitted) = (copies(store, entry.shard).await?, omitted(store, entry).await?);
+    Ok(count(store, entry, |file| !omitted.contains(&file.id) && !file.is_in(store, &copies)).await?.count)
 }

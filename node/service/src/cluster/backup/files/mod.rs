@@ -5,19 +5,24 @@
 //! Invariants: the rows are the only index of the copies. A part never changes and its name is never reused, so all backups that
 //! reference a part share one copy. Memory holds one chunk of rows, a few parts, and the names of one shard's parts.
 
-mod check;
 mod copy;
+mod prune;
 mod restore;
 pub(super) mod segments;
+mod spares;
 mod surviving;
 #[cfg(test)]
 mod tests;
+mod transfer;
 
-pub(super) use check::{count_absent, prune, verify};
 pub use copy::CopiedFiles;
-pub(super) use copy::copy;
-pub use restore::{RestoredFiles, restore_files};
+pub(super) use copy::{count, count_absent};
+pub(super) use prune::unused;
+pub use restore::{RestoredFiles, Restorer};
+pub use spares::Spares;
 pub use surviving::SurvivingFiles;
+pub(super) use transfer::Folders;
+pub use transfer::{Condition, LocalFiles};
 
 use super::manifest::{ChunkEntry, ShardEntry};
 use super::store::{BackupStore, BackupStoreError, FILES};
@@ -43,13 +48,21 @@ pub trait FileSource: Sync {
 
     /// Reads a part; `None` if it does not exist.
     fn read(&self, file: AssetId, part: u64) -> impl Future<Output = Result<Option<Bytes>, Self::Error>> + Send;
+
+    /// A backup location to search for what this source has lost.
+    fn spares(&self) -> Option<&Spares> {
+        None
+    }
+}
+
+/// A store that files can be copied to.
+pub trait FileSink: FileSource {
+    /// Writes a part.
+    fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> impl Future<Output = Result<(), Self::Error>> + Send;
 }
 
 /// A cluster's file storage.
-pub trait FileStorage: FileSource {
-    /// Writes a part.
-    fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> impl Future<Output = Result<(), Self::Error>> + Send;
-
+pub trait FileStorage: FileSink {
     /// Those of the files that the cluster needs and lacks, each with a part that is missing.
     fn missing(&self, files: &[BackupFile])
     -> impl Future<Output = Result<BTreeMap<AssetId, u64>, Self::Error>> + Send;
@@ -70,14 +83,18 @@ pub struct BackupFile {
 }
 
 impl BackupFile {
-    fn in_row(row: Row) -> Option<Self> {
+    pub(super) fn in_row(row: Row) -> Option<Self> {
         if row.key.first() != Some(&AssetKey::TAG) {
             return None;
         }
-        let id = AssetKey::decode(&row.key).ok()?.asset;
-        let asset = Asset::decode_from(row.value).ok().filter(|asset| !asset.is_over)?;
+        Self::of(AssetKey::decode(&row.key).ok()?.asset, Asset::decode_from(row.value).ok()?)
+    }
+
+    /// Returns `None` for a deleted file.
+    #[must_use]
+    pub fn of(id: AssetId, asset: Asset) -> Option<Self> {
         let size = if asset.is_whole() { asset.size } else { asset.received };
-        Some(Self { id, parts: asset.parts, size, sha256: asset.sha256 })
+        (!asset.is_over).then_some(Self { id, parts: asset.parts, size, sha256: asset.sha256 })
     }
 
     /// Each part with its size.
@@ -98,21 +115,33 @@ impl BackupFile {
 type Copies = BTreeMap<(AssetId, u64), u64>;
 
 pub(super) fn place(shard: u32, file: AssetId, part: u64) -> Place {
-    Place::from(format!("{FILES}/{shard:04}/{file}.{part:016x}"))
+    place_in(&folder(shard), file, part)
+}
+
+pub(super) fn folder(shard: u32) -> String {
+    format!("{FILES}/{shard:04}")
+}
+
+pub(super) fn place_in(folder: &str, file: AssetId, part: u64) -> Place {
+    Place::from(format!("{folder}/{file}.{part:016x}"))
+}
+
+/// The inverse of [`place_in`].
+pub(super) fn part_at(place: &Place) -> Option<(AssetId, u64)> {
+    let (folder, name) = place.as_ref().rsplit_once('/')?;
+    let (file, part) = name.split_once('.')?;
+    let (file, part) = (file.parse().ok()?, u64::from_str_radix(part, 16).ok()?);
+    (place_in(folder, file, part) == *place).then_some((file, part))
 }
 
 /// Lists the copies of a shard's parts, whichever backups reference them.
 async fn copies(store: &BackupStore, shard: u32) -> Result<Copies, BackupStoreError> {
-    let mut found = Copies::new();
-    for object in store.list(&format!("{FILES}/{shard:04}")).await? {
-        if let Some((file, part)) = object.location.filename().and_then(|name| name.split_once('.'))
-            && let (Ok(file), Ok(part)) = (file.parse(), u64::from_str_radix(part, 16))
-            && object.location == place(shard, file, part)
-        {
-            found.insert((file, part), object.size);
-        }
-    }
-    Ok(found)
+    Ok(store
+        .list(&folder(shard))
+        .await?
+        .iter()
+        .filter_map(|object| Some((part_at(&object.location)?, object.size)))
+        .collect())
 }
 
 /// The chunks of a shard that can contain rows of files.
@@ -146,7 +175,7 @@ pub(super) async fn rows_in(store: &BackupStore, shard: u32, chunk: &ChunkEntry)
 }
 
 /// The files that a backup does not include, because file storage had lost them when the backup was made.
-async fn omitted(store: &BackupStore, entry: &ShardEntry) -> Result<BTreeSet<AssetId>, BackupStoreError> {
+pub(super) async fn omitted(store: &BackupStore, entry: &ShardEntry) -> Result<BTreeSet<AssetId>, BackupStoreError> {
     let Some(name) = entry.files.as_ref().and_then(|files| files.missing_list) else { return Ok(BTreeSet::new()) };
     match store.chunk(entry.shard, name).await {
         Ok(list) => Ok(String::from_utf8_lossy(&list).lines().filter_map(|id| id.parse().ok()).collect()),
@@ -156,16 +185,7 @@ async fn omitted(store: &BackupStore, entry: &ShardEntry) -> Result<BTreeSet<Ass
     }
 }
 
-/// Reads the copy of a part; `None` if it is absent or has the wrong size.
-async fn read_copy(store: &BackupStore, place: Place, size: u64) -> Result<Option<Bytes>, BackupStoreError> {
-    match store.get(&place).await {
-        Ok(bytes) => Ok(Some(bytes).filter(|bytes| bytes.len() as u64 == size)),
-        Err(BackupStoreError::Damaged(_)) => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
 /// Describes a file whose copy cannot be used.
-fn damage(store: &BackupStore, shard: u32, file: AssetId) -> String {
-    format!("{FILES}/{shard:04}/{file}.* in {store} is damaged or missing")
+pub(super) fn damage(store: &BackupStore, folder: &str, file: AssetId) -> String {
+    format!("{folder}/{file}.* in {store} is damaged or missing")
 }

@@ -1,92 +1,190 @@
-//! Copying of a backup's files into a cluster's file storage.
+//! Copying of files and segments from a backup location into a cluster's file storage.
 //!
-//! Owns: which files are copied, and the order in which their parts are written.
+//! Owns: what is copied, and the count of what has no intact copy.
 //! Must not know: how file storage is reached.
-//! Invariants: a file that the storage already has is not touched. A missing part is withheld until the file's hash has been
-//! checked, so neither a damaged copy nor an interruption makes a wrong file appear complete.
+//! Invariants: an object that the storage already has is verified, and replaced only if it is damaged. A running cluster
+//! receives no file that it has deleted.
 
+use super::super::log;
 use super::super::manifest::Manifest;
-use super::super::store::BackupStore;
-use super::{
-    BackupFile, CONCURRENCY, FileStorage, READ_AHEAD, damage, file_chunks, files_in, omitted, place, read_copy,
-};
-use crate::files::media::Hashing;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use super::super::store::{BackupStore, BackupStoreError, unless_damaged};
+use super::segments::{self, NeededBlocks};
+use super::{BackupFile, CONCURRENCY, Condition, FileStorage, Folders, Spares, damage, file_chunks, files_in, folder};
+use futures_util::future::try_join_all;
 use messenger_base::operator_api::FILES_PER_REQUEST;
+use messenger_machine::cold::salvage::Salvage;
+use messenger_proto::asset::AssetId;
+use messenger_proto::cold::{SegmentId, StoredBlock};
+use std::collections::BTreeSet;
 
-/// The result of restoring files.
+/// The result of restoring files or segments.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct RestoredFiles {
-    /// The number of files that were copied.
+    /// The number that were copied.
     pub count: u64,
     /// Their bytes.
     pub bytes: u64,
-    /// One line for each file that the cluster lacks, and whose copy is damaged or missing.
+    /// One line for each that the cluster needs, and that has no intact copy.
     pub damaged: Vec<String>,
+    /// The number of messages that the segments lack.
+    pub lost_messages: u64,
 }
 
-/// Copies the files of a backup that the storage lacks. `progress` receives the number of files that were just handled.
-///
-/// # Errors
-/// The error of either store; calling it again resumes.
-pub async fn restore_files<S: FileStorage>(
-    store: &BackupStore,
-    manifest: &Manifest,
-    storage: &S,
-    progress: impl Fn(u64),
-) -> Result<RestoredFiles, S::Error> {
-    let mut restored = RestoredFiles::default();
-    for entry in manifest.shards.iter().filter(|entry| entry.files.is_some()) {
-        let (shard, omitted) = (entry.shard, omitted(store, entry).await?);
-        for chunk in file_chunks(store, entry).await? {
-            let mut files = files_in(store, shard, &chunk).await?;
-            files.retain(|file| !omitted.contains(&file.id));
-            for batch in files.chunks(FILES_PER_REQUEST) {
-                let missing = storage.missing(batch).await?;
-                let needed = batch.iter().filter_map(|file| Some((file, *missing.get(&file.id)?)));
-                let copies = stream::iter(needed).map(|(file, last)| async move {
-                    restore_file(store, shard, file, last, storage).await.map(|is_intact| (file, is_intact))
-                });
-                let results: Vec<(&BackupFile, bool)> = copies.buffered(CONCURRENCY).try_collect().await?;
-                for (file, is_intact) in results.into_iter().filter(|(file, _)| file.sha256.is_some()) {
-                    if is_intact {
-                        restored.count += 1;
-                        restored.bytes += file.size;
-                    } else {
-                        restored.damaged.push(damage(store, shard, file.id));
-                    }
-                }
-                progress(batch.iter().filter(|file| file.sha256.is_some()).count() as u64);
+/// A transfer into one cluster's file storage.
+pub struct Restorer<'a, S> {
+    spares: Spares,
+    storage: &'a S,
+    is_running: bool,
+    /// What has been done.
+    pub restored: RestoredFiles,
+}
+
+impl<'a, S: FileStorage> Restorer<'a, S> {
+    /// `is_running` is false for a cluster that is being restored, which needs everything that the backup references.
+    pub fn new(store: &BackupStore, storage: &'a S, is_running: bool) -> Self {
+        Self { spares: Spares::new(store), storage, is_running, restored: RestoredFiles::default() }
+    }
+
+    /// Restores the files of a backup. `progress` receives the number of files that were just handled.
+    ///
+    /// # Errors
+    /// The error of either store; calling it again resumes.
+    pub async fn files_of(&mut self, manifest: &Manifest, progress: impl Fn(u64)) -> Result<(), S::Error> {
+        for entry in &manifest.shards {
+            for chunk in file_chunks(&self.spares.store, entry).await? {
+                let files = files_in(&self.spares.store, entry.shard, &chunk).await?;
+                self.files(&folder(entry.shard), &files).await?;
+                progress(files.iter().filter(|file| file.sha256.is_some()).count() as u64);
             }
         }
+        Ok(())
     }
-    Ok(restored)
+
+    /// Restores the files and segments that were shipped with the log after a backup. Returns whether there are any.
+    ///
+    /// # Errors
+    /// The error of either store; calling it again resumes.
+    pub async fn shipped_after(&mut self, manifest: &Manifest, with_segments: bool) -> Result<bool, S::Error> {
+        let (files, blocks) = Box::pin(log::shipped_after(&self.spares.store, manifest)).await?;
+        self.files(&log::file_folder(manifest.origin()), &files).await?;
+        if with_segments {
+            self.segments(&blocks).await?;
+        }
+        Ok(!files.is_empty() || !blocks.is_empty())
+    }
+
+    async fn files(&mut self, folder: &str, files: &[BackupFile]) -> Result<(), S::Error> {
+        for request in files.chunks(FILES_PER_REQUEST) {
+            let missing = self.storage.missing(request).await?;
+            for batch in request.chunks(CONCURRENCY) {
+                let copies: Vec<_> = batch.iter().map(|file| self.file(file, missing.get(&file.id).copied())).collect();
+                let results = try_join_all(copies).await?;
+                for (file, result) in batch.iter().zip(results).filter(|(file, _)| file.sha256.is_some()) {
+                    match result {
+                        Some(true) => self.count(file.size),
+                        Some(false) => self.restored.damaged.push(damage(&self.spares.store, folder, file.id)),
+                        None => {}
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, bytes: u64) {
+        self.restored.count += 1;
+        self.restored.bytes += bytes;
+    }
+
+    /// Returns whether there was an intact copy; `None` if none is needed.
+    async fn file(&self, file: &BackupFile, missing_part: Option<u64>) -> Result<Option<bool>, S::Error> {
+        let Some(last) = missing_part else {
+            return match file.condition(self.storage).await? {
+                Condition::Intact => Ok(None),
+                Condition::Absent if self.is_running => Ok(None),
+                _ => self.spares.repair_file(file, self.storage).await.map(Some),
+            };
+        };
+        for source in self.spares.sources_of(file).await? {
+            if file.transfer::<Folders<'_>, S, S::Error>(&source, Some((self.storage, last))).await?
+                == Condition::Intact
+            {
+                return Ok(Some(true));
+            }
+        }
+        Ok(Some(false))
+    }
+
+    /// Whether a backup references segments.
+    ///
+    /// # Errors
+    /// The location's error.
+    pub async fn has_segments(&self, manifest: &Manifest) -> Result<bool, BackupStoreError> {
+        Ok(!needed_by(&self.spares.store, manifest).await?.is_empty())
+    }
+
+    /// Restores the segments of a backup. Returns whether it references any.
+    ///
+    /// # Errors
+    /// The error of either store; calling it again resumes.
+    pub async fn segments_of(&mut self, manifest: &Manifest) -> Result<bool, S::Error> {
+        let needed = needed_by(&self.spares.store, manifest).await?;
+        self.segments(&needed).await.map(|()| !needed.is_empty())
+    }
+
+    async fn segments(&mut self, needed: &NeededBlocks) -> Result<(), S::Error> {
+        for batch in needed.chunks(CONCURRENCY) {
+            let as_file = |(id, part)| BackupFile { id, parts: vec![part], size: 0, sha256: None };
+            let files: Vec<BackupFile> = batch.iter().map(|(segment, _)| as_file(segment.as_part())).collect();
+            // With this request, the cluster also copies the segments that another folder of its storage has.
+            let missing: BTreeSet<AssetId> = self.storage.missing(&files).await?.into_keys().collect();
+            let batch =
+                batch.iter().filter(|(id, _)| !self.is_running || missing.contains(&id.as_part().0)).cloned().collect();
+            self.blocks(&batch).await?;
+        }
+        Ok(())
+    }
+
+    /// Restores blocks that the cluster is known to reference.
+    ///
+    /// # Errors
+    /// The error of either store; calling it again resumes.
+    pub async fn blocks(&mut self, needed: &NeededBlocks) -> Result<(), S::Error> {
+        for batch in needed.chunks(CONCURRENCY) {
+            let copies: Vec<_> = batch.iter().map(|(segment, blocks)| self.segment(*segment, blocks)).collect();
+            let results = try_join_all(copies).await?;
+            for ((segment, _), (written, lost)) in batch.iter().zip(results) {
+                if lost > 0 {
+                    self.restored.lost_messages += lost;
+                    self.restored.damaged.push(segments::damage(&self.spares.store, &segments::place(*segment)));
+                } else if written > 0 {
+                    self.count(written);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the bytes that were written, and the number of messages that the segment still lacks.
+    async fn segment(&self, segment: SegmentId, blocks: &[StoredBlock]) -> Result<(u64, u64), S::Error> {
+        let ((file, part), mut written) = (segment.as_part(), 0);
+        let mut salvage = Salvage::new(segment, blocks, self.storage.read(file, part).await?);
+        self.spares.search(&mut salvage).await?;
+        if let Some(object) = salvage.repaired() {
+            written = object.len() as u64;
+            self.storage.write(file, part, object).await?;
+        }
+        Ok((written, salvage.lost_messages()))
+    }
 }
 
-/// Writes all parts of a file, and the part `last` after the others. Returns whether the copy was intact.
-async fn restore_file<S: FileStorage>(
-    store: &BackupStore,
-    shard: u32,
-    file: &BackupFile,
-    last: u64,
-    storage: &S,
-) -> Result<bool, S::Error> {
-    let id = file.id;
-    let read = |(part, size): (u64, u64)| async move {
-        read_copy(store, place(shard, id, part), size).await.map(|bytes| (part, bytes))
-    };
-    let mut parts = stream::iter(file.sized_parts()).map(read).buffered(READ_AHEAD);
-    let (mut hashing, mut held) = (Hashing::default(), None);
-    while let Some((part, bytes)) = parts.try_next().await? {
-        let Some(bytes) = bytes else { return Ok(false) };
-        hashing.update(&bytes);
-        if part == last {
-            held = Some(bytes);
-        } else {
-            storage.write(id, part, bytes).await?;
-        }
+/// The blocks of all shards. Damaged rows are reported by the steps that check and load them.
+async fn needed_by(store: &BackupStore, manifest: &Manifest) -> Result<NeededBlocks, BackupStoreError> {
+    let mut blocks = Vec::new();
+    for entry in &manifest.shards {
+        blocks.extend(
+            unless_damaged(segments::referenced(store, entry).await)?.into_iter().flatten().flat_map(|it| it.1),
+        );
     }
-    let Some(bytes) = held.filter(|_| file.has_hash(&hashing.finish())) else { return Ok(false) };
-    storage.write(id, last, bytes).await?;
-    Ok(true)
+    Ok(segments::by_segment(blocks))
 }

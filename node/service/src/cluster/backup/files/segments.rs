@@ -2,193 +2,157 @@
 //!
 //! Owns: the objects `history/NNNN/ID`, which all shards and backups of a location share.
 //! Must not know: how a cluster's file storage is reached.
-//! Invariants: the rows are the only index of the copies. A segment is verified whenever it is copied.
+//! Invariants: the rows are the only index of the copies. A copy is judged by the checksums of the blocks that those rows
+//! reference, never by its name.
 
-use super::super::lease::Lease;
-use super::super::log;
-use super::super::manifest::{Manifest, ShardEntry};
-use super::super::store::{BackupStore, BackupStoreError, HISTORY};
-use super::{BackupFile, CONCURRENCY, FileSource, FileStorage, RestoredFiles, chunks_of_family, rows_in};
-use bytes::Bytes;
+use super::super::make::Making;
+use super::super::manifest::ShardEntry;
+use super::super::store::{BackupStore, BackupStoreError, HISTORY, modified};
+use super::{CONCURRENCY, FileSource, chunks_of_family, rows_in};
 use futures_util::future::try_join_all;
 use messenger_machine::cold::codec;
-use messenger_machine::rows::cold_reference::ColdReferenceKey;
+use messenger_machine::cold::salvage::Salvage;
+pub use messenger_machine::cold::salvage::{NeededBlocks, by_segment};
+use messenger_machine::rows::cold_block::{ColdBlockKey, ColdBlockRow};
 use messenger_machine::rows::key::Key;
-use messenger_proto::cold::SegmentId;
-use messenger_proto::feature::Feature;
-use messenger_proto::version::Version;
+use messenger_proto::cold::{SegmentId, StoredBlock};
+use messenger_proto::wire::Wire;
+use object_store::ObjectMeta;
 use object_store::path::Path as Place;
 use std::collections::{BTreeMap, BTreeSet};
 
-fn place(segment: SegmentId) -> Place {
+pub(in super::super) fn place(segment: SegmentId) -> Place {
     Place::from(format!("{HISTORY}/{:04}/{segment}", segment.folder()))
 }
 
-fn damage(store: &BackupStore, segment: SegmentId) -> String {
-    format!("{} in {store}, which holds old messages, is damaged or missing", place(segment))
+pub(in super::super) fn damage(store: &BackupStore, place: &Place) -> String {
+    format!("{place} in {store}, which holds old messages, is damaged or missing")
 }
 
-/// The segments that a shard's rows reference.
-async fn referenced(store: &BackupStore, entry: &ShardEntry) -> Result<Vec<SegmentId>, BackupStoreError> {
-    let mut segments = BTreeSet::new();
-    for chunk in chunks_of_family(store, entry, ColdReferenceKey::TAG).await? {
-        let rows = rows_in(store, entry.shard, &chunk).await?;
-        segments.extend(rows.iter().filter_map(|row| ColdReferenceKey::decode(&row.key).ok()).map(|key| key.segment));
+pub(in super::super) fn block_in_row(key: &[u8], value: &[u8]) -> Option<StoredBlock> {
+    let key = ColdBlockKey::decode((key.first() == Some(&ColdBlockKey::TAG)).then_some(key)?).ok()?;
+    Some(key.stored(&ColdBlockRow::from_wire(value).ok()?))
+}
+
+/// The blocks that a shard's rows reference.
+pub(in super::super) async fn referenced(
+    store: &BackupStore,
+    entry: &ShardEntry,
+) -> Result<NeededBlocks, BackupStoreError> {
+    let mut blocks = Vec::new();
+    for chunk in chunks_of_family(store, entry, ColdBlockKey::TAG).await? {
+        blocks.extend(
+            rows_in(store, entry.shard, &chunk).await?.iter().filter_map(|row| block_in_row(&row.key, &row.value)),
+        );
     }
-    Ok(segments.into_iter().collect())
+    Ok(by_segment(blocks))
 }
 
-/// As [`referenced`]. Damaged rows cannot be restored, which the steps that check and load the chunks report.
-async fn referenced_if_readable(store: &BackupStore, entry: &ShardEntry) -> Result<Vec<SegmentId>, BackupStoreError> {
-    match referenced(store, entry).await {
-        Err(BackupStoreError::Damaged(_)) => Ok(Vec::new()),
-        found => found,
-    }
-}
-
-/// The sizes of the copies under a folder.
-async fn copies(store: &BackupStore, folder: &str) -> Result<BTreeMap<SegmentId, u64>, BackupStoreError> {
+/// The copies under a folder.
+pub(in super::super) async fn copies(
+    store: &BackupStore,
+    folder: &str,
+) -> Result<BTreeMap<SegmentId, ObjectMeta>, BackupStoreError> {
     let copies = store.list(folder).await?.into_iter().filter_map(|object| {
         let segment = object.location.filename().and_then(SegmentId::parse)?;
-        (object.location == place(segment)).then_some((segment, object.size))
+        (object.location == place(segment)).then_some((segment, object))
     });
     Ok(copies.collect())
 }
 
-/// The segments that a shard's rows reference, and that have no copy.
-pub(in super::super) async fn absent(
+async fn copies_of(
     store: &BackupStore,
-    entry: &ShardEntry,
-) -> Result<Vec<SegmentId>, BackupStoreError> {
-    let mut segments = referenced_if_readable(store, entry).await?;
-    let folders: BTreeSet<u32> = segments.iter().map(|segment| segment.folder()).collect();
+    needed: &NeededBlocks,
+) -> Result<BTreeMap<SegmentId, ObjectMeta>, BackupStoreError> {
+    let (folders, mut found): (BTreeSet<u32>, _) =
+        (needed.iter().map(|(segment, _)| segment.folder()).collect(), BTreeMap::new());
     for folder in folders {
-        let copies = copies(store, &format!("{HISTORY}/{folder:04}")).await?;
-        segments.retain(|segment| !copies.contains_key(segment));
+        found.extend(copies(store, &format!("{HISTORY}/{folder:04}")).await?);
     }
-    Ok(segments)
+    Ok(found)
 }
 
-/// Reads a copy; `None` if it is absent or damaged.
-pub(super) async fn read(store: &BackupStore, segment: SegmentId) -> Result<Option<Bytes>, BackupStoreError> {
-    read_at(store, segment, &place(segment)).await
+/// Counts the segments that a shard's rows reference, and that have no copy.
+pub(in super::super) async fn count_absent(store: &BackupStore, entry: &ShardEntry) -> Result<u64, BackupStoreError> {
+    let needed = referenced(store, entry).await?;
+    let copies = copies_of(store, &needed).await?;
+    Ok(needed.iter().filter(|(segment, _)| !copies.contains_key(segment)).count() as u64)
 }
 
-async fn read_at(store: &BackupStore, segment: SegmentId, copy: &Place) -> Result<Option<Bytes>, BackupStoreError> {
-    match store.get(copy).await {
-        Ok(object) => Ok(codec::is_intact(segment, &object).then_some(object)),
-        Err(BackupStoreError::Damaged(_)) => Ok(None),
-        Err(error) => Err(error),
+/// Searches a source for what `salvage` lacks.
+pub(in super::super) async fn search<S: FileSource>(source: &S, salvage: &mut Salvage) -> Result<(), S::Error> {
+    if !salvage.is_settled() {
+        let (file, part) = salvage.segment().as_part();
+        salvage.offer_copy(source.read(file, part).await?);
     }
+    let Some(spares) = source.spares() else { return Ok(()) };
+    Ok(Box::pin(spares.search(salvage)).await?)
 }
 
-/// Returns the bytes that were written, or `None` if the source has no intact segment.
-async fn copy_one<S: FileSource>(store: &BackupStore, segment: SegmentId, source: &S) -> Result<Option<u64>, S::Error> {
-    let (file, part) = segment.as_part();
-    let object = source.read(file, part).await?;
-    let Some(object) = object.filter(|object| codec::is_intact(segment, object)) else { return Ok(None) };
-    let bytes = object.len() as u64;
-    store.put(&place(segment), object).await?;
-    Ok(Some(bytes))
-}
-
-/// Copies the segments that the location lacks, and returns their bytes. `entry` records how many the source lacks too.
-pub(in super::super) async fn copy<S: FileSource>(
+/// Stores the result of a search, and returns its bytes. Only the original may replace an archived copy, which has all blocks.
+pub(in super::super) async fn store_repaired(
     store: &BackupStore,
-    entry: &mut ShardEntry,
-    source: &S,
-) -> Result<u64, S::Error> {
-    let (needed, mut written) = (absent(store, entry).await?, 0);
-    entry.missing_segments = 0;
-    for batch in needed.chunks(CONCURRENCY) {
-        let copies: Vec<_> = batch.iter().map(|segment| copy_one(store, *segment, source)).collect();
-        for bytes in try_join_all(copies).await? {
-            written += bytes.unwrap_or(0);
-            entry.missing_segments += u64::from(bytes.is_none());
-        }
-    }
-    Ok(written)
-}
-
-/// Reads every segment of a shard, and returns a line for each that is damaged or missing.
-pub(in super::super) async fn verify(store: &BackupStore, entry: &ShardEntry) -> Result<Vec<String>, BackupStoreError> {
-    let (segments, mut damaged) = (referenced(store, entry).await?, Vec::new());
-    for batch in segments.chunks(CONCURRENCY) {
-        let reads: Vec<_> = batch.iter().map(|segment| read(store, *segment)).collect();
-        let objects = try_join_all(reads).await?;
-        damaged
-            .extend(batch.iter().zip(objects).filter(|(_, object)| object.is_none()).map(|(id, _)| damage(store, *id)));
-    }
-    Ok(damaged)
-}
-
-/// Deletes the copies that none of the `kept` shards references. Returns their number and bytes.
-pub(in super::super) async fn prune(
-    store: &BackupStore,
-    kept: &[ShardEntry],
-    lease: &Lease,
-) -> Result<(u64, u64), BackupStoreError> {
-    let mut unused = copies(store, HISTORY).await?;
-    for entry in kept {
-        if !unused.is_empty() {
-            for segment in referenced(store, entry).await? {
-                unused.remove(&segment);
-            }
-        }
-    }
-    for segment in unused.keys() {
-        lease.check()?;
-        store.delete(&place(*segment)).await?;
-    }
-    Ok((unused.len() as u64, unused.values().sum()))
-}
-
-/// Returns the bytes that were written, or `None` if the segment is needed and has no intact copy.
-async fn restore_one<S: FileStorage>(
-    store: &BackupStore,
-    segment: SegmentId,
-    copy: &Place,
-    storage: &S,
-) -> Result<Option<u64>, S::Error> {
-    let (id, part) = segment.as_part();
-    if storage.missing(&[BackupFile { id, parts: vec![part], size: 0, sha256: None }]).await?.is_empty() {
-        return Ok(Some(0));
-    }
-    let Some(object) = read_at(store, segment, copy).await? else { return Ok(None) };
-    let bytes = object.len() as u64;
-    storage.write(id, part, object).await?;
-    Ok(Some(bytes))
-}
-
-/// Copies the segments of a backup that are missing or damaged in a cluster's storage. Returns `None` if it references none.
-/// `with_later` adds those that only a continuous backup has.
-///
-/// # Errors
-/// The error of either store; calling it again resumes.
-pub async fn restore_segments<S: FileStorage>(
-    store: &BackupStore,
-    manifest: &Manifest,
-    storage: &S,
-    with_later: bool,
-) -> Result<Option<RestoredFiles>, S::Error> {
-    if !Version(manifest.store_format).has(Feature::ColdHistory) {
+    place: &Place,
+    salvage: &Salvage,
+) -> Result<Option<u64>, BackupStoreError> {
+    let Some(object) = salvage.repaired() else { return Ok(None) };
+    if !codec::is_original(salvage.segment(), &object) && store.is_unreadable(place).await {
         return Ok(None);
     }
-    let mut sources = if with_later { log::cold_segments(store, manifest.origin()).await? } else { BTreeMap::new() };
-    for entry in &manifest.shards {
-        let segments = referenced_if_readable(store, entry).await?;
-        sources.extend(segments.into_iter().map(|segment| (segment, place(segment))));
-    }
-    let (sources, mut total) = (Vec::from_iter(sources), RestoredFiles::default());
-    for batch in sources.chunks(CONCURRENCY) {
-        let copies: Vec<_> = batch.iter().map(|(segment, copy)| restore_one(store, *segment, copy, storage)).collect();
-        let results = try_join_all(copies).await?;
-        for ((segment, _), bytes) in batch.iter().zip(results) {
-            match bytes {
-                Some(bytes) => (total.count, total.bytes) = (total.count + u64::from(bytes > 0), total.bytes + bytes),
-                None => total.damaged.push(damage(store, *segment)),
+    let bytes = object.len() as u64;
+    store.put(place, object).await.map(|()| Some(bytes))
+}
+
+impl Making {
+    /// Ensures that the location has the blocks that a shard's rows reference, and records in `entry` what has no intact copy.
+    /// Returns the bytes that were written.
+    ///
+    /// # Errors
+    /// The error of either store; the next attempt reuses what was copied.
+    pub async fn segments<S: FileSource>(&self, entry: &mut ShardEntry, source: &S) -> Result<u64, S::Error> {
+        let (needed, mut written) = (referenced(&self.store, entry).await?, 0);
+        // After a split, two shards can repair different blocks of one object.
+        let _turn = self.copying_segments.lock().await;
+        let existing = copies_of(&self.store, &needed).await?;
+        (entry.missing_segments, entry.missing_messages) = (0, 0);
+        for batch in needed.chunks(CONCURRENCY) {
+            let copies: Vec<_> =
+                batch.iter().map(|(id, blocks)| self.segment(*id, blocks, existing.get(id), source)).collect();
+            for (bytes, lost) in try_join_all(copies).await? {
+                written += bytes;
+                entry.missing_segments += u64::from(lost > 0);
+                entry.missing_messages += lost;
             }
         }
+        Ok(written)
     }
-    Ok((!sources.is_empty()).then_some(total))
+
+    /// Returns the bytes that were written, and the number of messages that the copy lacks.
+    async fn segment<S: FileSource>(
+        &self,
+        segment: SegmentId,
+        blocks: &[StoredBlock],
+        listed: Option<&ObjectMeta>,
+        source: &S,
+    ) -> Result<(u64, u64), S::Error> {
+        let (place, mut existing) = (place(segment), None);
+        if let Some(listed) = listed {
+            let is_plausible = Some(modified(listed)) < self.reuse().trusted_before
+                && blocks.iter().all(|it| it.block.location.range().end < listed.size);
+            if is_plausible && self.reuse().skips(listed.size) {
+                return Ok((0, 0));
+            }
+            existing = self.store.find(&place).await?;
+        }
+        let mut salvage = Salvage::new(segment, blocks, existing);
+        if listed.is_some() && !salvage.is_sound() {
+            self.reuse().found_damage();
+        }
+        let lost_before = salvage.lost_messages();
+        search(source, &mut salvage).await?;
+        Box::pin(self.spares.search(&mut salvage)).await?;
+        Ok(store_repaired(&self.store, &place, &salvage)
+            .await?
+            .map_or((0, lost_before), |bytes| (bytes, salvage.lost_messages())))
+    }
 }

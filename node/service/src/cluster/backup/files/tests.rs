@@ -1,9 +1,9 @@
 //! Tests of files in backups, with file storage in memory.
 
+use super::super::Making;
 use super::super::manifest::Manifest;
 use super::super::manifest::tests::manifest;
-use super::super::tests::{Table, frames};
-use super::super::{Making, prune, verify};
+use super::super::tests::{Table, frames, prune, verify};
 use super::*;
 use futures_util::stream;
 use messenger_proto::asset::{ASSET_PART, AssetAbout};
@@ -49,12 +49,14 @@ impl FileSource for Storage {
     }
 }
 
-impl FileStorage for Storage {
+impl FileSink for Storage {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), Self::Error> {
         self.parts.lock().unwrap().insert((file, part), bytes);
         Ok(())
     }
+}
 
+impl FileStorage for Storage {
     async fn missing(&self, files: &[BackupFile]) -> Result<BTreeMap<AssetId, u64>, Self::Error> {
         let parts = self.parts.lock().unwrap();
         let missing =
@@ -74,6 +76,12 @@ async fn back_up(store: &BackupStore, backup: u128, rows: &Table, storage: &Stor
     let (making, manifest) = start(store, backup, rows, storage).await;
     making.finish(&manifest).await.unwrap();
     manifest
+}
+
+async fn restore_files(store: &BackupStore, backup: &Manifest, storage: &Storage) -> RestoredFiles {
+    let mut restorer = Restorer::new(store, storage, false);
+    restorer.files_of(backup, |_| {}).await.unwrap();
+    restorer.restored
 }
 
 fn directory() -> (tempfile::TempDir, BackupStore) {
@@ -101,13 +109,13 @@ async fn each_file_is_copied_once_and_deleted_with_the_last_backup_that_includes
     let second = back_up(&store, 2, &rows, &storage).await;
     assert_eq!(storage.reads.load(Ordering::Relaxed), 5, "each part is read once");
     assert_eq!(prune(&store, 2, BackupId(8)).await.unwrap().file_parts, 0);
-    assert_eq!(restore_files(&store, &first, &restored, |_| {}).await.unwrap().count, 2);
+    assert_eq!(restore_files(&store, &first, &restored).await.count, 2);
     assert!(restored.contents() == original);
-    assert_eq!(restore_files(&store, &first, &restored, |_| {}).await.unwrap(), RestoredFiles::default());
+    assert_eq!(restore_files(&store, &first, &restored).await, RestoredFiles::default());
 
     let pruned = prune(&store, 1, BackupId(9)).await.unwrap();
     assert_eq!((pruned.file_parts, pruned.file_bytes), (2, ASSET_PART + 1));
-    assert_eq!(verify(&store, &second, None, || {}).await.unwrap().damaged_files, [""; 0]);
+    assert_eq!(verify(&store, second.backup_id).await.damaged_files, [""; 0]);
 }
 
 #[tokio::test]
@@ -122,13 +130,13 @@ async fn files_that_storage_has_lost_or_damaged_are_recorded_and_copied_once_rep
     assert_eq!(first.files().map(|files| (files.count, files.missing)), Some((0, 2)));
     assert_eq!(copies(&store, 0).await.unwrap(), Copies::new(), "the damaged part was removed");
     prune(&store, 1, BackupId(8)).await.unwrap();
-    let found = verify(&store, &first, None, || {}).await.unwrap();
-    assert_eq!((found.omitted_files, found.damaged_files), (vec![AssetId(1), AssetId(2)], vec![]));
+    let found = verify(&store, first.backup_id).await;
+    assert_eq!((Vec::from_iter(found.omitted_files), found.damaged_files), (vec![AssetId(1), AssetId(2)], vec![]));
 
     *storage.parts.lock().unwrap() = intact;
     let second = back_up(&store, 2, &rows, &storage).await;
-    let found = verify(&store, &second, None, || {}).await.unwrap();
-    assert_eq!((found.omitted_files, found.damaged_files), (vec![], vec![]));
+    let found = verify(&store, second.backup_id).await;
+    assert_eq!((Vec::from_iter(found.omitted_files), found.damaged_files), (vec![], vec![]));
 }
 
 #[tokio::test]
@@ -138,11 +146,11 @@ async fn a_damaged_copy_is_reported_and_never_restored_as_a_complete_file() {
     storage.upload(&mut rows, 2, 10, true);
     let backup = back_up(&store, 1, &rows, &storage).await;
     store.put(&place(0, AssetId(1), 2), vec![9].into()).await.unwrap();
-    let damaged = vec![damage(&store, 0, AssetId(1))];
-    assert_eq!(verify(&store, &backup, None, || {}).await.unwrap().damaged_files, damaged);
+    let damaged = vec![damage(&store, &folder(0), AssetId(1))];
+    assert_eq!(verify(&store, backup.backup_id).await.damaged_files, damaged);
     let target = Storage::default();
     for count in [1, 0] {
-        let restored = restore_files(&store, &backup, &target, |_| {}).await.unwrap();
+        let restored = restore_files(&store, &backup, &target).await;
         assert_eq!((restored.count, &restored.damaged), (count, &damaged));
     }
     assert!(!target.contents().contains_key(&(AssetId(1), 1)));

@@ -2,7 +2,7 @@
 //!
 //! A backup has shard 3 as of entry 100. Its leader ships entries 91 to 140 in a segment, and then records that range in its
 //! progress object. A restore to 12:00 applies entries from 101 to the backup's rows, stops at the first one with a later
-//! timestamp, and stores the result as an ordinary backup.
+//! timestamp, and loads the result like an ordinary backup.
 //!
 //! Owns: the objects under `log/CLUSTER/`, and their pruning.
 //! Must not know: when nodes ship, or how a backup is restored.
@@ -12,31 +12,40 @@
 //! | Object | Contents |
 //! |---|---|
 //! | `segments/TIME-RANDOM` | Entries of several shards, which one node read before `TIME` |
-//! | `progress/NODE` | The ranges that a node has shipped; only that node writes it |
-//! | `files/FILE.PART` | A part of a new file |
+//! | `progress/NODE-TIMELINE-HOUR` | The ranges that a node has shipped; only that node writes it |
+//! | `files/FILE.PART` | A part of a new file, or a new segment of cold history |
+//! | `damaged` | The id of the last backup that the scrubber found damaged while it was the newest |
 
+mod audit;
 mod history;
+mod idle;
+mod parts;
+mod plan;
 mod progress;
+mod records;
 mod replay;
+mod scan;
 mod segments;
 mod ship;
 mod source;
 #[cfg(test)]
 mod tests;
+mod timeline;
 
-pub use history::{History, Plan, Window, has_gap};
+pub(super) use audit::{CopyState, Uploads, audit, shipped_after};
+pub use history::{History, Window, has_gap};
+pub use idle::IdleRounds;
+pub use parts::CopyBeforeDeletion;
+pub use plan::{Plan, SavedPlan};
 pub use replay::replay;
-pub use segments::verify;
-pub use ship::{Shipment, Shipper};
+pub use ship::{IDLE_ROUNDS, Shipment, Shipper};
 pub use source::ShardLog;
 
-use super::lease::Lease;
-use super::manifest::Origin;
+use super::files::part_at;
+use super::manifest::{Manifest, Origin};
 use super::store::{BackupStore, BackupStoreError};
-use futures_util::future::try_join_all;
-use messenger_proto::asset::AssetId;
 use messenger_proto::cold::SegmentId;
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{BackupId, ClusterId, Millis};
 use object_store::ObjectMeta;
 use object_store::path::Path as Place;
 use std::collections::BTreeMap;
@@ -45,6 +54,7 @@ pub(super) const LOG: &str = "log";
 const SEGMENTS: &str = "segments";
 const PROGRESS: &str = "progress";
 const FILES: &str = "files";
+const DAMAGED: &str = "damaged";
 
 /// The tolerated difference between the clocks of two nodes.
 const NODE_SKEW_MS: u64 = 60_000;
@@ -61,39 +71,71 @@ fn folder(origin: Origin, kind: &str) -> String {
     format!("{LOG}/{}/{kind}", name_of(origin))
 }
 
-fn part_place(origin: Origin, file: AssetId, part: u64) -> Place {
-    Place::from(format!("{}/{file}.{part:016x}", folder(origin, FILES)))
+pub(super) fn file_folder(origin: Origin) -> String {
+    folder(origin, FILES)
 }
 
-/// The segments of cold history that were shipped with a cluster's log.
+/// The folders with the shipped files of all clusters.
+pub(super) async fn file_folders(store: &BackupStore) -> Result<Vec<String>, BackupStoreError> {
+    Ok(store.subfolders(LOG).await?.iter().map(|cluster| format!("{cluster}/{FILES}")).collect())
+}
+
+/// The segments of cold history in one of those folders.
 pub(super) async fn cold_segments(
     store: &BackupStore,
-    origin: Origin,
-) -> Result<BTreeMap<SegmentId, Place>, BackupStoreError> {
-    let shipped = store.list(&folder(origin, FILES)).await?.into_iter().filter_map(|object| {
-        let (file, part) = object.location.filename()?.split_once('.')?;
-        let segment = SegmentId::of_part(file.parse().ok()?, u64::from_str_radix(part, 16).ok()?)?;
-        Some((segment, object.location))
+    folder: &str,
+) -> Result<Vec<(SegmentId, Place)>, BackupStoreError> {
+    let shipped = store.list(folder).await?.into_iter().filter_map(|object| {
+        let (file, part) = part_at(&object.location)?;
+        Some((SegmentId::of_part(file, part)?, object.location))
     });
     Ok(shipped.collect())
 }
 
-/// Deletes the segments and files that precede each cluster's oldest backup, and returns their bytes. A cluster without a backup
-/// needs none of them: the lease ensures that its next backup starts later.
-pub(super) async fn prune(
+/// Counts the log segments that clusters with this id shipped after a time.
+pub(super) async fn count_segments_after(
     store: &BackupStore,
-    oldest: &BTreeMap<Origin, Millis>,
-    lease: &Lease,
-) -> Result<u64, BackupStoreError> {
-    let oldest: BTreeMap<String, u64> = oldest.iter().map(|(origin, time)| (name_of(*origin), time.0)).collect();
-    let mut objects = store.list(LOG).await?;
-    objects.retain(|object| is_obsolete(object, &oldest));
-    for batch in objects.chunks(CONCURRENCY) {
-        lease.check()?;
-        let deletions: Vec<_> = batch.iter().map(|object| store.delete(&object.location)).collect();
-        try_join_all(deletions).await?;
+    cluster: ClusterId,
+    time: Millis,
+) -> Result<usize, BackupStoreError> {
+    let mut count = 0;
+    for log in store.subfolders(LOG).await? {
+        if log.as_ref().starts_with(&format!("{LOG}/{cluster}")) {
+            count += store.list_after(&format!("{log}/{SEGMENTS}"), &format!("{:015}", time.0)).await?.len();
+        }
     }
-    Ok(objects.iter().map(|object| object.size).sum())
+    Ok(count)
+}
+
+/// Records that a cluster's newest backup, or the log after it, is damaged. The schedule then replaces it.
+///
+/// # Errors
+/// The location's error.
+pub async fn mark_damaged(store: &BackupStore, newest: &Manifest) -> Result<(), BackupStoreError> {
+    store.put(&folder(newest.origin(), DAMAGED).into(), newest.backup_id.to_string().into()).await
+}
+
+/// The backup of the last call to [`mark_damaged`].
+///
+/// # Errors
+/// The location's error.
+pub async fn marked_damaged(store: &BackupStore, origin: Origin) -> Result<Option<BackupId>, BackupStoreError> {
+    Ok(store.find(&folder(origin, DAMAGED).into()).await?.and_then(|id| String::from_utf8_lossy(&id).parse().ok()))
+}
+
+/// The segments and the files that precede the given start of each cluster's log. A cluster without a backup needs none of them:
+/// the lease of pruning ensures that its next backup starts later.
+pub(super) async fn obsolete(
+    store: &BackupStore,
+    starts: &BTreeMap<Origin, Millis>,
+    only: Option<Origin>,
+) -> Result<(Vec<ObjectMeta>, Vec<ObjectMeta>), BackupStoreError> {
+    let starts: BTreeMap<String, u64> = starts.iter().map(|(origin, time)| (name_of(*origin), time.0)).collect();
+    let objects = store.list(&only.map_or_else(|| LOG.to_owned(), |origin| folder(origin, ""))).await?;
+    Ok(objects
+        .into_iter()
+        .filter(|object| is_obsolete(object, &starts))
+        .partition(|object| part_at(&object.location).is_none()))
 }
 
 fn is_obsolete(object: &ObjectMeta, oldest: &BTreeMap<String, u64>) -> bool {

@@ -1,17 +1,10 @@
 //! The record of which log entries are in the backup location.
 //!
-//! Owns: each node's progress object, and the union of them.
+//! Owns: the ranges of entries, and their union.
 //! Must not know: which segment has an entry, or which backups exist.
 //! Invariants: a shard's spans are ordered, and at least one entry is missing between any two. A lost or stale object only causes
 //! entries to be shipped again, or a gap that a new backup closes.
 
-use super::super::manifest::Origin;
-use super::super::store::{BackupStore, BackupStoreError};
-use super::segments::{seal, unseal};
-use super::{CONCURRENCY, PROGRESS, folder};
-use futures_util::future::join_all;
-use messenger_proto::ids::NodeId;
-use object_store::path::Path as Place;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -50,64 +43,21 @@ pub(super) struct Progress {
     pub(super) pending_parts: Vec<(u128, u64)>,
 }
 
-fn place(origin: Origin, node: u64) -> Place {
-    Place::from(format!("{}/{node}", folder(origin, PROGRESS)))
-}
+/// The progress of each timeline; see [`super::timeline`].
+pub(super) type Timelines = BTreeMap<u64, Progress>;
 
 impl Progress {
-    /// Reads the progress of the whole cluster, including nodes that have been removed.
-    pub(super) async fn of_cluster(store: &BackupStore, origin: Origin) -> Result<Self, BackupStoreError> {
-        let objects = store.list(&folder(origin, PROGRESS)).await?;
-        let nodes: Vec<u64> = objects.iter().filter_map(|object| object.location.filename()?.parse().ok()).collect();
-        Ok(Self::union(&Self::by_node(store, origin, &nodes).await?))
-    }
-
-    /// Reads the objects of some nodes, and omits those that are missing or damaged.
-    pub(super) async fn by_node(
-        store: &BackupStore,
-        origin: Origin,
-        nodes: &[u64],
-    ) -> Result<BTreeMap<u64, Self>, BackupStoreError> {
-        let mut found = BTreeMap::new();
-        for batch in nodes.chunks(CONCURRENCY) {
-            let places: Vec<Place> = batch.iter().map(|node| place(origin, *node)).collect();
-            let reads: Vec<_> = places.iter().map(|place| store.get(place)).collect();
-            for (content, node) in join_all(reads).await.into_iter().zip(batch) {
-                let progress: Option<Self> = match content {
-                    Ok(content) => unseal(&content).and_then(|json| serde_json::from_slice(&json).ok()),
-                    Err(BackupStoreError::Damaged(_)) => None,
-                    Err(error) => return Err(error),
-                };
-                found.extend(progress.map(|progress| (*node, progress)));
+    pub(super) fn merge(&mut self, other: &Self) {
+        for (shard, spans) in &other.shards {
+            for span in spans {
+                self.add(*shard, *span);
             }
         }
-        Ok(found)
-    }
-
-    pub(super) async fn write(
-        &self,
-        store: &BackupStore,
-        origin: Origin,
-        node: NodeId,
-    ) -> Result<(), BackupStoreError> {
-        let json = serde_json::to_vec(self).map_err(|error| BackupStoreError::Unusable(error.to_string()))?;
-        store.put(&place(origin, node.0), seal(json)).await
-    }
-
-    pub(super) fn union(nodes: &BTreeMap<u64, Self>) -> Self {
-        let mut all = Self::default();
-        for node in nodes.values() {
-            for (shard, spans) in &node.shards {
-                for span in spans {
-                    all.add(*shard, *span);
-                }
-            }
-            for (child, split) in &node.splits {
-                all.add_split(*child, *split);
-            }
-            all.files |= node.files;
+        for (child, split) in &other.splits {
+            self.add_split(*child, *split);
         }
-        all
+        self.files |= other.files;
+        self.pending_parts.extend(&other.pending_parts);
     }
 
     pub(super) fn spans(&self, shard: u32) -> &[Span] {

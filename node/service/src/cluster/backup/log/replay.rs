@@ -1,24 +1,21 @@
 //! Building a backup of a point in time from an earlier backup and the shipped log.
 //!
-//! Owns: the order in which shards are replayed, where each one stops, and where its files are found.
+//! Owns: the order in which shards are replayed, and where each one stops.
 //! Must not know: what an entry does, or how the result is restored.
-//! Invariants: the manifest is written last, so an interruption leaves only unreferenced chunks. Memory holds the changes of up to
+//! Invariants: the location is only read, and changed chunks go to a temporary file. Memory holds the changes of up to
 //! [`CHECKPOINT_BYTES`] of one shard's log.
 
-use super::super::files::{self, FileSource};
-use super::super::fresh_id;
+use super::super::files;
 use super::super::make::{MakeError, Making};
-use super::super::manifest::{Manifest, Origin, ShardEntry, format_of};
+use super::super::manifest::{Manifest, ShardEntry, format_of};
 use super::super::offline::BackupRows;
 use super::super::store::{BackupStore, BackupStoreError};
-use super::history::Plan;
-use super::part_place;
+use super::plan::Plan;
 use super::segments::LogReader;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::BackupSplit;
 use messenger_machine::replay::Replay;
-use messenger_proto::asset::AssetId;
 use messenger_proto::command::CommandBatch;
 use messenger_proto::ids::{BackupId, LogIndex, Millis};
 use messenger_proto::version::{Version, Versions};
@@ -45,24 +42,29 @@ fn check_version(version: Version) -> Result<(), BackupStoreError> {
     Err(BackupStoreError::Unusable(format!("this release cannot replay data version {}: {advice}", version.0)))
 }
 
-/// Executes a plan, and stores the result as a new backup in the same location. `progress` is called after each shard.
+/// Executes a plan. Returns a backup that exists only in the returned view of the location. `progress` is called after each shard.
 ///
 /// # Errors
 /// [`BackupStoreError::Damaged`] if a chunk or a log entry is missing, or the location's error.
-pub async fn replay(store: &BackupStore, plan: &Plan, progress: impl Fn()) -> Result<Manifest, BackupStoreError> {
+pub async fn replay(
+    store: &BackupStore,
+    plan: &Plan,
+    progress: impl Fn(),
+) -> Result<(BackupStore, Manifest), BackupStoreError> {
     let version = Version(plan.base.store_format);
     check_version(version)?;
-    let (backup, log) = (fresh_id(plan.time()), LogReader::open(store, &plan.base).await?);
-    let making = Making::begin(store, backup).await?;
-    let shards = plan.base.shards.iter().map(|entry| (entry.shard, entry.clone())).collect();
-    let built = Builder { store, plan, making: &making, log, shards, version }.build(backup, progress).await;
-    match built {
-        Ok(manifest) => making.finish(&manifest).await.map(|()| manifest),
-        Err(error) => {
-            making.give_up().await;
-            Err(error)
-        }
+    let (store, log) = (store.with_scratch()?, LogReader::open(store, plan).await?);
+    let making = Making::new(&store, None);
+    for entry in &plan.base.shards {
+        // The replay reads these chunks before it reuses them.
+        let chunks = store.listed(entry).await?;
+        making.reuse().chunks.extend(chunks.iter().map(|chunk| ((entry.shard, chunk.name), true)));
     }
+    let shards = plan.base.shards.iter().map(|entry| (entry.shard, entry.clone())).collect();
+    let manifest =
+        Box::pin(Builder { store: &store, plan, making: &making, log, shards, version }.build(plan.id(), progress))
+            .await?;
+    Ok((store, manifest))
 }
 
 struct Builder<'a> {
@@ -80,18 +82,15 @@ impl Builder<'_> {
     async fn build(mut self, backup_id: BackupId, progress: impl Fn()) -> Result<Manifest, BackupStoreError> {
         let (plan, mut shards) = (self.plan, Vec::new());
         let mut splits = plan.base.splits.clone();
-        splits.extend(plan.splits.iter().map(|split| BackupSplit { parent: split.parent, at: split.at }));
+        splits.extend(plan.route.splits.iter().map(|split| BackupSplit { parent: split.parent, at: split.at }));
         let count = plan.shards.len() as u32;
         // A child has a higher id than its parent, so its initial rows exist by its turn.
         for shard in 0..count {
             let initial =
                 self.shards.remove(&shard).ok_or_else(|| failed(format!("no split creates shard {shard}")))?;
             let mut entry = self.shard(initial).await?;
-            let lineage = lineage(shard, count, &splits);
-            let source = ShippedFiles { store: self.store.clone(), origin: plan.base.origin(), lineage };
-            self.making.segments(&mut entry, &source).await?;
-            if plan.files {
-                entry.files = Some(self.making.files(&entry, &source).await?.entry);
+            if plan.route.files {
+                entry.files = Some(files::count(self.store, &entry, |_| true).await?);
             }
             shards.push(entry);
             progress();
@@ -116,8 +115,8 @@ impl Builder<'_> {
             rows: self.open(&entry).await?,
             applied: entry.applied,
             last: plan.shards[shard as usize].last,
-            last_split: plan.splits.iter().rfind(|split| split.parent == shard).map_or(0, |split| split.index),
-            cutoff: plan.cutoff,
+            last_split: plan.route.splits.iter().rfind(|split| split.parent == shard).map_or(0, |split| split.index),
+            cutoff: plan.route.cutoff.map(Millis),
             time: plan.base.made_at.0,
             version: self.version,
             unsaved_bytes: 0,
@@ -126,7 +125,10 @@ impl Builder<'_> {
             let Some(batches) = self.log.read(shard, cursor.applied).await? else {
                 let (index, time) = (cursor.applied + 1, Rfc3339(cursor.time));
                 let advice = format!("choose a time before {time}, or restore a backup without --at");
-                return Err(failed(format!("entry {index} of shard {shard} is damaged or missing; {advice}")));
+                return Err(failed(format!(
+                    "entry {index} of shard {shard} is damaged or missing, so {} entries cannot be applied; {advice}",
+                    cursor.last - cursor.applied
+                )));
             };
             let work = move || cursor.advance(&batches).map(|child| (cursor, child));
             let (advanced, child) = tokio::task::spawn_blocking(work).await.map_err(failed)??;
@@ -194,36 +196,6 @@ impl Cursor {
             self.unsaved_bytes += batch.len();
             if let Some((split, child)) = self.rows.apply(LogIndex(index), batch).map_err(failed)? {
                 return Ok(Some((split.child.0, child)));
-            }
-        }
-        Ok(None)
-    }
-}
-
-/// A shard, its parent, and so on.
-fn lineage(shard: u32, shards: u32, splits: &[BackupSplit]) -> Vec<u32> {
-    let splits = BackupSplit::restored(shards, splits);
-    let parent = |child: &u32| splits.iter().find(|split| split.child.0 == *child).map(|split| split.parent.0);
-    std::iter::successors(Some(shard), parent).collect()
-}
-
-/// The parts that were shipped with the log, or that a backup stored for a shard or its ancestors.
-struct ShippedFiles {
-    store: BackupStore,
-    origin: Origin,
-    lineage: Vec<u32>,
-}
-
-impl FileSource for ShippedFiles {
-    type Error = BackupStoreError;
-
-    async fn read(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, BackupStoreError> {
-        let mut places = vec![part_place(self.origin, file, part)];
-        places.extend(self.lineage.iter().map(|shard| files::place(*shard, file, part)));
-        for place in places {
-            match self.store.get(&place).await {
-                Err(BackupStoreError::Damaged(_)) => {}
-                found => return found.map(Some),
             }
         }
         Ok(None)

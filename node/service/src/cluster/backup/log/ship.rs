@@ -8,33 +8,34 @@
 
 use super::super::manifest::Origin;
 use super::super::store::{BackupStore, BackupStoreError};
-use super::progress::{Progress, Span, SplitPoint};
+use super::idle::IdleRounds;
+use super::parts::{PartQueue, is_cold};
+use super::progress::{Progress, Span};
+use super::records::{RecordName, Records};
+use super::scan::{Contents, inspect, parts_of};
 use super::segments::{LogRun, LogSegment, new_place, seal};
 use super::source::{ShardLog, unreadable};
-use super::{CONCURRENCY, part_place};
+use super::timeline::Evidence;
 use crate::files::media::Media;
 use bytes::Bytes;
 use futures_util::future::join_all;
-use messenger_machine::cold::codec;
 use messenger_proto::asset::AssetId;
-use messenger_proto::cold::SegmentId;
-use messenger_proto::command::{CommandBatch, Op};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::meta::ClusterState;
-use messenger_proto::split::Split;
 use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
-use rand::seq::SliceRandom;
-use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, Once, PoisonError};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-/// The approximate maximum size of a segment.
-const SEGMENT_BYTES: usize = 16 << 20;
-/// The parts that can wait to be copied. Further ones are left to the next backup.
-const PENDING_MAX: usize = 20_000;
+/// The approximate maximum size of a segment. A slow link makes progress in steps of this size.
+const SEGMENT_BYTES: usize = 4 << 20;
+/// An idle node contacts the location in one of this many rounds.
+pub const IDLE_ROUNDS: u32 = 6;
+const HOUR_MS: u64 = 3_600_000;
 /// How long a shipment waits for its segments of cold history.
 const COLD_WITHIN: Duration = Duration::from_secs(30);
 
@@ -53,77 +54,50 @@ pub struct Shipment {
 pub struct Shipper {
     node: NodeId,
     clock: HybridClock,
-    media: Option<Media>,
-    copies_files: bool,
-    pending: Mutex<BTreeSet<(AssetId, u64)>>,
-    resume_pending: Once,
+    parts: PartQueue,
+    state: Mutex<State>,
+}
+
+/// What a node remembers between shipments.
+#[derive(Default)]
+struct State {
+    /// `None` until the location has been read.
+    evidence: Option<Evidence>,
+    /// The last object that this node wrote, and its timeline. It replaces a damaged one.
+    written: Option<(u64, Progress)>,
+    /// The last shipped entry of each shard, if the last shipment succeeded and left no part to copy.
+    shipped: Option<BTreeMap<u32, u64>>,
+    rounds: IdleRounds,
 }
 
 /// A shipment that is being assembled.
+#[derive(Default)]
 struct Draft {
     /// The progress of this node and its peers, once this shipment is stored.
     progress: Progress,
-    runs: Vec<LogRun>,
+    segment: LogSegment,
     bytes: usize,
     /// The segments of cold history that the runs reference.
     cold: BTreeSet<(AssetId, u64)>,
 }
 
-/// What a run's commands mean for the backup.
-#[derive(Default)]
-struct Contents {
-    last_stamp: u64,
-    commits: Vec<(Split, SplitPoint)>,
-    parts: Vec<(AssetId, u64)>,
-}
-
-fn is_cold((file, part): &(AssetId, u64)) -> bool {
-    SegmentId::of_part(*file, *part).is_some()
-}
-
-fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
-    let mut contents = Contents::default();
-    for (index, batch) in (run.after + 1..).zip(&run.batches).filter(|(_, batch)| !batch.is_empty()) {
-        let batch = CommandBatch::decode_from(batch.clone()).map_err(unreadable)?;
-        contents.last_stamp = batch.stamp.0;
-        for command in &batch.commands {
-            match &command.op {
-                Op::CommitSplit(op) => {
-                    let point = SplitPoint { index, time: batch.stamp.0, parent: run.shard, at: op.split.at };
-                    contents.commits.push((op.split, point));
-                }
-                Op::CommitBlocks(op) => contents.parts.push(op.segment.as_part()),
-                Op::ExtendAsset(op) => contents.parts.extend(op.parts.iter().map(|part| (op.asset, *part))),
-                Op::ProcessedAsset(op) => {
-                    contents.parts.extend(op.parts.iter().map(|part| (op.asset, *part)));
-                    contents.parts.extend(op.thumbnail.as_ref().map(|made| (made.asset, made.part)));
-                }
-                _ => {}
-            }
-        }
-    }
-    Ok(contents)
-}
+type Shards<'a> = Vec<(u32, &'a dyn ShardLog)>;
 
 impl Shipper {
     /// A shipper that also copies new segments of cold history from `media`, and new files if `copies_files` is set.
     #[must_use]
     pub fn new(node: NodeId, clock: HybridClock, media: Option<Media>, copies_files: bool) -> Self {
-        Self { node, clock, media, copies_files, pending: Mutex::default(), resume_pending: Once::new() }
-    }
-
-    fn pending(&self) -> MutexGuard<'_, BTreeSet<(AssetId, u64)>> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+        Self { node, clock, parts: PartQueue::new(media, copies_files), state: Mutex::default() }
     }
 
     /// The number of file parts that wait to be copied.
     #[must_use]
     pub fn pending_parts(&self) -> usize {
-        self.pending().len()
+        self.parts.pending().len()
     }
 
     /// This node and those that share a shard with it. Ignoring a former replica's progress can only cause duplicates.
-    fn peers(&self, record: &ClusterState, replicas: &[&dyn ShardLog]) -> Vec<u64> {
+    fn peers(&self, record: &ClusterState, replicas: &[&dyn ShardLog]) -> BTreeSet<u64> {
         let mut nodes = BTreeSet::from([self.node]);
         for replica in replicas {
             let Some(shard) = replica.shard() else { continue };
@@ -135,7 +109,8 @@ impl Shipper {
         nodes.into_iter().map(|node| node.0).collect()
     }
 
-    /// Ships up to one segment. A follower ships new entries if its shard has shipped nothing for `patience`.
+    /// Ships up to one segment. A follower ships new entries if its shard has shipped nothing for `patience`. Unless that is
+    /// zero, an idle node skips most shipments, which would only extend the restorable period.
     ///
     /// # Errors
     /// [`BackupStoreError`]; the next shipment includes the same entries.
@@ -146,22 +121,75 @@ impl Shipper {
         replicas: &[&dyn ShardLog],
         patience: Duration,
     ) -> Result<Shipment, BackupStoreError> {
-        let origin = Origin::of(record);
-        let mut nodes = Progress::by_node(store, origin, &self.peers(record, replicas)).await?;
-        let known = Progress::union(&nodes);
-        let stored = nodes.remove(&self.node.0).unwrap_or_default();
-        self.resume_pending.call_once(|| self.enqueue(stored.pending_parts.iter().map(|it| (AssetId(it.0), it.1))));
+        let shards: Shards<'_> = replicas.iter().filter_map(|replica| Some((replica.shard()?, *replica))).collect();
+        let state = &mut *self.state.lock().await;
+        let is_idle = |state: &State| {
+            state.shipped.as_ref().is_some_and(|shipped| {
+                shards.iter().all(|(shard, log)| log.leader().is_some() && shipped.get(shard) >= Some(&log.applied()))
+            })
+        };
+        let (now, was_idle) = (self.clock.agreed(), is_idle(state) && !patience.is_zero());
+        let mut shipment = Shipment { bytes: 0, is_full: false, through: None };
+        if !state.rounds.skips(was_idle, IDLE_ROUNDS) {
+            state.shipped = None;
+            let records = self.read_progress(store, Origin::of(record), &self.peers(record, replicas), state).await?;
+            shipment = Box::pin(self.ship_next(store, record, shards.clone(), &records, patience, state)).await?;
+        }
+        Ok(Shipment { through: if is_idle(state) { Some(now) } else { shipment.through }, ..shipment })
+    }
 
-        let mut shards: Vec<(u32, &dyn ShardLog)> =
-            replicas.iter().filter_map(|replica| Some((replica.shard()?, *replica))).collect();
-        // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
-        shards.sort_by_key(|(shard, _)| known.through(*shard));
-        let now = self.clock.agreed().0;
+    /// Reads the progress of `peers`, and follows them to a later timeline.
+    async fn read_progress(
+        &self,
+        store: &BackupStore,
+        origin: Origin,
+        peers: &BTreeSet<u64>,
+        state: &mut State,
+    ) -> Result<Records, BackupStoreError> {
+        let mut records = Records::read(store, origin, Some(peers)).await?;
+        let (timeline, node) = (records.timeline(), self.node.0);
+        if let Some((timeline, written)) =
+            state.written.as_ref().filter(|_| records.damaged.iter().any(|it| it.node == node))
+        {
+            records.intact.insert((*timeline, node), written.clone());
+        }
+        match &state.evidence {
+            None => {
+                let known = records.timelines().remove(&timeline).unwrap_or_default();
+                state.evidence = Some(Box::pin(Evidence::gather(store, origin, timeline, &known)).await?);
+                let pending = records.intact.get(&(timeline, node)).into_iter().flat_map(|own| &own.pending_parts);
+                self.parts.add(pending.map(|(file, part)| (AssetId(*file), *part)));
+            }
+            Some(evidence) if evidence.timeline < timeline => state.evidence = Some(Evidence::none(timeline)),
+            Some(_) => {}
+        }
+        Ok(records)
+    }
+
+    async fn ship_next(
+        &self,
+        store: &BackupStore,
+        record: &ClusterState,
+        shards: Shards<'_>,
+        records: &Records,
+        patience: Duration,
+        state: &mut State,
+    ) -> Result<Shipment, BackupStoreError> {
+        let (origin, node, Millis(now)) = (Origin::of(record), self.node.0, self.clock.agreed());
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
-        let confirmations = join_all(confirmations).await;
+        let mut shards: Vec<_> = join_all(confirmations).await.into_iter().zip(shards).collect();
+        let mut evidence = state.evidence.clone().unwrap_or_default();
+        for &(is_current, (shard, replica)) in &shards {
+            evidence.compare(shard, replica, is_current, Millis(now)).await?;
+        }
+        let (timeline, evidence) = (evidence.timeline, state.evidence.insert(evidence));
+        let (known, stored) =
+            (records.timelines().remove(&timeline).unwrap_or_default(), records.intact.get(&(timeline, node)));
+        // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
+        shards.sort_by_key(|(_, (shard, _))| known.through(*shard));
         let (mut draft, mut own) =
-            (Draft { progress: known.clone(), runs: Vec::new(), bytes: 0, cold: BTreeSet::new() }, stored.clone());
-        for (&(shard, replica), is_current) in shards.iter().zip(confirmations) {
+            (Draft { progress: known.clone(), ..Draft::default() }, stored.cloned().unwrap_or_default());
+        for &(is_current, (shard, replica)) in &shards {
             let applied = replica.applied();
             let last = match known.spans(shard).last() {
                 Some(newest) if !is_current && Duration::from_millis(now.saturating_sub(newest.through)) < patience => {
@@ -176,26 +204,31 @@ impl Shipper {
                 own.shards.insert(shard, draft.progress.spans(shard).to_vec());
             }
         }
-
-        let Draft { progress, runs, bytes, cold } = draft;
+        let Draft { progress, segment, bytes, cold } = draft;
         // These entries drop old messages, so their segments go first. If that fails, they stay pending like files.
-        let _ = timeout(COLD_WITHIN, self.copy_parts(store, origin, cold.into_iter().collect())).await;
-        if !runs.is_empty() {
-            let content = blocking::run(move || seal(LogSegment { runs }.to_wire())).await.map_err(unreadable)?;
+        let _ = timeout(COLD_WITHIN, self.parts.copy(store, cold.into_iter().collect())).await;
+        if !segment.runs.is_empty() {
+            let segment = LogSegment { timeline, copies_files: Some(self.parts.copies_files), ..segment };
+            let content = blocking::run(move || seal(segment.to_wire())).await.map_err(unreadable)?;
             store.put(&new_place(origin, self.clock.agreed()), content).await?;
         }
         own.splits.clone_from(&progress.splits);
-        own.files = self.media.is_some() && self.copies_files;
-        own.pending_parts = self.pending().iter().map(|(file, part)| (file.0, *part)).collect();
-        if own != stored {
-            own.write(store, origin, self.node).await?;
+        own.files = self.parts.copies_files;
+        own.pending_parts = self.parts.pending().iter().map(|(file, part)| (file.0, *part)).collect();
+        if Some(&own) != stored || records.damaged.iter().any(|name| name.node == node) {
+            let hour = if record.version.has(Feature::ObjectGenerations) { now / HOUR_MS } else { 0 };
+            records.replace(store, origin, RecordName { node, timeline, hour }, &own).await?;
         }
-        for &(shard, replica) in &shards {
-            if let Some((shipped, _)) = progress.first_missing(shard, replica.start(), u64::MAX) {
-                replica.release(shipped);
+        let mut shipped = BTreeMap::new();
+        for &(_, (shard, replica)) in &shards {
+            if let Some((last, _)) = progress.first_missing(shard, replica.start(), u64::MAX) {
+                let last = last.min(evidence.purge_limit(shard));
+                replica.release(last);
+                shipped.insert(shard, last);
             }
         }
-        let through = shards.iter().map(|(shard, _)| progress.through(*shard)).min().unwrap_or(Some(now));
+        (state.shipped, state.written) = (own.pending_parts.is_empty().then_some(shipped), Some((timeline, own)));
+        let through = shards.iter().map(|(_, (shard, _))| progress.through(*shard)).min().unwrap_or(Some(now));
         Ok(Shipment { bytes: bytes as u64, is_full: bytes >= SEGMENT_BYTES, through: through.map(Millis) })
     }
 
@@ -217,90 +250,31 @@ impl Shipper {
                 return Ok(false);
             }
             let (contents, run) = blocking::run(move || (inspect(&run), run)).await.map_err(unreadable)?;
-            let Contents { last_stamp, commits, parts } = contents?;
+            let Contents { last_stamp, commits, references } = contents?;
+            let parts: Vec<_> = references.values().flatten().flat_map(parts_of).collect();
             // The log also has the commits of cancelled splits, which the shard rejected.
             let newest = replica.newest_split();
             for (split, point) in commits {
                 if newest == Some(split) || record.splits.contains(&split) {
                     draft.progress.add_split(split.child.0, point);
+                    draft.segment.splits.push(split);
                 }
             }
             draft.cold.extend(parts.iter().filter(|part| is_cold(part)));
-            self.enqueue(parts.into_iter());
+            self.parts.add(parts.into_iter());
             draft.progress.add(shard, Span { after, last: run.last(), through: last_stamp });
             draft.bytes += run.batches.iter().map(Bytes::len).sum::<usize>();
-            draft.runs.push(run);
+            draft.segment.runs.push(run);
         }
         Ok(true)
-    }
-
-    fn enqueue(&self, parts: impl Iterator<Item = (AssetId, u64)>) {
-        if self.media.is_none() {
-            return;
-        }
-        let mut parts = parts.filter(|part| self.copies_files || is_cold(part));
-        let mut pending = self.pending();
-        let free = PENDING_MAX.saturating_sub(pending.len());
-        pending.extend(parts.by_ref().take(free));
-        let skipped = parts.count();
-        if skipped > 0 {
-            tracing::warn!(skipped, "too many file parts are waiting; only the next backup will include the new ones");
-        }
     }
 
     /// Copies the parts of files that the shipped entries name.
     ///
     /// # Errors
     /// The error of either store; the next call retries the parts that failed.
-    pub async fn copy_files(&self, store: &BackupStore, origin: Origin) -> Result<(), BackupStoreError> {
-        let parts = self.pending().iter().copied().collect();
-        self.copy_parts(store, origin, parts).await
-    }
-
-    async fn copy_parts(
-        &self,
-        store: &BackupStore,
-        origin: Origin,
-        mut parts: Vec<(AssetId, u64)>,
-    ) -> Result<(), BackupStoreError> {
-        let Some(media) = &self.media else { return Ok(()) };
-        // In a fixed order, the parts of one unreadable file would look like an outage and end every pass.
-        parts.shuffle(&mut rand::rng());
-        let mut outcome = Ok(());
-        for batch in parts.chunks(CONCURRENCY) {
-            let copies: Vec<_> = batch.iter().map(|part| self.copy_part(store, origin, media, *part)).collect();
-            let results = join_all(copies).await;
-            let is_outage = results.iter().all(Result::is_err);
-            outcome = results.into_iter().fold(outcome, Result::and);
-            if is_outage {
-                break;
-            }
-        }
-        outcome
-    }
-
-    async fn copy_part(
-        &self,
-        store: &BackupStore,
-        origin: Origin,
-        media: &Media,
-        (file, part): (AssetId, u64),
-    ) -> Result<(), BackupStoreError> {
-        // A part that does not exist has been deleted or replaced since.
-        let content = media.export_part(file, part).await.map_err(|error| BackupStoreError::Unusable(error.detail))?;
-        match (SegmentId::of_part(file, part), &content) {
-            (Some(segment), Some(object)) if !codec::is_intact(segment, object) => {
-                return Err(BackupStoreError::Unusable(format!("segment {segment} of cold history is damaged")));
-            }
-            (Some(segment), None) => {
-                tracing::warn!(%segment, "a segment of cold history was deleted before it was backed up");
-            }
-            _ => {}
-        }
-        if let Some(content) = content {
-            store.put(&part_place(origin, file, part), content).await?;
-        }
-        self.pending().remove(&(file, part));
-        Ok(())
+    pub async fn copy_files(&self, store: &BackupStore) -> Result<(), BackupStoreError> {
+        let parts = self.parts.pending().iter().copied().collect();
+        self.parts.copy(store, parts).await
     }
 }

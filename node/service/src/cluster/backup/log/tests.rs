@@ -1,7 +1,6 @@
 //! Tests of the progress record, restore plans, segments and pruning.
 
 use super::super::chunks::ChunkName;
-use super::super::lease::Job;
 use super::super::manifest::tests::manifest;
 use super::super::manifest::{Manifest, ShardEntry};
 use super::progress::{Progress, Span, SplitPoint};
@@ -9,7 +8,8 @@ use super::segments::{LogReader, LogRun, LogSegment, new_place, seal, unseal};
 use super::*;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
-use messenger_proto::ids::{BackupId, NodeId};
+use messenger_proto::command::CommandBatch;
+use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
 use proptest::prelude::*;
 
@@ -25,6 +25,7 @@ fn backup(time: u64, applied: &[u64]) -> Manifest {
         list,
         files: None,
         missing_segments: 0,
+        missing_messages: 0,
     };
     let (made_at, finished_at) = (Rfc3339(Millis(time)), Some(Rfc3339(Millis(time + 10))));
     Manifest { made_at, finished_at, ..manifest(1, (0..).zip(applied).map(entry).collect()) }
@@ -36,6 +37,10 @@ fn shipped(spans: &[(u32, u64, u64, u64)]) -> Progress {
         progress.add(shard, Span { after, last, through });
     }
     progress
+}
+
+fn entry(stamp: u64) -> Bytes {
+    CommandBatch { stamp: Millis(stamp), version: Version::FIRST, commands: vec![], traced: vec![] }.to_wire().into()
 }
 
 fn windows(history: &History) -> Vec<(u64, u64)> {
@@ -65,7 +70,7 @@ proptest! {
         at: prop::sample::Index,
     ) {
         let run = LogRun { shard: 0, after: 7, batches: batches.into_iter().map(Bytes::from).collect() };
-        let segment = LogSegment { runs: vec![run] };
+        let segment = LogSegment { runs: vec![run], ..LogSegment::default() };
         let sealed = seal(segment.to_wire());
         prop_assert_eq!(LogSegment::decode_from(unseal(&sealed).unwrap()).unwrap(), segment);
         let mut altered = sealed.to_vec();
@@ -77,7 +82,11 @@ proptest! {
 #[test]
 fn a_gap_ends_the_window_and_the_next_backup_starts_another() {
     let progress = shipped(&[(0, 0, 20, 300), (0, 30, 50, 900), (1, 0, 9, 800)]);
-    let mut history = History { backups: vec![backup(100, &[5, 5]), backup(200, &[8, 5])], progress };
+    let mut history = History {
+        backups: vec![backup(100, &[5, 5]), backup(200, &[8, 5])],
+        timelines: [(0, progress)].into(),
+        damaged: vec![],
+    };
     assert_eq!(windows(&history), [(110, 300)]);
     assert!(history.latest().has_gap());
     assert_eq!(ends(&history.latest()), [20, 9]);
@@ -94,12 +103,13 @@ fn a_split_is_applied_from_its_time_and_only_after_all_earlier_ones() {
     progress.add_split(2, SplitPoint { index: 10, time: 300, parent: 0, at: 100 });
     progress.add_split(2, SplitPoint { index: 12, time: 320, parent: 0, at: 100 });
     progress.add_split(3, SplitPoint { index: 20, time: 400, parent: 1, at: 9_000 });
-    let mut history = History { backups: vec![backup(100, &[5, 5])], progress };
+    let mut history =
+        History { backups: vec![backup(100, &[5, 5])], timelines: [(0, progress)].into(), damaged: vec![] };
     assert_eq!(windows(&history), [(110, 700)]);
     assert_eq!(ends(&history.at(Millis(299)).unwrap()), [9, 19]);
     assert_eq!(ends(&history.at(Millis(300)).unwrap()), [30, 19, 15]);
     assert_eq!(ends(&history.latest()), [30, 30, 15, 25]);
-    history.progress.shards.insert(0, vec![Span { after: 0, last: 8, through: 250 }]);
+    history.timelines.get_mut(&0).unwrap().shards.insert(0, vec![Span { after: 0, last: 8, through: 250 }]);
     assert_eq!((ends(&history.latest()), history.latest().time()), (vec![8, 19], Millis(250)));
 }
 
@@ -110,23 +120,31 @@ async fn overlapping_segments_are_read_once_and_only_obsolete_ones_are_pruned() 
     let base = backup(500_000, &[3]);
     let (origin, mut places) = (base.origin(), Vec::new());
     for (time, after, last) in [(100_000, 0_u8, 2), (499_000, 2, 6), (510_000, 8, 9), (520_000, 4, 8)] {
-        let batches = (after + 1..=last).map(|index| Bytes::from(vec![index])).collect();
-        let segment = LogSegment { runs: vec![LogRun { shard: 0, after: after.into(), batches }] };
+        let batches = (after + 1..=last).map(|index| entry(index.into())).collect();
+        let segment =
+            LogSegment { runs: vec![LogRun { shard: 0, after: after.into(), batches }], ..LogSegment::default() };
         let place = new_place(origin, Millis(time));
         store.put(&place, seal(segment.to_wire())).await.unwrap();
         places.push(place);
     }
-    shipped(&[(0, 0, 9, 520_000)]).write(&store, origin, NodeId(1)).await.unwrap();
-    let lease = Lease::begin(&store, Job::Prune, BackupId(2)).await.unwrap();
-    assert!(prune(&store, &BTreeMap::from([(origin, base.made_at.0)]), &lease).await.unwrap() > 0);
-    assert!(store.get(&places[0]).await.is_err());
+    records::RecordName { node: 1, timeline: 0, hour: 0 }
+        .write(&store, origin, &shipped(&[(0, 0, 9, 520_000)]))
+        .await
+        .unwrap();
+    let (expired, _) = obsolete(&store, &BTreeMap::from([(origin, base.made_at.0)]), None).await.unwrap();
+    assert_eq!(expired.into_iter().map(|object| object.location).collect::<Vec<_>>(), places[..1]);
+    let history = History::of_backups(&store, &[base]).await.unwrap().remove(0);
+    let faults = async || audit(&store, &history, &Uploads::new(), false).await.unwrap().faults;
 
-    let (mut reader, mut read) = (LogReader::open(&store, &base).await.unwrap(), Vec::<u8>::new());
+    let (mut reader, mut read) = (LogReader::open(&store, &history.latest()).await.unwrap(), Vec::new());
     while let Some(batches) = reader.read(0, 3 + read.len() as u64).await.unwrap() {
-        read.extend(batches.into_iter().flatten());
+        read.extend(batches);
     }
-    assert_eq!(read, [4, 5, 6, 7, 8, 9]);
-    assert!(verify(&store, &base).await.unwrap().is_empty());
+    assert_eq!(read, [4, 5, 6, 7, 8, 9].map(entry));
+    assert!(faults().await.is_empty());
     store.put(&places[3], Bytes::from_static(b"something else")).await.unwrap();
-    assert_eq!(verify(&store, &base).await.unwrap(), ["shard 0: log entries 7 to 8 are damaged or missing"]);
+    assert_eq!(
+        faults().await,
+        ["shard 0: log entries 7 to 8 are damaged or missing", &format!("{} in {store} is damaged", places[3])]
+    );
 }

@@ -8,6 +8,7 @@
 //! Invariants: the sources are only read, and the manifest is written last, so an interrupted recovery can be repeated.
 
 mod candidates;
+mod history;
 mod plan;
 mod survivors;
 #[cfg(test)]

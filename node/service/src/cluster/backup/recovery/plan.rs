@@ -4,6 +4,7 @@
 //! Must not know: how sources are ordered, or how the result is stored.
 //! Invariants: every slot belongs to exactly one shard, which has exactly one source. All rows of that source were readable.
 
+use super::super::files::segments::block_in_row;
 use super::RecoveryError;
 use super::candidates::{self, Candidate, Fallback, Loss, Source};
 use super::survivors::Survivors;
@@ -30,8 +31,10 @@ pub struct PlannedShard {
     pub source: Source,
     /// What it may lack.
     pub loss: Loss,
-    /// The number of its messages, including deleted ones.
+    /// The number of its messages, including deleted and offloaded ones.
     pub messages: u64,
+    /// The number of its messages in cold history that have no intact copy; see [`Plan::check_history`].
+    pub lost_messages: u64,
     /// The number of its files.
     pub files: u64,
     pub(super) rows: Replay,
@@ -91,7 +94,8 @@ impl Layout {
 /// Reads all rows, and returns the numbers of messages and files.
 fn count(rows: &Replay) -> Result<(u64, u64), TableError> {
     let (mut messages, mut files) = (0, 0);
-    rows.scan(&[], &[u8::MAX], Direction::Forward, &mut |key, _| {
+    rows.scan(&[], &[u8::MAX], Direction::Forward, &mut |key, value| {
+        messages += block_in_row(key, value).map_or(0, |block| u64::from(block.messages));
         messages += u64::from(key.first() == Some(&MessageKey::TAG));
         files += u64::from(key.first() == Some(&AssetKey::TAG));
         ControlFlow::Continue(())
@@ -127,7 +131,16 @@ fn choose(candidates: &[Candidate], warnings: &mut Vec<String>) -> Result<Vec<Op
 impl PlannedShard {
     fn missing(slots: Range<u16>, now: Millis) -> Self {
         let (source, loss) = (Source::Missing, Loss::Everything);
-        Self { slots, source, loss, messages: 0, files: 0, rows: Replay::lost(now), index: LogIndex(0) }
+        Self {
+            slots,
+            source,
+            loss,
+            messages: 0,
+            lost_messages: 0,
+            files: 0,
+            rows: Replay::lost(now),
+            index: LogIndex(0),
+        }
     }
 
     /// A chosen source is no older than the backup, so it is complete until `backed_up` even if it was idle.
@@ -144,7 +157,16 @@ impl PlannedShard {
             Millis(0) => Loss::Everything,
             time => Loss::After(time),
         };
-        Ok(Self { slots, source: candidate.source, loss, messages, files, rows, index: candidate.index })
+        Ok(Self {
+            slots,
+            source: candidate.source,
+            loss,
+            messages,
+            lost_messages: 0,
+            files,
+            rows,
+            index: candidate.index,
+        })
     }
 }
 

@@ -59,8 +59,16 @@ async fn read_back(store: &BackupStore, backup: u128, known: u64) -> Table {
     rows.map(|row| (row.key.to_vec(), row.value.to_vec())).collect()
 }
 
+pub(super) async fn prune(store: &BackupStore, keep: usize, id: BackupId) -> Result<Pruned, BackupStoreError> {
+    super::prune(store, PrunePolicy { keep, ..PrunePolicy::default() }, id).await
+}
+
+pub(super) async fn verify(store: &BackupStore, backup: BackupId) -> Verified {
+    Verification { scope: Scope::Backup(backup), media: None, repairs: false }.run(store).await.unwrap()
+}
+
 async fn faults(store: &BackupStore, backup: u128) -> Vec<String> {
-    verify(store, &store.manifest(BackupId(backup)).await.unwrap(), None, || {}).await.unwrap().faults
+    verify(store, BackupId(backup)).await.faults
 }
 
 /// The files of the chunks of the only shard, the largest first.

@@ -2,20 +2,19 @@
 //!
 //! Owns: its arguments, the order of the steps, and the confirmation.
 //! Must not know: how sources are chosen or read.
-//! Invariants: the data directories are never modified. Before the confirmation, only the replay of a shipped log writes anything.
+//! Invariants: the data directories are never modified. Nothing is written before the confirmation.
 
 mod report;
 
+use super::source::{Note, build};
 use super::{KeyArgs, PLACE_HELP};
 use crate::cli::{CliError, Output, terminal};
 use clap::Args;
-use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis, StoreId};
 use messenger_raft::store::OpenError;
-use messenger_service::cluster::backup::log::{History, replay};
 use messenger_service::cluster::backup::manifest::Manifest;
 use messenger_service::cluster::backup::recovery::{Fallback, Plan, RecoveryError, Source, SurvivingFiles, Survivors};
-use messenger_service::cluster::backup::{BackupStore, BackupStoreError};
+use messenger_service::cluster::backup::{BackupStore, BackupStoreError, Spares, latest_of};
 use messenger_service::files::media::Media;
 use nix::sys::stat::{Mode, umask};
 use std::io::IsTerminal;
@@ -98,22 +97,18 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
     // The backup contains the cluster secret.
     umask(Mode::from_bits_truncate(0o077));
     let survivors = block_in_place(|| Survivors::open(&args.directories))?;
-    let mut files = SurvivingFiles { media: open_media(&args, &survivors).await?, backup: None, segments: None };
+    let mut files = SurvivingFiles { media: open_media(&args, &survivors).await?, ..SurvivingFiles::default() };
     let mut fallback = None;
     if let Some(place) = &args.fallback {
-        let store = args.key.open(place).await?;
-        let mut manifest = choose_backup(&store, args.backup, &survivors).await?;
-        if args.backup.is_none() && manifest.cluster_id == survivors.cluster {
-            manifest = with_shipped_log(&store, manifest, args.dry_run).await?;
-        }
-        files.segments = Some(store.clone());
-        files.backup = manifest.files().and(manifest.slot_table()).map(|table| (store.clone(), table));
+        let (store, manifest) = Box::pin(newest_state(args.key.open(place).await?, args.backup, &survivors)).await?;
+        (files.backups, files.backup_has_files) = (Some(Spares::new(&store)), manifest.files().is_some());
         fallback = Some(Fallback::open(&store, manifest).await?);
     }
     let spinner = terminal::spinner("reading the shards");
     let plan = block_in_place(|| Plan::new(&survivors, fallback.as_ref(), now()));
     spinner.finish_and_clear();
-    let plan = plan?;
+    let mut plan = plan?;
+    plan.check_history(&files).await?;
     report::plan(&args, &survivors, &plan, &files);
     let Some(place) = args.to.as_ref().filter(|_| !args.dry_run) else {
         report::result(&args, &survivors, &plan, None);
@@ -127,7 +122,7 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
         let fenced = media.fence(survivors.cluster, &store_ids(&survivors)).await;
         fenced.map_err(|error| CliError::Failed(format!("{place}: {error}")))?;
     }
-    let copies_files = args.reuse_media.is_none() && (files.media.is_some() || files.backup.is_some());
+    let copies_files = args.reuse_media.is_none() && (files.media.is_some() || files.backup_has_files);
     let bar = terminal::count("shards", plan.shards.len() as u64);
     let written = plan.write(&store, &files, copies_files, now(), || bar.inc(1)).await;
     bar.finish_and_clear();
@@ -174,22 +169,35 @@ async fn choose_backup(
     Err(CliError::WrongData(format!("{what} backup of this cluster ({})", survivors.cluster)))
 }
 
-/// Brings a backup up to date with the log of a continuous backup. The result is stored in the same location.
-async fn with_shipped_log(store: &BackupStore, backup: Manifest, is_dry_run: bool) -> Result<Manifest, CliError> {
-    let history = History::read_all(store).await?.into_iter().find(|history| history.origin() == backup.origin());
-    let Some(latest) = history.map(|history| history.latest()) else { return Ok(backup) };
-    // One shard that has shipped nothing since the backup must not discard the log of the others.
-    let is_newer = latest.time() > backup.made_at.0 || (latest.has_entries() && !backup.replayed);
-    if !is_newer {
-        return Ok(backup);
+/// The named backup, or else the cluster's newest state in a location, which includes the shipped log.
+async fn newest_state(
+    store: BackupStore,
+    named: Option<BackupId>,
+    survivors: &Survivors,
+) -> Result<(BackupStore, Manifest), CliError> {
+    let chosen = choose_backup(&store, named, survivors).await;
+    // A cluster that was restored to a point in time may have no backup yet.
+    if let (Err(CliError::WrongData(_)), None, Some(record)) = (&chosen, named, &survivors.record)
+        && let Some(restored) = record.restored
+        && let Some((plan, _)) = Note::parse(record.restore_note.as_deref()).plan_of(restored)
+    {
+        return build(&store, &plan.load(&store).await?).await;
     }
-    let time = Rfc3339(latest.time());
-    if is_dry_run {
-        eprintln!("note: {store} also has the changes up to {time}, which a dry run does not read");
-        return Ok(backup);
+    let backup = chosen?;
+    if named.is_some() || backup.cluster_id != survivors.cluster || backup.recovered {
+        return Ok((store, backup));
     }
-    eprintln!("replaying the log in {store} to {time}; --backup {} skips this", backup.backup_id);
-    Ok(Box::pin(replay(store, &latest, || {})).await?)
+    let (plan, warnings) = latest_of(&store, backup.origin()).await?;
+    for warning in warnings {
+        eprintln!("warning: {warning}");
+    }
+    let has_log =
+        plan.time() > backup.made_at.0 || plan.last_entries().into_iter().ne(backup.shards.iter().map(|it| it.applied));
+    if !has_log && plan.base().backup_id == backup.backup_id {
+        return Ok((store, backup));
+    }
+    eprintln!("note: {store} has a log; --backup {} skips it", backup.backup_id);
+    build(&store, &plan).await
 }
 
 fn confirm(args: &RecoverArgs, plan: &Plan) -> Result<(), CliError> {

@@ -34,6 +34,11 @@ fn shard_line((id, shard): (usize, &PlannedShard)) -> String {
         Loss::Everything if shard.source == Source::Missing => "all threads and users".into(),
         Loss::Everything => "any changes (the replica has none)".into(),
     };
+    let loss = match (shard.lost_messages, shard.loss) {
+        (0, _) => loss,
+        (lost, Loss::Nothing) => format!("{lost} old messages"),
+        (lost, _) => format!("{lost} old messages, and {loss}"),
+    };
     let slots = format!("{}-{}", shard.slots.start, shard.slots.end - 1);
     format!("{id:<5}  {slots:<11}  {source:<9}  {:>10}  {loss}", shard.messages)
 }
@@ -44,7 +49,7 @@ fn files_line(args: &RecoverArgs, plan: &Plan, files: &SurvivingFiles) -> Option
         (Some(place), _) => format!("kept in {place}, which the old cluster can then no longer use"),
         (None, Some(place)) => format!("copied from {place}"),
         (None, None) if count == 0 => return None,
-        (None, None) if files.backup.is_some() => {
+        (None, None) if files.backup_has_files => {
             "ONLY those in the backup are included. To keep later ones, add --media or --reuse-media".into()
         }
         (None, None) => "NOT included. To keep them, add --media or --reuse-media".into(),
@@ -69,6 +74,15 @@ pub(super) fn plan(args: &RecoverArgs, survivors: &Survivors, plan: &Plan, files
         Source::Backup(backup) => Some(format!("The fallback is backup {backup}.")),
         _ => None,
     }));
+    let lost: u64 = plan.shards.iter().map(|shard| shard.lost_messages).sum();
+    let advice = if files.media.is_none() {
+        "--media, --reuse-media or --fallback"
+    } else {
+        "--fallback with a location that has them"
+    };
+    lines.extend(
+        (lost > 0).then(|| format!("Cold history: {lost} messages have NO source. To keep them, add {advice}.")),
+    );
     lines.extend(files_line(args, plan, files));
     match args.output {
         Output::Text => outln!("{}", lines.join("\n")),
@@ -89,7 +103,8 @@ fn shard_json((id, shard): (usize, &PlannedShard)) -> Value {
     json!({
         "id": id, "first_slot": shard.slots.start, "last_slot": shard.slots.end - 1,
         "source": source, "node": node, "backup_id": backup, "messages": shard.messages, "files": shard.files,
-        "complete": shard.loss == Loss::Nothing, "complete_until": until,
+        "complete": shard.loss == Loss::Nothing && shard.lost_messages == 0, "complete_until": until,
+        "missing_messages": shard.lost_messages,
     })
 }
 

@@ -4,6 +4,7 @@ mod gaps;
 mod isolation;
 mod properties;
 mod rules;
+mod salvage;
 pub(crate) mod shadow;
 
 use super::codec::{self, BlockRows};
@@ -161,7 +162,7 @@ impl ColdShard {
         let bytes = blocks.iter().map(|block| block.content.len() as u64).sum();
         let open = OpenSegment { first: blocks.first()?.span.thread, last: blocks.last()?.span.thread, bytes };
         let ReplyBody::OpenedSegment(opened) = self.once(open).unwrap().body else { panic!("no segment") };
-        let (object, blocks) = codec::encode_segment(opened.segment, blocks);
+        let (object, blocks) = codec::encode_segment(opened.segment, blocks, true);
         self.bucket.insert(opened.segment, object);
         Some(CommitBlocks { segment: opened.segment, blocks, is_last: true })
     }

@@ -220,7 +220,7 @@ proptest! {
     ) {
         let (id, span) = (SegmentId(7), BlockSpan { thread: GROUP, first: Seq(1), last: Seq(2) });
         let blocks: Vec<_> = contents.into_iter().map(|content| BlockContent { span, content: content.into() }).collect();
-        let (object, located) = codec::encode_segment(id, &blocks);
+        let (object, located) = codec::encode_segment(id, &blocks, false);
         prop_assert!(codec::is_intact(id, &object) && !codec::is_intact(SegmentId(8), &object));
         let (at, mut damaged) = (at.index(object.len()), object.to_vec());
         damaged[at] ^= mask;

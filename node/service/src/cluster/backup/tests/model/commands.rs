@@ -7,15 +7,21 @@ use crate::cluster::backup::log::{History, ShardLog};
 use crate::cluster::backup::manifest::{Manifest, format_of, tests::manifest};
 use crate::cluster::backup::recovery::{Plan, SurvivingFiles, tests::survivors};
 use crate::cluster::backup::*;
-use crate::cluster::cold;
+use crate::cluster::scrub::check::{Checked, Checker};
+use crate::cluster::{cold, restore_confirmation};
+use crate::files::media::Pace;
 use crate::files::stored_files;
+use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use messenger_base::{api::time::Rfc3339, operator_api::BackupSplit};
+use messenger_base::{
+    api::time::Rfc3339,
+    operator_api::{BackupSplit, Hidden},
+};
 use messenger_fixtures::plain;
+use messenger_machine::cold::salvage::blocks_in;
 use messenger_proto::asset::AssetId;
-use messenger_proto::error::Refusal;
-use messenger_proto::ids::{BackupId, LogIndex, Millis};
+use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId};
 use messenger_proto::restore::{LoadRows, Whole};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,20 +29,12 @@ use std::time::Duration;
 
 pub(super) type Outcome<T = ()> = Result<T, BackupStoreError>;
 
-fn failed(refusal: Refusal) -> BackupStoreError {
-    BackupStoreError::Unusable(refusal.detail)
-}
-
 /// The items in a stored object.
 pub(super) fn items_of(object: &Bytes) -> Items {
-    items_in(object)
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Target {
-    Backup(BackupId),
-    Time(Millis),
-    Latest,
+    if !object.windows(3).take(6).any(|word| word == b"MSG" || word == b"OLD") {
+        return items_in(object);
+    }
+    blocks_in(object).iter().flat_map(|block| &block.rows).fold(0, |items, row| items | items_in(&row.value))
 }
 
 /// A new cluster, and what its restore reported.
@@ -52,20 +50,22 @@ impl FileSource for Cluster {
     type Error = BackupStoreError;
 
     async fn read(&self, file: AssetId, part: u64) -> Outcome<Option<Bytes>> {
-        self.media.export_part(file, part).await.map_err(failed)
+        self.media.export_part(file, part).await.map_err(Into::into)
+    }
+}
+
+impl FileSink for Cluster {
+    async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Outcome {
+        self.media.import_part(file, part, bytes).await.map_err(Into::into)
     }
 }
 
 impl FileStorage for Cluster {
-    async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Outcome {
-        self.media.import_part(file, part, bytes).await.map_err(failed)
-    }
-
     async fn missing(&self, files: &[BackupFile]) -> Outcome<BTreeMap<AssetId, u64>> {
         let (router, mut missing) = ((self.shards.disks()[0].applied() > 0).then_some(&*self.router), BTreeMap::new());
         for file in files {
             let part = stored_files::missing_part(router, &self.media, file.id, &file.parts, file.size).await;
-            missing.extend(part.map_err(failed)?.map(|part| (file.id, part)));
+            missing.extend(part?.map(|part| (file.id, part)));
         }
         Ok(missing)
     }
@@ -77,10 +77,14 @@ impl Cluster {
     }
 
     pub(super) async fn ship(&self, store: &BackupStore) -> Outcome {
+        self.ship_with(store, Duration::ZERO).await
+    }
+
+    pub(super) async fn ship_with(&self, store: &BackupStore, patience: Duration) -> Outcome {
         let logs: Vec<Log> = (0..self.shards.count()).map(|shard| Log(self.shards.clone(), shard)).collect();
         let logs: Vec<&dyn ShardLog> = logs.iter().map(|log| log as &dyn ShardLog).collect();
-        self.shipper.ship(store, &self.shards.record(), &logs, Duration::ZERO).await?;
-        self.shipper.copy_files(store, self.origin()).await
+        self.shipper.ship(store, &self.shards.record(), &logs, patience).await?;
+        self.shipper.copy_files(store).await
     }
 
     pub(super) async fn back_up(&self, store: &BackupStore, files: bool) -> Outcome<Manifest> {
@@ -105,6 +109,7 @@ impl Cluster {
             cluster_id: record.cluster,
             incarnation: record.incarnation,
             store_format: record.version.0,
+            secret: Hidden(STANDARD.encode(&record.secret)),
             splits,
             ..manifest(backup.0, shards)
         };
@@ -123,56 +128,86 @@ impl Cluster {
         Ok((backups, histories.iter().filter(|it| it.origin() == self.origin()).flat_map(History::windows).collect()))
     }
 
-    pub(super) async fn prune(&self, store: &BackupStore, keep: u8, _is_scheduled: bool) -> Outcome {
-        prune(store, keep.into(), fresh_id(self.now())).await.map(drop)
+    pub(super) async fn prune(&self, store: &BackupStore, keep: u8, is_scheduled: bool) -> Outcome {
+        let mut policy = PrunePolicy { keep: keep.into(), ..PrunePolicy::default() };
+        if is_scheduled {
+            (policy.only, policy.checked) =
+                (Some(self.origin()), store.newest_of(self.origin()).await?.map(|it| it.backup_id));
+        }
+        prune(store, policy, fresh_id(self.now())).await.map(drop)
     }
 
     pub(super) async fn is_intact(store: &BackupStore) -> Outcome<bool> {
-        let Some(newest) = store.backups().await?.pop() else { return Ok(false) };
-        let manifest = store.manifest(newest).await?;
-        let found = verify(store, &manifest, None, || {}).await?;
-        Ok(found.faults.is_empty()
-            && found.damaged_files.is_empty()
-            && found.omitted_files.is_empty()
-            && log::verify(store, &manifest).await?.is_empty())
+        Ok(Verification { scope: Scope::All, media: None, repairs: false }.run(store).await?.is_intact())
     }
 
     pub(super) async fn restore_files(&self, store: &BackupStore) -> Outcome {
         let Some(manifest) = store.newest_of(self.origin()).await? else { return Ok(()) };
-        restore_segments(store, &manifest, self, true).await?;
-        restore_files(store, &manifest, self, |_| {}).await.map(drop)
+        let (mut restorer, mut cursor) = (Restorer::new(store, self, true), cold::SegmentCursor::default());
+        while let Some(found) = cold::next_segment(&self.router, &self.media, &Pace::default(), cursor).await? {
+            restorer.blocks(&by_segment(found.damage.into_iter().flat_map(|(blocks, _)| blocks))).await?;
+            cursor = found.next;
+        }
+        restorer.files_of(&manifest, |_| {}).await?;
+        restorer.shipped_after(&manifest, false).await.map(drop)
     }
 
-    pub(super) async fn confirm_restore(&self) {}
+    /// Returns the results of a pass's steps.
+    pub(super) async fn scrub(&self, store: &BackupStore) -> Outcome<Vec<Checked>> {
+        let (router, media, backups) = (Arc::clone(&self.router), Some(self.media.clone()), Some(store.clone()));
+        let (checker, mut steps, mut next) = (
+            Checker { router, media, backups, origin: self.origin(), bytes_per_second: u64::MAX },
+            Vec::new(),
+            Some(Vec::new()),
+        );
+        while let Some(cursor) = next {
+            let mut step = checker.step(&cursor).await?;
+            next = step.next.take();
+            steps.push(step);
+        }
+        Ok(steps)
+    }
+
+    pub(super) async fn confirm_restore(&self) {
+        self.shards.record.send_modify(|record| Arc::make_mut(record).restore_unconfirmed = false);
+        for shard in 0..self.router.shard_count() {
+            restore_confirmation::resume(&self.router, ShardId(shard), deadline()).await.unwrap();
+        }
+    }
 
     /// Returns the backup, and the number of messages that the plan reported as lost.
     pub(super) async fn recover(&self, store: &BackupStore, with_media: bool) -> Outcome<(Manifest, u64)> {
         let (record, disks) = self.disks();
         let survivors = survivors(record, disks.into_iter().map(|shard| (shard.applied(), shard.rows)).collect());
-        let plan = Plan::new(&survivors, None, self.now()).unwrap();
+        let mut plan = Plan::new(&survivors, None, self.now()).unwrap();
         let files = SurvivingFiles { media: with_media.then(|| open_media(&self.bucket)), ..SurvivingFiles::default() };
+        plan.check_history(&files).await.map_err(|error| BackupStoreError::Unusable(error.to_string()))?;
         let written = plan.write(store, &files, with_media, self.now(), || {}).await;
-        Ok((written.map_err(|error| BackupStoreError::Unusable(error.to_string()))?, 0))
+        Ok((
+            written.map_err(|error| BackupStoreError::Unusable(error.to_string()))?,
+            plan.shards.iter().map(|shard| shard.lost_messages).sum(),
+        ))
     }
 
     /// Restores this cluster into a new one whose file storage is `bucket`.
     pub(super) async fn restore(&self, store: &BackupStore, target: Target, bucket: &Bucket) -> Outcome<Restored> {
-        let history = History::read_all(store).await?.into_iter().find(|it| it.origin() == self.origin());
-        let plan = history.and_then(|it| if let Target::Time(time) = target { it.at(time) } else { Some(it.latest()) });
-        let (manifest, has_warned) = match (target, plan) {
-            (Target::Backup(backup), _) => (store.manifest(backup).await?, false),
-            (_, Some(plan)) => (log::replay(store, &plan, || {}).await?, plan.has_gap()),
-            _ => return Err(BackupStoreError::Unusable("no backup found".into())),
+        let own = store.newest(|it| it.cluster_id == self.origin().cluster).await?.map(|it| it.backup_id);
+        let (selected, warnings) = select(store, target, own).await?;
+        let (ref store, manifest) = match selected {
+            Selected::Backup(manifest) => (store.clone(), manifest),
+            Selected::Log(plan) => log::replay(store, &plan.save().load(store).await?, || {}).await?,
         };
         let mut disks = empty_disks(manifest.shards.len());
         disks.0.splits = BackupSplit::restored(manifest.shards.len() as u32, &manifest.splits);
+        (disks.0.restored, disks.0.restore_unconfirmed) = (Some(manifest.backup_id), true);
         let cluster = Self::start(&self.shards.process, disks, bucket, 1);
         cluster.media.mark().await;
-        // The command counts segments, not messages.
-        let lost_messages =
-            128 * restore_segments(store, &manifest, &cluster, false).await?.unwrap_or_default().damaged.len() as u64;
-        let lost_files = restore_files(store, &manifest, &cluster, |_| {}).await?.damaged.len() as u64
-            + manifest.files().map_or(0, |it| it.missing);
+        let [mut segments, mut files] = [(); 2].map(|()| Restorer::new(store, &cluster, false));
+        segments.segments_of(&manifest).await?;
+        if manifest.files().is_some() {
+            files.files_of(&manifest, |_| {}).await?;
+        }
+        let (lost_messages, lost_files) = (segments.restored.lost_messages, files.restored.damaged.len() as u64);
         for entry in &manifest.shards {
             let parts: Vec<Part> = parts(store, entry, 0).await?.try_collect().await?;
             let rows = parts.into_iter().map(|part| part.rows).collect::<Vec<_>>().concat().into();
@@ -185,9 +220,9 @@ impl Cluster {
                 whole,
                 settled: false,
             };
-            cluster.shards.apply(entry.shard as usize, plain(load.into())).map_err(failed)?;
+            cluster.shards.apply(entry.shard as usize, plain(load.into()))?;
         }
-        cold::resume_after_restore(&cluster.router, &cluster.media, deadline()).await.map_err(failed)?;
-        Ok(Restored { cluster, manifest, has_warned, lost_messages, lost_files })
+        cold::resume_after_restore(&cluster.router, &cluster.media, deadline()).await?;
+        Ok(Restored { cluster, manifest, has_warned: !warnings.is_empty(), lost_messages, lost_files })
     }
 }

@@ -5,6 +5,7 @@
 //! `MODEL_SEQUENCES` sets the number of sequences, and `MODEL_SEED` the first seed.
 
 mod bucket;
+mod cases;
 mod cluster;
 mod commands;
 mod oracle;
@@ -59,7 +60,7 @@ fn shrink(mut steps: Vec<Step>, mut violation: Violation) -> (Vec<Step>, Violati
 #[test]
 fn generated_sequences_keep_the_promises_about_stored_data() {
     let setting = |name: &str, default: u64| std::env::var(name).map_or(default, |text| text.parse().expect(name));
-    let (first, count) = (setting("MODEL_SEED", 0), setting("MODEL_SEQUENCES", 40));
+    let (first, count) = (setting("MODEL_SEED", 0), setting("MODEL_SEQUENCES", 80));
     let (seeds, failures) = (Mutex::new(first..first + count), Mutex::new(BTreeMap::<_, u64>::new()));
     let work = || {
         for seed in std::iter::from_fn(|| seeds.lock().unwrap().next()) {

@@ -2,10 +2,10 @@
 
 use super::bucket::{Bucket, Items};
 use super::cluster::Cluster;
-use super::commands::{Restored, Target};
+use super::commands::Restored;
 use super::steps::Step;
 use super::world::{HOUR, Message, World};
-use crate::cluster::backup::begun_at;
+use crate::cluster::backup::{Target, begun_at};
 use crate::cluster::cold;
 use crate::files::stored_files;
 use messenger_proto::ids::Millis;
@@ -92,9 +92,10 @@ impl World {
     }
 
     async fn trial(&self, target: Target) -> Result<Restored, String> {
-        Box::pin(self.live.restore(&self.store, target, &Bucket::new(&self.process)))
-            .await
-            .map_err(|error| error.to_string())
+        self.backups.state().is_read_only = true;
+        let restored = Box::pin(self.live.restore(&self.store, target, &Bucket::new(&self.process))).await;
+        self.backups.state().is_read_only = false;
+        restored.map_err(|error| error.to_string())
     }
 
     /// Returns whether the backup succeeded.
@@ -173,6 +174,18 @@ impl World {
             )?;
         }
         Ok(lacking)
+    }
+
+    /// A pass must report exactly the damage that remains, and repair each file that a backup has.
+    pub(super) async fn scrub(&self) -> Verdict {
+        let Ok(steps) = Box::pin(self.live.scrub(&self.store)).await else { return Ok(()) };
+        let contents = self.live.contents();
+        let (files, segments) =
+            steps.iter().fold((0, 0), |sum, it| (sum.0 + it.damaged_files, sum.1 + it.damaged_segments));
+        let is_exact = files == contents.lost_files && (segments > 0) == (contents.lost_messages > 0);
+        ensure(is_exact || self.process.is_killed(), "the scrubber misreported damage", (&steps, &contents))?;
+        let backed_up = self.backups.items(|_, it| it.harm.is_none() && !it.is_unlisted);
+        ensure_none(self.wanted() & self.files & backed_up & !contents.readable, "the scrubber ignored an intact copy")
     }
 
     pub(super) async fn recover(&mut self, with_media: bool) -> Verdict {

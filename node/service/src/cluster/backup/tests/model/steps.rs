@@ -40,6 +40,7 @@ pub(super) enum Step {
     /// Verifies the location, and restores some listed times for a trial.
     Verify(u8),
     RestoreFiles,
+    Scrub,
     Recover {
         media: bool,
     },
@@ -113,6 +114,7 @@ fn step(kind: usize, random: &mut StdRng) -> Step {
         22 => Step::Neighbor,
         23 => Step::Prune(2 - u8::from(is_usual)),
         24 => Step::Verify(number),
+        25 if is_usual => Step::Scrub,
         25 => Step::RestoreFiles,
         26 => Step::Recover { media: is_usual },
         27 => Step::Restore(number),

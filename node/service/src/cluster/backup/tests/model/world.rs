@@ -5,6 +5,7 @@ use super::cluster::{Cluster, Disks, THREADS, ann, deadline, empty_disks};
 use super::oracle::Verdict;
 use super::steps::{Step, Store};
 use crate::cluster::backup::BackupStore;
+use crate::cluster::backup::log::CopyBeforeDeletion;
 use crate::cluster::cold;
 use messenger_proto::command::{DeleteMessage, React};
 use messenger_proto::emoji::Emoji;
@@ -12,6 +13,7 @@ use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::retention::{SetLegalHold, SetThreadMaxAge};
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_policy::MaxAge;
+use messenger_raft::clock::HybridClock;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -110,6 +112,7 @@ impl World {
                 | Step::Prune(_)
                 | Step::Claim
                 | Step::RestoreFiles
+                | Step::Scrub
         );
         if let Some(writes) = self.kill.take_if(|_| is_killable) {
             self.process.writes_left.store(writes.into(), Relaxed);
@@ -124,6 +127,14 @@ impl World {
 
     pub(super) fn restart(&mut self, disks: Disks) {
         self.live = Cluster::start(&self.process, disks, &self.live.bucket, self.node);
+        if self.is_continuous {
+            let (store, clock) = (self.store.clone(), HybridClock::with_source(self.process.clone()));
+            self.live.media.guard_deletions(CopyBeforeDeletion::new(
+                Box::new(move || Box::pin(std::future::ready(Ok(store.clone())))),
+                clock,
+                true,
+            ));
+        }
     }
 
     /// Returns whether the step is a fault.
@@ -271,6 +282,7 @@ impl World {
             Step::RestoreFiles => drop(self.live.restore_files(&self.store).await),
             Step::Recover { media } => return self.recover(media).await,
             Step::Restore(choice) => return self.replace_cluster(choice).await,
+            Step::Scrub => return self.scrub().await,
             Step::Confirm => self.confirm().await,
             Step::Settle => return self.check_erasure().await,
             _ => {}

@@ -1,0 +1,187 @@
+//! The comparison of a cluster's stored log with the times that it lists.
+//!
+//! Owns: which entries are missing, and which files and blocks the others need.
+//! Must not know: how a file or a block is verified.
+//! Invariants: the progress is read before the segments, so a shipment in progress is never reported as damage.
+
+use super::super::files::BackupFile;
+use super::super::files::segments::{NeededBlocks, by_segment};
+use super::super::manifest::Manifest;
+use super::super::store::{BackupStore, BackupStoreError};
+use super::history::History;
+use super::plan::Plan;
+use super::progress::Progress;
+use super::records::{REBUILT, RecordName};
+use super::scan::{Position, Scan};
+use super::segments::Downloads;
+use messenger_proto::asset::{AssetId, WholeAsset};
+use messenger_proto::cold::StoredBlock;
+use messenger_proto::command::Op;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Uploads that backups have as incomplete, and that the log may continue.
+pub(in super::super) type Uploads = BTreeMap<AssetId, BackupFile>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in super::super) enum CopyState {
+    Shipped,
+    Pending,
+    /// The backup includes files, but the node was not configured to ship them.
+    NotShipped,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in super::super) struct Group {
+    pub(in super::super) state: CopyState,
+    /// Whether the entries follow the newest backup.
+    pub(in super::super) is_latest: bool,
+}
+
+#[derive(Default)]
+pub(in super::super) struct Needs {
+    pub(in super::super) files: Vec<BackupFile>,
+    pub(in super::super) blocks: Vec<StoredBlock>,
+}
+
+#[derive(Default)]
+pub(in super::super) struct Audit {
+    pub(in super::super) faults: Vec<String>,
+    /// Whether entries after the newest backup are missing.
+    pub(in super::super) is_latest_damaged: bool,
+    pub(in super::super) repaired: u64,
+    pub(in super::super) needs: BTreeMap<Group, Needs>,
+}
+
+/// Reads the log that follows the backups of `recorded`. With `repairs`, it rebuilds damaged progress objects.
+pub(in super::super) async fn audit(
+    store: &BackupStore,
+    recorded: &History,
+    uploads: &Uploads,
+    repairs: bool,
+) -> Result<Audit, BackupStoreError> {
+    let (origin, mut audit) = (recorded.origin(), Audit::default());
+    let scan = Scan::read(Downloads::since(store, origin, recorded.backups[0].made_at.0).await?).await?;
+    let mut history = recorded.clone();
+    history.merge(&scan.timelines);
+    let (plans, nothing) = (history.plans(), Progress::default());
+    for plan in &plans {
+        let (found, before) = (scan.timelines.get(&plan.route.timeline).unwrap_or(&nothing), audit.faults.len());
+        for (shard, span) in (0..).zip(&plan.shards) {
+            let missing = found.first_missing(shard, span.after, span.last);
+            audit.faults.extend(missing.map(|(after, last)| {
+                format!("shard {shard}: log entries {} to {last} are damaged or missing", after + 1)
+            }));
+        }
+        audit.is_latest_damaged = audit.faults.len() > before;
+    }
+    let mut damaged = scan.damaged;
+    for name in &recorded.damaged {
+        if repairs {
+            let rebuilt = Progress { pending_parts: Vec::new(), ..history.timelines[&name.timeline].clone() };
+            RecordName { node: REBUILT, hour: 0, ..*name }.write(store, origin, &rebuilt).await?;
+            if name.node != REBUILT {
+                store.delete(&name.place(origin)).await?;
+            }
+            audit.repaired += 1;
+        } else {
+            damaged.push(name.place(origin));
+        }
+    }
+    audit.faults.extend(damaged.iter().map(|place| format!("{place} in {store} is damaged")));
+    audit.needs = needs(scan.references, recorded, &plans, uploads.clone());
+    Ok(audit)
+}
+
+fn needs(
+    references: BTreeMap<Position, (Vec<Op>, Option<bool>)>,
+    recorded: &History,
+    plans: &[Plan],
+    uploads: Uploads,
+) -> BTreeMap<Group, Needs> {
+    let pending: BTreeSet<u128> =
+        recorded.timelines.values().flat_map(|it| &it.pending_parts).map(|(file, _)| *file).collect();
+    let (mut needs, mut files) = (BTreeMap::<Group, Needs>::new(), Files { uploads, complete: BTreeSet::new() });
+    for (position, (ops, copies_files)) in references {
+        let progress = recorded.timelines.get(&position.timeline);
+        let is_recorded =
+            progress.is_some_and(|it| it.first_missing(position.shard, position.index - 1, position.index).is_none());
+        let copies_files = copies_files.unwrap_or(progress.is_some_and(|it| it.files));
+        let mut users = plans.iter().filter(|plan| plan.applies(position));
+        if users.clone().next().is_none() {
+            continue;
+        }
+        let (wants_files, is_latest) =
+            (users.any(|plan| plan.route.files), plans.last().is_some_and(|plan| plan.applies(position)));
+        let state_of =
+            |id: u128| if is_recorded && !pending.contains(&id) { CopyState::Shipped } else { CopyState::Pending };
+        for op in ops {
+            if let Op::CommitBlocks(op) = &op {
+                // The command has no count, and a block has at least one message.
+                let blocks = op.blocks.iter().map(|&block| StoredBlock { block, messages: 1 });
+                needs.entry(Group { state: state_of(op.segment.0), is_latest }).or_default().blocks.extend(blocks);
+            }
+            for file in files.completed_by(&op).into_iter().filter(|_| wants_files) {
+                let state = if copies_files { state_of(file.id.0) } else { CopyState::NotShipped };
+                needs.entry(Group { state, is_latest }).or_default().files.push(file);
+            }
+        }
+    }
+    needs
+}
+
+/// Follows uploads through the log. The log also has the repeated and outdated commands that their shards rejected.
+struct Files {
+    uploads: Uploads,
+    complete: BTreeSet<AssetId>,
+}
+
+impl Files {
+    /// The files that get their final content. A picture's original is replaced within moments, and is not needed.
+    fn completed_by(&mut self, op: &Op) -> Vec<BackupFile> {
+        let file = |id, parts: &[u64], size, whole: &WholeAsset| BackupFile {
+            id,
+            parts: parts.to_vec(),
+            size,
+            sha256: Some(whole.sha256.clone()),
+        };
+        match op {
+            Op::ExtendAsset(op) if !self.complete.contains(&op.asset) => {
+                let upload = self.uploads.entry(op.asset).or_insert(BackupFile {
+                    id: op.asset,
+                    parts: Vec::new(),
+                    size: 0,
+                    sha256: None,
+                });
+                if upload.size != op.from {
+                    return Vec::new();
+                }
+                upload.parts.truncate(op.keep as usize);
+                upload.parts.extend(&op.parts);
+                upload.size = op.to;
+                let whole = op.whole.as_ref().filter(|whole| !whole.process && self.complete.insert(op.asset));
+                Vec::from_iter(whole.map(|whole| file(op.asset, &upload.parts, op.to, whole)))
+            }
+            Op::ProcessedAsset(op) if self.complete.insert(op.asset) => {
+                let thumbnail =
+                    op.thumbnail.as_ref().map(|made| file(made.asset, &[made.part], made.size, &made.whole));
+                thumbnail.into_iter().chain([file(op.asset, &op.parts, op.size, &op.whole)]).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The files and blocks that were shipped after a backup.
+pub(in super::super) async fn shipped_after(
+    store: &BackupStore,
+    base: &Manifest,
+) -> Result<(Vec<BackupFile>, NeededBlocks), BackupStoreError> {
+    let mut all = Needs::default();
+    for history in History::of_backups(store, std::slice::from_ref(base)).await? {
+        for (group, needs) in audit(store, &history, &Uploads::new(), false).await?.needs {
+            all.files.extend(needs.files.into_iter().filter(|_| group.state != CopyState::NotShipped));
+            all.blocks.extend(needs.blocks);
+        }
+    }
+    Ok((all.files, by_segment(all.blocks)))
+}

@@ -1,0 +1,133 @@
+//! The check and repair of a location's copies of files and segments.
+//!
+//! Owns: what the state of one copy means.
+//! Must not know: which copies are needed.
+
+use super::super::files::segments::{self, NeededBlocks};
+use super::super::files::{self, BackupFile, Condition, Folders, LocalFiles, Spares};
+use super::super::store::BackupStoreError;
+use super::CONCURRENCY;
+use futures_util::future::try_join_all;
+use messenger_machine::cold::salvage::Salvage;
+use messenger_proto::asset::AssetId;
+use messenger_proto::cold::{SegmentId, StoredBlock};
+
+/// What the location must have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Duty {
+    /// A copy in the given folder.
+    Own,
+    /// A copy anywhere.
+    Any,
+    /// Nothing yet, because a node is still copying it.
+    Pending,
+    /// Nothing, but a restore lacks the file without a copy.
+    Optional,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Finding {
+    Intact,
+    Repaired,
+    Pending,
+    Omitted(AssetId),
+    Damaged(String),
+}
+
+pub(super) struct Checker<'a> {
+    pub(super) spares: Spares,
+    pub(super) media: Option<&'a LocalFiles>,
+    pub(super) repairs: bool,
+}
+
+impl Checker<'_> {
+    pub(super) async fn files(
+        &self,
+        folder: &str,
+        files: &[(BackupFile, Duty)],
+    ) -> Result<Vec<Finding>, BackupStoreError> {
+        let mut findings = Vec::new();
+        for batch in files.chunks(CONCURRENCY) {
+            let checks: Vec<_> = batch.iter().map(|(file, duty)| self.file(folder, file, *duty)).collect();
+            findings.extend(try_join_all(checks).await?);
+        }
+        Ok(findings)
+    }
+
+    async fn file(&self, folder: &str, file: &BackupFile, duty: Duty) -> Result<Finding, BackupStoreError> {
+        let own = Folders(&self.spares.store, vec![folder.to_owned()]);
+        let condition = file.condition(&own).await?;
+        if condition == Condition::Intact
+            || (condition == Condition::Absent && duty != Duty::Own && self.spares.has_file(file).await?)
+        {
+            return Ok(Finding::Intact);
+        }
+        if duty == Duty::Optional {
+            return Ok(Finding::Omitted(file.id));
+        }
+        let is_copied = match self.media.filter(|_| self.repairs) {
+            Some(media) => file.replace::<_, _, BackupStoreError>(media, &own).await?,
+            None => false,
+        };
+        let is_repaired = is_copied || (self.repairs && self.spares.repair_file(file, &own).await?);
+        let is_pending = duty == Duty::Pending && condition == Condition::Absent;
+        Ok(Finding::of(is_repaired, is_pending, files::damage(own.0, folder, file.id)))
+    }
+
+    /// Checks the copies in a folder of the log, or else those of backups.
+    pub(super) async fn segments(
+        &self,
+        log: Option<&str>,
+        needed: &NeededBlocks,
+        duty: Duty,
+    ) -> Result<Vec<Finding>, BackupStoreError> {
+        let mut findings = Vec::new();
+        for batch in needed.chunks(CONCURRENCY) {
+            let checks: Vec<_> =
+                batch.iter().map(|(segment, blocks)| self.segment(log, *segment, blocks, duty)).collect();
+            findings.extend(try_join_all(checks).await?);
+        }
+        Ok(findings)
+    }
+
+    async fn segment(
+        &self,
+        log: Option<&str>,
+        segment: SegmentId,
+        blocks: &[StoredBlock],
+        duty: Duty,
+    ) -> Result<Finding, BackupStoreError> {
+        let (store, (file, part)) = (&self.spares.store, segment.as_part());
+        let place = log.map_or_else(|| segments::place(segment), |folder| files::place_in(folder, file, part));
+        let mut existing = store.find(&place).await?;
+        let is_pending = duty == Duty::Pending && existing.is_none();
+        if existing.is_none() && duty != Duty::Own {
+            existing = store.find(&segments::place(segment)).await?;
+        }
+        let mut salvage = Salvage::new(segment, blocks, existing);
+        if salvage.is_sound() {
+            return Ok(Finding::Intact);
+        }
+        let mut is_repaired = false;
+        if self.repairs {
+            if let Some(media) = self.media {
+                segments::search(media, &mut salvage).await?;
+            }
+            self.spares.search(&mut salvage).await?;
+            is_repaired = segments::store_repaired(store, &place, &salvage).await?.is_some() && salvage.is_complete();
+        }
+        Ok(Finding::of(is_repaired, is_pending, segments::damage(store, &place)))
+    }
+}
+
+impl Finding {
+    /// The finding for a copy that was not intact.
+    fn of(is_repaired: bool, is_pending: bool, damage: String) -> Self {
+        match (is_repaired, is_pending) {
+            (true, true) => Self::Intact,
+            (true, false) => Self::Repaired,
+            (false, true) => Self::Pending,
+            (false, false) => Self::Damaged(damage),
+        }
+    }
+}
