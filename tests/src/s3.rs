@@ -123,7 +123,7 @@ impl Contents {
         let Some(key) = key else { return missing };
         match (request.method.as_str(), key.as_str()) {
             ("GET", "") => ("200 OK", self.list(&request.query).into_bytes()),
-            ("GET", key) => self.objects.get(key).map_or(missing, |(content, _)| ("200 OK", content.clone())),
+            ("GET" | "HEAD", key) => self.objects.get(key).map_or(missing, |(content, _)| ("200 OK", content.clone())),
             ("PUT", key) => {
                 self.now += 1;
                 self.objects.insert(key.to_owned(), (request.body, self.now));
@@ -153,7 +153,9 @@ impl Contents {
         let (prefix, delimiter, after) = (of("prefix"), of("delimiter"), of("continuation-token"));
         self.later_pages += usize::from(!after.is_empty());
         let mut found: BTreeMap<String, Option<(usize, u32)>> = BTreeMap::new();
-        for (key, (content, at)) in self.objects.iter().filter(|(key, _)| key.starts_with(prefix)) {
+        for (key, (content, at)) in
+            self.objects.iter().filter(|(key, _)| key.starts_with(prefix) && key.as_str() > of("start-after"))
+        {
             let rest = &key[prefix.len()..];
             match rest.find(delimiter).filter(|_| !delimiter.is_empty()) {
                 Some(end) => found.insert(format!("{prefix}{}", &rest[..=end]), None),
@@ -202,12 +204,14 @@ impl S3 {
 
     async fn serve(self, mut stream: BufReader<TcpStream>) {
         while let Some(request) = read(&mut stream).await {
+            let is_head = request.method == "HEAD";
             let (status, body) = self.contents().answer(request);
             let head = format!(
                 "HTTP/1.1 {status}\r\nContent-Length: {}\r\nETag: \"1\"\r\nLast-Modified: Thu, 01 Jan 2026 00:00:00 GMT\r\n\r\n",
                 body.len()
             );
-            if stream.write_all(head.as_bytes()).await.is_err() || stream.write_all(&body).await.is_err() {
+            if stream.write_all(head.as_bytes()).await.is_err() || (!is_head && stream.write_all(&body).await.is_err())
+            {
                 return;
             }
         }

@@ -179,8 +179,12 @@ async fn backups_lie_in_a_store_like_s3_are_checked_and_let_go() {
     assert!(store.contents().later_pages > 0, "lists were longer than a page");
     assert!(store.contents().objects.keys().all(|key| key.starts_with("some/where/")));
 
+    let before = store.contents().objects.clone();
+    let planned = succeeded(&run(&["prune", &place, "--keep", "1", "--dry-run"]));
+    assert_eq!(store.contents().objects, before, "a dry run changes nothing");
     let pruned = succeeded(&run(&["prune", &place, "--keep", "1"]));
     assert_eq!(pruned["backups"], serde_json::json!(made[..3]));
+    assert_eq!((&planned["backups"], &planned["bytes"]), (&pruned["backups"], &pruned["bytes"]));
     assert_eq!(succeeded(&run(&["verify", &place]))["faults"], serde_json::json!([]));
 
     // A chunk that says something else by now.
@@ -194,6 +198,7 @@ async fn backups_lie_in_a_store_like_s3_are_checked_and_let_go() {
     let output = run(&["verify", &place]);
     assert_eq!(output.status.code(), Some(6), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stdout).contains(&damaged), "{output:?}");
+    assert_backup_replaces_damaged_chunks(&cluster, &store, &place);
     assert_eq!(store.contents().refused, 0);
 
     // Without credentials that are known there is nothing to be had, and nothing is told of them.
@@ -202,6 +207,19 @@ async fn backups_lie_in_a_store_like_s3_are_checked_and_let_go() {
     let output = cluster.backup(&["list", &place], &others);
     assert!(!output.status.success() && !String::from_utf8_lossy(&output.stderr).contains(SECRET), "{output:?}");
     assert!(store.contents().refused > 0);
+}
+
+/// Flips a bit in every chunk, because the next backup may not need a particular one.
+fn assert_backup_replaces_damaged_chunks(cluster: &Cluster, store: &S3, place: &str) {
+    let mut damaged = Vec::new();
+    for (key, (content, _)) in store.contents().objects.iter_mut().filter(|(key, _)| key.contains("/chunks/")) {
+        content[0] ^= 1;
+        damaged.push((key.clone(), content.clone()));
+    }
+    let run = |arguments: &[&str]| succeeded(&cluster.backup(arguments, &store.environment()));
+    let backup = text_of_id(&run(&["create", place]));
+    assert_eq!(run(&["verify", place, "--backup", &backup])["intact"], true);
+    assert!(damaged.iter().any(|(key, content)| store.contents().objects[key].0 != *content));
 }
 
 fn text_of_id(backup: &Value) -> String {

@@ -9,6 +9,7 @@ use messenger_tests::s3::{BUCKET, S3};
 use messenger_tests::servers::{PUSH, Server};
 use messenger_tests::wait;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -234,8 +235,10 @@ fn orphans(cluster: &Cluster, flags: &[&str]) -> (Vec<String>, Option<i32>) {
 
 fn wait_for_claims(media: &Path, clusters: usize) {
     wait::until("each cluster has recorded that it uses the store", wait::PATIENCE, || {
-        let claims = fs::read_dir(media.join("clusters")).ok()?.flatten();
-        (claims.filter(|claim| !claim.file_name().to_string_lossy().contains('#')).count() == clusters).then_some(())
+        let days = fs::read_dir(media.join("clusters")).ok()?.flatten();
+        let claims = days.filter_map(|day| fs::read_dir(day.path()).ok()).flatten().flatten();
+        let names: BTreeSet<_> = claims.map(|claim| claim.file_name()).collect();
+        (names.iter().filter(|name| !name.to_string_lossy().contains('#')).count() == clusters).then_some(())
     });
 }
 

@@ -11,6 +11,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 const SINGLE: Size = Size { nodes: 1, shards: 1 };
+const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
 pub(super) fn cold(cluster: &Cluster, arguments: &[&str]) -> String {
     stdout(&run(cluster, &[&["cluster", "cold-history"], arguments].concat()))
@@ -31,12 +32,32 @@ pub(super) fn offload(cluster: &Cluster, messages: u64) {
     });
 }
 
+/// The offset of the compressed block that contains a text, or else of the text itself.
+fn offset_of(segment: &[u8], content: &str) -> Option<usize> {
+    let decompress = |at: usize| {
+        let length = u32::from_be_bytes(*segment[..at].last_chunk::<4>()?) as usize;
+        zstd::decode_all(segment[at..].get(..length)?).ok()
+    };
+    (0..segment.len())
+        .filter(|at| segment[*at..].starts_with(&ZSTD_MAGIC))
+        .find(|at| decompress(*at).is_some_and(|rows| String::from_utf8_lossy(&rows).contains(content)))
+        .or_else(|| (0..=segment.len()).find(|at| segment[*at..].starts_with(content.as_bytes())))
+}
+
+/// Flips one bit in the block that contains a text.
+fn damage_block(segment: &Path, content: &str) {
+    let mut bytes = fs::read(segment).expect("the segment exists");
+    let at = offset_of(&bytes, content).expect("the segment has the message");
+    bytes[at] ^= 1;
+    fs::write(segment, bytes).expect("the segment is writable");
+}
+
 /// The segments under a directory that contain a text. Files and folders can disappear during the search.
 fn segments_with(directory: &Path, content: &str) -> Vec<PathBuf> {
     let (mut paths, mut found) = (vec![directory.join("history")], Vec::new());
     while let Some(path) = paths.pop() {
         paths.extend(fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
-        if fs::read(&path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(content)) {
+        if fs::read(&path).is_ok_and(|bytes| offset_of(&bytes, content).is_some()) {
             found.push(path);
         }
     }
@@ -150,8 +171,9 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
     assert_eq!(Cluster::restored_at(SINGLE, place, "latest").device(1, "ann", "phone").history(&thread).await, history);
 
     // The next backup must copy the segment itself, although it includes no files.
-    fs::remove_dir_all(backups.path().join("history")).expect("the replay has copied the segment");
+    assert!(segments_with(backups.path(), "").is_empty());
     let _backup = cluster.back_up(place);
+    assert_eq!(segments_with(backups.path(), "apple0").len(), 1);
     stdout(&cluster.backup(&["prune", place, "--keep", "1"], &Vec::new()));
     stdout(&cluster.backup(&["verify", place], &Vec::new()));
 
@@ -165,9 +187,7 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
     assert!(cold(&cluster, &["status"]).contains("older than 90d"));
     let segment = segments_with(&media, "apple0").remove(0);
 
-    let mut bytes = fs::read(&segment).expect("the segment exists");
-    bytes[60] ^= 1;
-    fs::write(&segment, bytes).expect("the segment is writable");
+    damage_block(&segment, "apple0");
     // The indexer may have cached the block.
     cluster.kill(1);
     cluster.restart(1);
@@ -242,10 +262,7 @@ async fn discarding_deletes_only_lost_messages_and_lets_the_recall_finish() {
     assert!(cold(&cluster, &["discard", id, "--yes"]).contains("nothing was discarded"));
     fails(&cluster, &["discard", "apple", "--yes"], "segment id");
 
-    let mut bytes = fs::read(&segment).expect("the segment exists");
-    let at = bytes.windows(6).position(|window| window == b"apple0").expect("the segment has the message");
-    bytes[at] ^= 1;
-    fs::write(&segment, bytes).expect("the segment is writable");
+    damage_block(&segment, "apple0");
     let (marker, aside) = (media.join("history-clusters"), cluster.data().join("marker"));
     fs::rename(&marker, &aside).expect("the marker exists");
     fails(&cluster, &["discard", id, "--yes"], "is not the store of");
@@ -260,4 +277,26 @@ async fn discarding_deletes_only_lost_messages_and_lets_the_recall_finish() {
     assert_eq!((ids(&after), &after[2]), (ids(&before), &before[2]));
     assert!(after[..2].iter().all(|message| message["deleted"] == true), "{after:?}");
     assert_eq!(ann.history(&intact).await, history);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_fails_until_a_rewritten_segment_is_repaired_from_its_predecessor() {
+    let cluster = Cluster::start(SINGLE);
+    let (ann, media) = (cluster.device(1, "ann", "phone"), cluster.data().join("media"));
+    let [earlier, later] = ["earlier", "later"].map(|name| cluster.directory().join(name).display().to_string());
+    let ((_, changed), (thread, history)) = (conversation(&ann, "apple").await, conversation(&ann, "pear").await);
+    offload(&cluster, 4);
+    let original = segments_with(&media, "pear0").remove(0);
+    let _backup = cluster.back_up(&earlier);
+    let _deleted = ann.delete(&path_of(&changed[0])).await.expect(204);
+    wait::until("the segment is replaced", wait::PATIENCE, || (!original.exists()).then_some(()));
+    damage_block(&segments_with(&media, "pear0")[0], "pear0");
+
+    let incomplete = cluster.backup(&["create", &later], &Vec::new());
+    let warning = String::from_utf8_lossy(&incomplete.stderr);
+    assert!(incomplete.status.code() == Some(6) && warning.contains("lacks 2 old messages"), "{incomplete:?}");
+
+    stdout(&run(&cluster, &["files", "restore", &earlier]));
+    assert_eq!(cluster.back_up(&later)["missing_messages"], 0);
+    assert_eq!(ann.history(&thread).await, history);
 }

@@ -1,14 +1,15 @@
 //! Tests of continuous backups: files, outages of the backup location, erasure, moves and gaps.
 
 use super::backup::metric;
-use super::backup_files::{download, run, upload};
+use super::backup_files::{download, run, stdout, upload};
 use jiff::Timestamp;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{ids, text};
 use messenger_tests::files::below;
 use messenger_tests::wait;
+use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const SINGLE: Size = Size { nodes: 1, shards: 1 };
 
@@ -139,4 +140,39 @@ async fn an_outage_loses_nothing_and_a_gap_is_closed_by_a_new_backup() {
     let rejected = run(&cluster, &["restore", place, "--at", &during_outage]);
     let error = String::from_utf8_lossy(&rejected.stderr);
     assert!(rejected.status.code() == Some(2) && error.contains("the restorable times are"), "{rejected:?}");
+}
+
+fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    below(directory).into_iter().map(|path| (path.clone(), fs::read(path).expect("the file is readable"))).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_repeated_restore_keeps_its_relative_time_and_only_reads_the_location() {
+    let [backups, unmounted] = [(); 2].map(|()| tempfile::tempdir().expect("a temporary directory"));
+    let (place, cluster) = (backups.path().to_str().expect("a UTF-8 path"), Cluster::start(SINGLE));
+    cluster.back_up_continuously(place, "");
+    let target = Cluster::restored(SINGLE, place);
+    target.reset_for_restore();
+    let restore = |from: &Path| run(&target, &["restore", &from.to_string_lossy(), "--at", "1 second ago"]);
+    let wait_until_older = || {
+        let sent = Timestamp::now();
+        wait::until("the log is a second past the message", wait::PATIENCE, || {
+            cluster.restorable(place).pop().filter(|(_, to)| to.duration_since(sent).as_millis() > 1_100)
+        });
+    };
+    let ann = cluster.device(1, "ann", "phone");
+    let thread = ann.one_to_one("bob").await;
+    let kept = text(&ann.send(&thread, "before the first run").await, "id");
+    wait_until_older();
+    let failed = restore(unmounted.path());
+    assert!(String::from_utf8_lossy(&failed.stderr).contains("no backup found"), "{failed:?}");
+    let _later = ann.send(&thread, "after the first run").await;
+    wait_until_older();
+    cluster.kill(1);
+
+    let before = contents(backups.path());
+    stdout(&restore(backups.path()));
+    target.wait_ready();
+    assert_eq!(ids(&target.device(1, "ann", "phone").history(&thread).await), [kept]);
+    assert_eq!(contents(backups.path()), before);
 }

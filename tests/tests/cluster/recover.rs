@@ -1,5 +1,6 @@
 //! Tests of `messenger recover`: the fallback to a backup, its refusals, and the data of earlier releases.
 
+use super::cold_history::{conversation, offload};
 use messenger_proto::slot::Slot;
 use messenger_tests::cluster::{Cluster, Size, binary};
 use messenger_tests::device::{Device, ids, number, text};
@@ -127,4 +128,28 @@ async fn one_directory_of_each_release_is_recovered_with_its_messages_and_files(
         }
         assert!(messages > 0, "{release}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_counts_cold_messages_without_a_source_and_becomes_the_latest_state() {
+    let old = Cluster::start(SINGLE);
+    let (home, config) = (old.data(), fs::read(old.config(1)).expect("the configuration is readable"));
+    let place = home.join("backups").display().to_string();
+    old.back_up_continuously(&place, "");
+    // The log ends before the first message.
+    old.kill(1);
+    fs::write(old.config(1), config).expect("the configuration is writable");
+    old.restart(1);
+    let (thread, history) = conversation(&old.device(1, "ann", "phone"), "apple").await;
+    offload(&old, 2);
+    old.kill(1);
+
+    let missing = |arguments: &str| -> Vec<u64> {
+        let plan = shards(&recover(&home, arguments));
+        plan.iter().filter(|shard| shard["complete"] == false).map(|shard| number(shard, "missing_messages")).collect()
+    };
+    assert_eq!(missing("node-1/data --dry-run"), [2]);
+    assert!(missing("node-1/data --media media --to backups --yes").is_empty());
+    let new = Cluster::restored_at(SINGLE, &place, "latest");
+    assert_eq!(new.device(1, "ann", "phone").history(&thread).await, history);
 }

@@ -114,6 +114,8 @@ async fn an_encrypted_backup_of_the_fifth_release_is_restored_with_its_log() {
     let threads: [String; 2] = serde_json::from_value(recorded["ids"]["threads"].clone()).expect("two threads");
     let files: [String; 3] = serde_json::from_value(people["files"].clone()).expect("three files");
     let cluster = Cluster::restored_encrypted(Size { nodes: 1, shards: 4 }, &path("backups"), &path("backup.key"));
+    let verified = cluster.backup(&["verify", &path("backups"), "--key-file", &path("backup.key")], &Vec::new());
+    assert_eq!(super::backup_files::parsed(&verified)["intact"], true, "{verified:?}");
 
     let mut found = Vec::new();
     for thread in &threads {
