@@ -203,7 +203,7 @@ impl Backups {
     async fn prune_after(&self, store: &BackupStore, newest: &Manifest) {
         let now = self.clock.agreed();
         let Some(policy) = kept(&self.config, newest.origin(), now) else { return };
-        match prune(store, PrunePolicy { checked: Some(newest.backup_id), ..policy }, fresh_id(now)).await {
+        match prune(store, policy, fresh_id(now)).await {
             Ok(pruned) => {
                 for warning in &pruned.warnings {
                     tracing::warn!("{warning}");

@@ -29,8 +29,6 @@ pub struct PrunePolicy {
     pub since: Option<Millis>,
     /// Keep everything of all other clusters.
     pub only: Option<Origin>,
-    /// A backup that was just made, and whose objects need not be checked again.
-    pub checked: Option<BackupId>,
     /// Only report what would be deleted.
     pub is_dry_run: bool,
 }
@@ -50,7 +48,7 @@ pub struct Pruned {
     pub file_bytes: u64,
     /// The bytes of shipped log, with its files.
     pub log_bytes: u64,
-    /// The reasons for keeping more than the policy asks for.
+    /// The reasons for keeping more than the policy requires.
     pub warnings: Vec<String>,
 }
 
@@ -126,7 +124,7 @@ impl Pruner<'_> {
 
     /// The position of the oldest backup to keep, among those of one cluster, newest first; `None` if none is complete.
     async fn oldest_kept(&mut self, backups: &[Manifest]) -> Result<Option<usize>, BackupStoreError> {
-        let PrunePolicy { keep, since, checked, .. } = self.policy;
+        let PrunePolicy { keep, since, .. } = self.policy;
         // Restores by 0.4.0 stored their results, which must not displace the backups that the log starts from.
         let counted: Vec<usize> = (0..backups.len()).filter(|index| !backups[*index].replayed).collect();
         let recent =
@@ -134,9 +132,7 @@ impl Pruner<'_> {
         let Some(&by_policy) = counted.iter().take(keep.max(recent).max(1)).next_back() else { return Ok(None) };
         for index in counted {
             let backup = &backups[index];
-            if (checked == Some(backup.backup_id) && backup.missing_segments() == 0)
-                || has_all_messages(self.store, backup).await?
-            {
+            if has_all_messages(self.store, backup, backups[index + 1..].last()).await? {
                 if index > by_policy {
                     self.pruned.warnings.push(format!("backup {} and all later ones were kept, because the later ones lack messages; see `messenger backup verify`", backup.backup_id));
                 }

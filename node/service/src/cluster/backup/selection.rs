@@ -3,7 +3,7 @@
 //! Owns: that choice, the fallback from a damaged backup, and the warnings about what the result lacks.
 //! Must not know: how the result is built or loaded.
 //! Invariants: the location is only read. The chosen backup's rows have been verified, so a cluster is never bound to a backup that
-//! it cannot finish. A fallback never yields an earlier state than the one that was requested.
+//! it cannot finish. A fallback has every change up to the requested time, which for a backup is its start.
 
 use super::begun_at;
 use super::catalog::Catalog;
@@ -119,18 +119,15 @@ impl Selector<'_> {
     }
 
     async fn backup(&mut self, id: BackupId) -> Result<Selected, BackupStoreError> {
-        let (damage, time) = match self.store.manifest(id).await {
-            Ok(backup) => {
-                let Some(damage) = self.damage(&backup).await? else { return Ok(Selected::Backup(backup)) };
-                self.catalog.backups.retain(|other| other.origin() == backup.origin() && other.backup_id != id);
-                (damage, backup.made_at.0)
-            }
-            Err(BackupStoreError::Damaged(why)) if self.catalog.unreadable.iter().any(|it| it.0 == id) => {
-                (why, begun_at(id))
-            }
-            Err(error) => return Err(error),
-        };
-        match self.at(time).await {
+        // Without its manifest, the backup's cluster is unknown, and a fallback could restore another one.
+        if let Some((_, why)) = self.catalog.unreadable.iter().find(|it| it.0 == id) {
+            let advice = "use an older backup with --backup, or one and the log with --at";
+            return Err(BackupStoreError::Damaged(format!("{why}; {advice}")));
+        }
+        let backup = self.store.manifest(id).await?;
+        let Some(damage) = self.damage(&backup).await? else { return Ok(Selected::Backup(backup)) };
+        self.catalog.backups.retain(|other| other.origin() == backup.origin() && other.backup_id != id);
+        match self.at(backup.made_at.0).await {
             Ok(plan) => {
                 self.warnings.push(format!("{damage}; using an older backup and the log instead"));
                 Ok(Selected::Log(plan))

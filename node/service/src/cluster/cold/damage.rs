@@ -110,7 +110,12 @@ impl Pass {
             return Ok(true);
         }
         let Some(object) = self.media.confirmed_segment(segment).await? else {
+            // A concurrent pass may have deleted it.
+            if matches!(self.media.segment(segment).await, Ok(None)) {
+                return Ok(false);
+            }
             tracing::warn!(%segment, "keeping an unreferenced segment, because it cannot be read");
+            metrics::counter!(COLD_SEGMENTS, OUTCOME => "damaged").increment(1);
             return Ok(false);
         };
         let (found, mut current, mut is_redundant) = (blocks_in(&object), Vec::new(), true);

@@ -107,8 +107,11 @@ impl Checker {
         media: Option<&LocalFiles>,
     ) -> Result<Checked, BackupStoreError> {
         let found = Verification { scope: Scope::Cluster(self.origin), media, repairs: true }.run(store).await?;
-        if let Some(newest) = found.backups.last().filter(|it| found.is_newest_damaged && it.missing_segments() == 0) {
-            log::mark_damaged(store, newest).await?;
+        // A backup that was made during the check may have reused the damaged objects.
+        if found.is_newest_damaged
+            && let Some(newest) = store.newest_of(self.origin).await?.filter(|it| it.missing_segments() == 0)
+        {
+            log::mark_damaged(store, &newest).await?;
         }
         let problems: Vec<String> = found.damage().cloned().collect();
         Ok(Checked { repaired: found.repaired, damaged_backups: problems.len() as u64, problems, ..Checked::default() })

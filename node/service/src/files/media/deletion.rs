@@ -49,7 +49,7 @@ impl Media {
         self.0.guard.get_or_init(|| Box::new(guard));
     }
 
-    pub(super) async fn ask_guard(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
+    pub(super) async fn check_guard(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
         let Some(guard) = self.0.guard.get() else { return Ok(()) };
         guard.permit(self, file, part).await
     }

@@ -171,6 +171,12 @@ impl Media {
         match read.await {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if skips_unreadable && objects::is_unreadable(&error) => Ok(None),
+            // The credentials work, so the denial concerns only this object.
+            Err(object_store::Error::PermissionDenied { .. })
+                if skips_unreadable && mark::is_there(&*self.0.store).await.unwrap_or(false) =>
+            {
+                Ok(None)
+            }
             Err(object_store::Error::NotFound { .. }) => match mark::is_there(&*self.0.store).await {
                 Ok(true) => Ok(None),
                 Ok(false) => Err(unavailable("media.place has no store-id object")),

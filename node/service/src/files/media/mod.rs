@@ -333,7 +333,7 @@ impl Media {
         let all: Vec<_> = self.0.store.list(Some(&folder)).try_collect().await.map_err(|error| refused(&error))?;
         for object in all {
             if let Some(part) = object.location.filename().and_then(|name| u64::from_str_radix(name, 16).ok()) {
-                self.ask_guard(asset, part).await?;
+                self.check_guard(asset, part).await?;
             }
             if deleter.delete(&object.location).await? {
                 metrics::counter!(MEDIA_DELETED).increment(object.size);

@@ -302,7 +302,7 @@ impl Media {
             return deleter.delete_temporary(path).await.map(|()| true);
         }
         let (file, part) = object.segment.as_part();
-        if let Err(refusal) = self.ask_guard(file, part).await {
+        if let Err(refusal) = self.check_guard(file, part).await {
             tracing::warn!(%refusal, "keeping unreferenced segments until the next pass");
             return Ok(false);
         }

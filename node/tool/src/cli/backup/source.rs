@@ -54,7 +54,7 @@ impl Summary {
 #[serde(default)]
 pub(super) struct Note {
     /// The text of `--at`, or else the backup that the plan replaces.
-    asked: String,
+    requested: String,
     /// What that text meant in the first run.
     time: Option<u64>,
     built: Option<(SavedPlan, Summary)>,
@@ -79,7 +79,7 @@ pub(super) enum Source {
     Restored(Summary),
 }
 
-/// What the operator asked for, and what earlier runs chose.
+/// What the operator requested, and what earlier runs chose.
 pub(super) struct Request<'a> {
     admin: &'a AdminArgs,
     at: Option<&'a At>,
@@ -87,7 +87,7 @@ pub(super) struct Request<'a> {
     started: Option<BackupId>,
     note: Note,
     /// False before version 11.
-    takes_notes: bool,
+    supports_notes: bool,
 }
 
 impl<'a> Request<'a> {
@@ -105,11 +105,11 @@ impl<'a> Request<'a> {
             backup,
             started,
             note: Note::parse(known.note.as_deref()),
-            takes_notes: known.note.is_some(),
+            supports_notes: known.note.is_some(),
         };
-        if let Some(At { text, moment }) = at.filter(|at| started.is_none() && at.text != request.note.asked) {
+        if let Some(At { text, moment }) = at.filter(|at| started.is_none() && at.text != request.note.requested) {
             let time = if let Moment::Exact(time) | Moment::Relative(time) = moment { Some(time.0) } else { None };
-            request.note = Note { asked: text.clone(), time, ..Note::default() };
+            request.note = Note { requested: text.clone(), time, ..Note::default() };
             // A cluster with data is reported after any mistake in the time.
             match request.save().await {
                 Ok(()) | Err(CliError::Refused(_)) => {}
@@ -129,7 +129,7 @@ impl<'a> Request<'a> {
     }
 
     async fn save(&self) -> Result<(), CliError> {
-        if self.takes_notes {
+        if self.supports_notes {
             let note = serde_json::to_vec(&self.note).map_err(|error| CliError::Failed(error.to_string()))?;
             let _: serde_json::Value =
                 insist(self.admin, &Call::new(Method::POST, "/admin/restore/note").body(note), PATIENCE).await?;
@@ -150,7 +150,7 @@ impl<'a> Request<'a> {
             self.note.time.map_or(Target::Latest, |time| Target::Time(Millis(time)))
         } else {
             let backup = if let Some(backup) = self.backup { backup } else { newest(store).await? };
-            self.note = Note { asked: backup.to_string(), time: Some(begun_at(backup).0), ..Note::default() };
+            self.note = Note { requested: backup.to_string(), time: Some(begun_at(backup).0), ..Note::default() };
             Target::Backup(backup)
         };
         let (selected, warnings) = select(store, target, self.at.and(self.backup)).await?;
@@ -185,10 +185,12 @@ impl<'a> Request<'a> {
         let time = begun_at(started);
         match (self.at, self.backup) {
             // The cluster rejects it, and reports why.
-            (None, Some(named)) if named != started && named.to_string() != self.note.asked => {
+            (None, Some(named)) if named != started && named.to_string() != self.note.requested => {
                 return Ok(Source::Backup(store.clone(), Box::new(store.manifest(named).await?)));
             }
-            (Some(At { text, moment: Moment::Exact(asked) }), _) if *asked != time && *text != self.note.asked => {
+            (Some(At { text, moment: Moment::Exact(requested) }), _)
+                if *requested != time && *text != self.note.requested =>
+            {
                 return Err(other());
             }
             _ => {}

@@ -40,7 +40,8 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             "backup_id": newest.backup_id.to_string(), "faults": faults, "files": files, "file_bytes": file_bytes,
             "log_faults": log_faults, "missing_files": media.is_some().then_some(missing_files),
             "damaged_files": of_files(damaged_files), "omitted_files": of_files(&omitted),
-            "pending_files": found.pending_files, "backups": found.backups.len(), "intact": found.is_intact(),
+            "pending_files": found.pending_files, "backups": found.backups.len(),
+            "intact": found.is_intact() && missing_files.is_empty(),
         });
         outln!("{result}");
         return verdict(newest, &found);
@@ -69,9 +70,11 @@ fn print_success(newest: &Manifest, found: &Verified) {
     if !found.is_intact() {
         let (omitted, pending) = (found.omitted_files.len(), found.pending_files);
         outln!("{}: no damage found", line(newest));
-        outln!(
-            "a restore can lack {omitted} files that are not included, and {pending} that the nodes have yet to copy"
-        );
+        for (count, why) in [(omitted as u64, "are not included"), (pending, "the nodes have yet to copy")] {
+            if count > 0 {
+                outln!("a restore can lack {count} files that {why}");
+            }
+        }
         return;
     }
     for backup in &found.backups {
@@ -86,19 +89,20 @@ fn verdict(newest: &Manifest, found: &Verified) -> Result<(), CliError> {
     let advice = "`messenger backup create --full` stores everything that the cluster still has";
     let problem = if found.damage().next().is_some() && !found.is_newest_damaged {
         format!(
-            "can be restored, but {} other objects in the location are damaged or missing. Run `messenger cluster scrub --now` to repair them, or prune the older backups",
+            "can be restored, but {} other objects in the location are damaged or missing. `--backup ID` shows which backups they \
+             affect",
             found.damage().count()
         )
     } else if !found.faults.is_empty() {
         format!(
-            "cannot be restored whole: {} chunks or manifests in the location are damaged or missing. {advice}",
+            "cannot be fully restored: {} chunks or manifests in the location are damaged or missing. {advice}",
             found.faults.len()
         )
     } else if found.damaged_files.iter().any(|line| line.starts_with("history/")) {
         format!("has damaged or missing segments of cold history. {advice}")
     } else if !found.damaged_files.is_empty() {
         format!(
-            "can be restored, but the copies of {} files or segments are damaged or missing. {advice}, with --files for files",
+            "can be restored, but the copies of {} files or segments are damaged or missing. {advice}; add --files to include files",
             found.damaged_files.len()
         )
     } else if !found.log_faults.is_empty() {

@@ -105,7 +105,15 @@ impl<'a, S: FileStorage> Restorer<'a, S> {
                 _ => self.spares.repair_file(file, self.storage).await.map(Some),
             };
         };
+        // The parts that the storage still has must not be overwritten from an unverified source.
+        let has_remains = match file.parts[..] {
+            [first, .., end] => self.is_running || first != last || self.storage.read(file.id, end).await?.is_some(),
+            _ => false,
+        };
         for source in self.spares.sources_of(file).await? {
+            if has_remains && file.condition(&source).await? != Condition::Intact {
+                continue;
+            }
             if file.transfer::<Folders<'_>, S, S::Error>(&source, Some((self.storage, last))).await?
                 == Condition::Intact
             {

@@ -161,3 +161,14 @@ async fn a_damaged_copy_is_reported_and_never_restored_as_a_complete_file() {
     assert!(matches!(making.finish(&manifest).await, Err(BackupStoreError::Damaged(_))));
     assert_eq!(store.backups().await.unwrap(), [BackupId(1)]);
 }
+
+#[tokio::test]
+async fn a_damaged_copy_overwrites_no_part_that_storage_still_has() {
+    let ((_directory, store), mut rows, storage) = (directory(), Table::new(), Storage::default());
+    storage.upload(&mut rows, 1, PART + 1, true);
+    let backup = back_up(&store, 1, &rows, &storage).await;
+    store.put(&place(0, AssetId(1), 2), vec![9].into()).await.unwrap();
+    storage.parts.lock().unwrap().remove(&(AssetId(1), 1));
+    assert_eq!(restore_files(&store, &backup, &storage).await.damaged.len(), 1);
+    assert_eq!(storage.contents()[&(AssetId(1), 2)], [1][..]);
+}

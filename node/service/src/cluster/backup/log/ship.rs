@@ -83,6 +83,10 @@ struct Draft {
 
 type Shards<'a> = Vec<(u32, &'a dyn ShardLog)>;
 
+fn is_shipped(shipped: &BTreeMap<u32, u64>, shard: u32, log: &dyn ShardLog) -> bool {
+    log.leader().is_some() && shipped.get(&shard) >= Some(&log.applied())
+}
+
 impl Shipper {
     /// A shipper that also copies new segments of cold history from `media`, and new files if `copies_files` is set.
     #[must_use]
@@ -123,19 +127,16 @@ impl Shipper {
     ) -> Result<Shipment, BackupStoreError> {
         let shards: Shards<'_> = replicas.iter().filter_map(|replica| Some((replica.shard()?, *replica))).collect();
         let state = &mut *self.state.lock().await;
-        let is_idle = |state: &State| {
-            state.shipped.as_ref().is_some_and(|shipped| {
-                shards.iter().all(|(shard, log)| log.leader().is_some() && shipped.get(shard) >= Some(&log.applied()))
-            })
-        };
-        let (now, was_idle) = (self.clock.agreed(), is_idle(state) && !patience.is_zero());
-        let mut shipment = Shipment { bytes: 0, is_full: false, through: None };
-        if !state.rounds.skips(was_idle, IDLE_ROUNDS) {
-            state.shipped = None;
-            let records = self.read_progress(store, Origin::of(record), &self.peers(record, replicas), state).await?;
-            shipment = Box::pin(self.ship_next(store, record, shards.clone(), &records, patience, state)).await?;
+        let is_idle = state
+            .shipped
+            .as_ref()
+            .is_some_and(|shipped| shards.iter().all(|(shard, log)| is_shipped(shipped, *shard, *log)));
+        if state.rounds.skips(is_idle && !patience.is_zero(), IDLE_ROUNDS) {
+            return Ok(Shipment { bytes: 0, is_full: false, through: Some(self.clock.agreed()) });
         }
-        Ok(Shipment { through: if is_idle(state) { Some(now) } else { shipment.through }, ..shipment })
+        state.shipped = None;
+        let records = self.read_progress(store, Origin::of(record), &self.peers(record, replicas), state).await?;
+        Box::pin(self.ship_next(store, record, shards, &records, patience, state)).await
     }
 
     /// Reads the progress of `peers`, and follows them to a later timeline.
@@ -227,8 +228,10 @@ impl Shipper {
                 shipped.insert(shard, last);
             }
         }
+        // The leader of an idle shard records its time only occasionally, but has nothing to ship.
+        let behind = shards.iter().filter(|(_, (shard, log))| !is_shipped(&shipped, *shard, *log));
+        let through = behind.map(|(_, (shard, _))| progress.through(*shard)).min().unwrap_or(Some(now));
         (state.shipped, state.written) = (own.pending_parts.is_empty().then_some(shipped), Some((timeline, own)));
-        let through = shards.iter().map(|(_, (shard, _))| progress.through(*shard)).min().unwrap_or(Some(now));
         Ok(Shipment { bytes: bytes as u64, is_full: bytes >= SEGMENT_BYTES, through: through.map(Millis) })
     }
 

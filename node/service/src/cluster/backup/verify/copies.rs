@@ -14,7 +14,7 @@ use messenger_proto::cold::{SegmentId, StoredBlock};
 
 /// What the location must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Duty {
+pub(super) enum Requirement {
     /// A copy in the given folder.
     Own,
     /// A copy anywhere.
@@ -44,25 +44,31 @@ impl Checker<'_> {
     pub(super) async fn files(
         &self,
         folder: &str,
-        files: &[(BackupFile, Duty)],
+        files: &[(BackupFile, Requirement)],
     ) -> Result<Vec<Finding>, BackupStoreError> {
         let mut findings = Vec::new();
         for batch in files.chunks(CONCURRENCY) {
-            let checks: Vec<_> = batch.iter().map(|(file, duty)| self.file(folder, file, *duty)).collect();
+            let checks: Vec<_> =
+                batch.iter().map(|(file, requirement)| self.file(folder, file, *requirement)).collect();
             findings.extend(try_join_all(checks).await?);
         }
         Ok(findings)
     }
 
-    async fn file(&self, folder: &str, file: &BackupFile, duty: Duty) -> Result<Finding, BackupStoreError> {
+    async fn file(
+        &self,
+        folder: &str,
+        file: &BackupFile,
+        requirement: Requirement,
+    ) -> Result<Finding, BackupStoreError> {
         let own = Folders(&self.spares.store, vec![folder.to_owned()]);
         let condition = file.condition(&own).await?;
         if condition == Condition::Intact
-            || (condition == Condition::Absent && duty != Duty::Own && self.spares.has_file(file).await?)
+            || (condition == Condition::Absent && requirement != Requirement::Own && self.spares.has_file(file).await?)
         {
             return Ok(Finding::Intact);
         }
-        if duty == Duty::Optional {
+        if requirement == Requirement::Optional {
             return Ok(Finding::Omitted(file.id));
         }
         let is_copied = match self.media.filter(|_| self.repairs) {
@@ -70,7 +76,7 @@ impl Checker<'_> {
             None => false,
         };
         let is_repaired = is_copied || (self.repairs && self.spares.repair_file(file, &own).await?);
-        let is_pending = duty == Duty::Pending && condition == Condition::Absent;
+        let is_pending = requirement == Requirement::Pending && condition == Condition::Absent;
         Ok(Finding::of(is_repaired, is_pending, files::damage(own.0, folder, file.id)))
     }
 
@@ -79,12 +85,12 @@ impl Checker<'_> {
         &self,
         log: Option<&str>,
         needed: &NeededBlocks,
-        duty: Duty,
+        requirement: Requirement,
     ) -> Result<Vec<Finding>, BackupStoreError> {
         let mut findings = Vec::new();
         for batch in needed.chunks(CONCURRENCY) {
             let checks: Vec<_> =
-                batch.iter().map(|(segment, blocks)| self.segment(log, *segment, blocks, duty)).collect();
+                batch.iter().map(|(segment, blocks)| self.segment(log, *segment, blocks, requirement)).collect();
             findings.extend(try_join_all(checks).await?);
         }
         Ok(findings)
@@ -95,13 +101,13 @@ impl Checker<'_> {
         log: Option<&str>,
         segment: SegmentId,
         blocks: &[StoredBlock],
-        duty: Duty,
+        requirement: Requirement,
     ) -> Result<Finding, BackupStoreError> {
         let (store, (file, part)) = (&self.spares.store, segment.as_part());
         let place = log.map_or_else(|| segments::place(segment), |folder| files::place_in(folder, file, part));
         let mut existing = store.find(&place).await?;
-        let is_pending = duty == Duty::Pending && existing.is_none();
-        if existing.is_none() && duty != Duty::Own {
+        let is_pending = requirement == Requirement::Pending && existing.is_none();
+        if existing.is_none() && requirement != Requirement::Own {
             existing = store.find(&segments::place(segment)).await?;
         }
         let mut salvage = Salvage::new(segment, blocks, existing);

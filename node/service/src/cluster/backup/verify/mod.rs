@@ -5,17 +5,18 @@
 //! Invariants: every needed object is read and compared with its checksum. An object that several backups share is read once.
 
 mod copies;
+mod messages;
+
+pub(super) use messages::{check_rows, has_all_messages};
 
 use super::catalog::Catalog;
 use super::chunks::ChunkName;
-use super::files::segments::{self, block_in_row, by_segment};
+use super::files::segments::{block_in_row, by_segment};
 use super::files::{self, BackupFile, LocalFiles, Spares};
 use super::log::{self, History, Uploads};
 use super::manifest::{Manifest, Origin, ShardEntry};
-use super::read::parts;
 use super::store::{BackupStore, BackupStoreError, unless_damaged};
-use copies::{Checker, Duty, Finding};
-use futures_util::TryStreamExt;
+use copies::{Checker, Finding, Requirement};
 use futures_util::future::{join_all, try_join_all};
 use messenger_machine::assets;
 use messenger_proto::asset::{AssetId, KeptAsset};
@@ -26,8 +27,6 @@ use std::collections::{BTreeSet, HashSet};
 
 /// The number of objects that are read concurrently.
 const CONCURRENCY: usize = 8;
-/// How often a verification starts again because backups were pruned meanwhile.
-const RESTARTS: usize = 2;
 
 /// The backups to verify, each with the log that follows it.
 #[derive(Debug, Clone, Copy)]
@@ -110,18 +109,6 @@ impl Verification<'_> {
     /// # Errors
     /// [`BackupStoreError`] if a store is unavailable, which implies nothing about the backups.
     pub async fn run(&self, store: &BackupStore) -> Result<Verified, BackupStoreError> {
-        let mut found = Box::pin(self.attempt(store)).await?;
-        for _ in 0..RESTARTS {
-            let remaining = store.backups().await?;
-            if found.is_intact() || found.backups.iter().all(|backup| remaining.contains(&backup.backup_id)) {
-                break;
-            }
-            found = Box::pin(self.attempt(store)).await?;
-        }
-        Ok(found)
-    }
-
-    async fn attempt(&self, store: &BackupStore) -> Result<Verified, BackupStoreError> {
         let Catalog { mut backups, unreadable } = match self.scope {
             Scope::Backup(id) => Catalog { backups: vec![store.manifest(id).await?], unreadable: Vec::new() },
             _ => store.catalog().await?,
@@ -131,21 +118,35 @@ impl Verification<'_> {
         let checker = Checker { spares: Spares::new(store), media: self.media, repairs: self.repairs };
         let mut walk =
             Walk { store, checker, found: Verified::default(), uploads: Uploads::new(), seen: Seen::default() };
-        let newest = backups.last().map(|backup| backup.backup_id);
+        let (newest, mut found) = (backups.last().map(|backup| backup.backup_id), Verified::default());
         for shard in 0..backups.iter().map(|backup| backup.shards.len()).max().unwrap_or(0) {
             walk.seen = Seen::default();
             for backup in backups.iter().rev() {
                 let Some(entry) = backup.shards.get(shard) else { continue };
-                let (is_newest, before) = (newest == Some(backup.backup_id), walk.found.damage().count());
+                let is_newest = newest == Some(backup.backup_id);
                 let ships_files = histories.iter().any(|history| history.ships_files_after(backup));
-                walk.shard(entry, ships_files, is_newest).await?;
-                walk.found.is_newest_damaged |= is_newest && walk.found.damage().count() > before;
+                Box::pin(walk.shard(entry, ships_files, is_newest)).await?;
+                walk.found.is_newest_damaged = is_newest && walk.found.damage().next().is_some();
+                walk.conclude(backup.backup_id, &mut found).await?;
             }
         }
-        for history in &histories {
-            walk.log(history, newest).await?;
+        for origin in histories.iter().map(History::origin).collect::<Vec<_>>() {
+            // Each repetition has fewer backups, which bounds the loop.
+            loop {
+                let remaining = store.backups().await?;
+                let own: Vec<_> = backups
+                    .iter()
+                    .filter(|it| it.origin() == origin && remaining.contains(&it.backup_id))
+                    .cloned()
+                    .collect();
+                let Some(history) = History::of_backups(store, &own).await?.pop() else { break };
+                Box::pin(walk.log(&history, newest)).await?;
+                if walk.conclude(own[0].backup_id, &mut found).await? {
+                    break;
+                }
+            }
         }
-        let mut found = Verified { backups, ..walk.found };
+        found.backups = backups;
         found.is_newest_damaged |= unreadable.iter().any(|(id, _)| Some(*id) > newest);
         found.faults.extend(unreadable.into_iter().map(|(_, why)| why));
         for lines in [&mut found.faults, &mut found.damaged_files, &mut found.log_faults] {
@@ -159,21 +160,42 @@ impl Verification<'_> {
 /// What has been checked for the current shard.
 #[derive(Default)]
 struct Seen {
-    /// Each with the duty that its files were checked for.
-    chunks: HashSet<(ChunkName, Option<Duty>)>,
-    files: HashSet<(AssetId, Option<u64>, Duty)>,
+    /// Each with the requirement and the list of omissions that its files were checked with.
+    chunks: HashSet<(ChunkName, Option<Requirement>, Option<ChunkName>)>,
+    files: HashSet<(AssetId, Option<u64>, Requirement)>,
     blocks: HashSet<BlockLocation>,
 }
 
 struct Walk<'a> {
     store: &'a BackupStore,
     checker: Checker<'a>,
+    /// The findings since the last call to [`Self::conclude`].
     found: Verified,
     uploads: Uploads,
     seen: Seen,
 }
 
 impl Walk<'_> {
+    /// Adds the latest findings to `total`. Returns false, and drops them, if their backup has been pruned meanwhile.
+    async fn conclude(&mut self, backup: BackupId, total: &mut Verified) -> Result<bool, BackupStoreError> {
+        let found = std::mem::take(&mut self.found);
+        total.repaired += found.repaired;
+        if found.damage().next().is_some() && !self.store.backups().await?.contains(&backup) {
+            return Ok(false);
+        }
+        total.faults.extend(found.faults);
+        total.log_faults.extend(found.log_faults);
+        total.damaged_files.extend(found.damaged_files);
+        total.omitted_files.extend(found.omitted_files);
+        total.missing_files.extend(found.missing_files);
+        total.pending_files += found.pending_files;
+        total.files += found.files;
+        total.file_bytes += found.file_bytes;
+        total.is_newest_damaged |= found.is_newest_damaged;
+        total.has_log |= found.has_log;
+        Ok(true)
+    }
+
     /// Records damage as a fault.
     fn readable<T>(&mut self, result: Result<T, BackupStoreError>) -> Result<Option<T>, BackupStoreError> {
         if let Err(BackupStoreError::Damaged(what)) = &result {
@@ -186,9 +208,11 @@ impl Walk<'_> {
         let (store, shard) = (self.store, entry.shard);
         let Some(mut chunks) = self.readable(store.listed(entry).await)? else { return Ok(()) };
         // A restore to a point in time includes files even if it starts from a backup without them.
-        let duty = entry.files.map(|_| Duty::Own).or(ships_files.then_some(Duty::Optional));
+        let requirement = entry.files.map(|_| Requirement::Own).or(ships_files.then_some(Requirement::Optional));
         let (mut unread, omitted) = (chunks.len(), files::omitted(store, entry).await?);
-        chunks.retain(|chunk| self.seen.chunks.insert((chunk.name, duty)));
+        chunks.retain(|chunk| {
+            self.seen.chunks.insert((chunk.name, requirement, entry.files.and_then(|it| it.missing_list)))
+        });
         let (mut whole, mut blocks) = (Whole { rows: 0, digest: 0 }, Vec::new());
         for batch in chunks.chunks(CONCURRENCY) {
             let reads: Vec<_> = batch.iter().map(|chunk| files::rows_in(store, shard, chunk)).collect();
@@ -201,7 +225,7 @@ impl Walk<'_> {
                 if is_newest {
                     self.count_files(&rows).await?;
                 }
-                let needed = self.unchecked_files(rows, duty, &omitted);
+                let needed = self.unchecked_files(rows, requirement, &omitted);
                 self.found.record(self.checker.files(&files::folder(shard), &needed).await?);
             }
         }
@@ -209,24 +233,25 @@ impl Walk<'_> {
             self.found.faults.push(format!("shard {shard}: its rows do not match the rows that were backed up"));
         }
         blocks.retain(|it| self.seen.blocks.insert(it.block.location));
-        self.found.record(self.checker.segments(None, &by_segment(blocks), Duty::Own).await?);
+        self.found.record(self.checker.segments(None, &by_segment(blocks), Requirement::Own).await?);
         Ok(())
     }
 
     fn unchecked_files(
         &mut self,
         rows: Vec<Row>,
-        duty: Option<Duty>,
+        requirement: Option<Requirement>,
         omitted: &BTreeSet<AssetId>,
-    ) -> Vec<(BackupFile, Duty)> {
+    ) -> Vec<(BackupFile, Requirement)> {
         let mut needed = Vec::new();
         for file in rows.into_iter().filter_map(BackupFile::in_row) {
             if file.sha256.is_none() {
                 self.uploads.insert(file.id, file);
-            } else if let Some(duty) = if omitted.contains(&file.id) { Some(Duty::Optional) } else { duty }
-                && self.seen.files.insert((file.id, file.parts.first().copied(), duty))
+            } else if let Some(requirement) =
+                if omitted.contains(&file.id) { Some(Requirement::Optional) } else { requirement }
+                && self.seen.files.insert((file.id, file.parts.first().copied(), requirement))
             {
-                needed.push((file, duty));
+                needed.push((file, requirement));
             }
         }
         needed
@@ -259,43 +284,17 @@ impl Walk<'_> {
         self.found.repaired += audit.repaired;
         self.found.log_faults.extend(audit.faults);
         for (group, needs) in audit.needs {
-            let duty = match group.state {
-                log::CopyState::Shipped => Duty::Any,
-                log::CopyState::Pending => Duty::Pending,
-                log::CopyState::NotShipped => Duty::Optional,
+            let requirement = match group.state {
+                log::CopyState::Shipped => Requirement::Any,
+                log::CopyState::Pending => Requirement::Pending,
+                log::CopyState::NotShipped => Requirement::Optional,
             };
             let (files, before): (Vec<_>, _) =
-                (needs.files.into_iter().map(|file| (file, duty)).collect(), self.found.damaged_files.len());
+                (needs.files.into_iter().map(|file| (file, requirement)).collect(), self.found.damaged_files.len());
             self.found.record(self.checker.files(&folder, &files).await?);
-            self.found.record(self.checker.segments(Some(&folder), &by_segment(needs.blocks), duty).await?);
+            self.found.record(self.checker.segments(Some(&folder), &by_segment(needs.blocks), requirement).await?);
             self.found.is_newest_damaged |= has_newest && group.is_latest && self.found.damaged_files.len() > before;
         }
         Ok(())
     }
-}
-
-/// Reads all rows of a backup.
-///
-/// # Errors
-/// [`BackupStoreError::Damaged`] for the first damaged or missing chunk, or the location's error.
-pub(super) async fn check_rows(store: &BackupStore, backup: &Manifest) -> Result<(), BackupStoreError> {
-    for entry in &backup.shards {
-        parts(store, entry, 0).await?.try_for_each(|_| std::future::ready(Ok(()))).await?;
-    }
-    Ok(())
-}
-
-/// Whether a backup's rows and its own copies of segments are intact.
-pub(super) async fn has_all_messages(store: &BackupStore, backup: &Manifest) -> Result<bool, BackupStoreError> {
-    if unless_damaged(check_rows(store, backup).await)?.is_none() {
-        return Ok(false);
-    }
-    let checker = Checker { spares: Spares::new(store), media: None, repairs: false };
-    for entry in &backup.shards {
-        let findings = checker.segments(None, &segments::referenced(store, entry).await?, Duty::Own).await?;
-        if findings.iter().any(|finding| *finding != Finding::Intact) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
 }

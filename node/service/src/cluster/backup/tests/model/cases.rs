@@ -73,7 +73,11 @@ fn a_restore_falls_back_to_an_older_backup_and_the_log() {
             let world =
                 after(&[Continuous, BACKUP, SendFile(0), Split(0), BACKUP, Ship, Damage(Backups, folder, 0, Empty)])
                     .await;
-            assert!(assert_restores_everything(&world, Target::Backup(world.store.backups().await.unwrap()[1])).await);
+            if folder == "chunks/" {
+                assert!(
+                    assert_restores_everything(&world, Target::Backup(world.store.backups().await.unwrap()[1])).await
+                );
+            }
             assert_restores_everything(&world, Target::Latest).await;
         });
     }

@@ -129,11 +129,8 @@ impl Cluster {
     }
 
     pub(super) async fn prune(&self, store: &BackupStore, keep: u8, is_scheduled: bool) -> Outcome {
-        let mut policy = PrunePolicy { keep: keep.into(), ..PrunePolicy::default() };
-        if is_scheduled {
-            (policy.only, policy.checked) =
-                (Some(self.origin()), store.newest_of(self.origin()).await?.map(|it| it.backup_id));
-        }
+        let policy =
+            PrunePolicy { keep: keep.into(), only: is_scheduled.then(|| self.origin()), ..PrunePolicy::default() };
         prune(store, policy, fresh_id(self.now())).await.map(drop)
     }
 
