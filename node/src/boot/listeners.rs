@@ -1,11 +1,19 @@
 //! Binding of a node's listeners.
 //!
-//! Owns: at which address each listens, and a warning of one that nobody else reaches.
+//! Owns: their addresses, the warning about an unreachable one, and the admin listener's limits.
 //! Must not know: who is heard there.
 
 use super::BootError;
 use messenger_base::config::{Address, Config};
+use messenger_gateway::Room;
+use messenger_gateway::server::ServeLimits;
+use std::time::Duration;
 use tokio::net::TcpListener;
+
+/// The maximum number of connections to the admin listener.
+const ADMIN_CONNECTIONS: usize = 256;
+/// How long such a connection may be idle, or take to send its headers.
+const ADMIN_HEAD_TIME: Duration = Duration::from_secs(5);
 
 /// The listeners of a node, bound before anything else happens.
 pub struct Listeners {
@@ -36,5 +44,15 @@ pub async fn bind(config: &Config, address: &Address) -> Result<TcpListener, Boo
             Ok(listener)
         }
         Err(source) => Err(BootError::Address { address, source }),
+    }
+}
+
+pub(super) fn admin_limits() -> ServeLimits {
+    ServeLimits {
+        listener: "admin",
+        // The listener allows few connections, so silent ones must not lock out operators and probes.
+        head_time: ADMIN_HEAD_TIME,
+        grace: Duration::from_secs(1),
+        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
     }
 }

@@ -4,6 +4,7 @@
 //! Must not know: what a route does.
 
 use super::BootError;
+use super::listeners::admin_limits;
 use super::node::Node;
 use super::reload::{Believed, InForce, use_encryption_keys};
 use super::secured::Secured;
@@ -24,7 +25,7 @@ use messenger_base::traces::Exporting;
 use messenger_erased::{Opaque, spawn};
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::server::{Balancers, ServeLimits, serve};
-use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages, Room};
+use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages};
 use messenger_raft::metric_names::SEND_PHASE_SECONDS;
 use messenger_raft::{blocking, send_phase};
 use messenger_realtime::{Realtime, RealtimeParts, Streams, Tuning};
@@ -51,10 +52,6 @@ const DRAIN_SPREAD: Duration = Duration::from_secs(2);
 const UPKEEP_EVERY: Duration = Duration::from_secs(5);
 /// How long the last records of writes may take.
 const LAST_RECORDS: Duration = Duration::from_secs(2);
-/// Connections of operators at once.
-const ADMIN_CONNECTIONS: usize = 256;
-/// How long each may take for a request's head, or idle.
-const ADMIN_HEAD_TIME: Duration = Duration::from_secs(5);
 
 /// What is being served.
 pub struct Serving {
@@ -162,16 +159,6 @@ fn update_led_shards(node: &Node, stop: &CancellationToken) {
     spawn(stop.clone().run_until_cancelled_owned(digests));
     let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
     spawn(stop.clone().run_until_cancelled_owned(confirmation));
-}
-
-fn admin_limits() -> ServeLimits {
-    ServeLimits {
-        listener: "admin",
-        // The listener allows few connections, so silent ones must not lock out operators and probes.
-        head_time: ADMIN_HEAD_TIME,
-        grace: Duration::from_secs(1),
-        ..ServeLimits::new(Room::new(ADMIN_CONNECTIONS))
-    }
 }
 
 /// The REST API, with the routes of the crates above the gateway.

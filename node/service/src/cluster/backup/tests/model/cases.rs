@@ -35,7 +35,7 @@ sequences! {
     damage_to_a_shipped_file_is_found: [Continuous, BACKUP, SendFile(0), Ship, Damage(Backups, "/files/", 0, Flip(9)), Verify(0)];
     the_latest_state_is_a_recovered_backup: [BACKUP, Send, Recover { media: true }, Verify(0)];
     a_recovery_announces_lost_history: [Cold(true), Wait, Recover { media: false }];
-    a_damaged_chunk_is_not_reused: [BACKUP, Damage(Backups, "chunks/", 1, Flip(9)), BACKUP];
+    a_damaged_chunk_is_not_reused: [BACKUP, Damage(Backups, "chunks/", 1, Flip(224)), Backup { files: false }];
     an_empty_segment_is_not_reused: [Cold(true), Wait, BACKUP, Damage(Backups, "history/", 0, Empty), BACKUP];
     an_archived_file_is_not_reused: [SendFile(0), BACKUP, Damage(Backups, "files/", 0, Archive), BACKUP];
     a_log_never_mixes_two_histories: [Continuous, Send, BACKUP, RevertDisks(1), Send, Send, Ship, Verify(0), BACKUP, Send, Ship, Verify(0)];
