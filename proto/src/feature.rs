@@ -164,6 +164,7 @@ features! {
     11 => {
         ColdCompression: "New segments of cold history are compressed.",
         ObjectGenerations: "Progress and heartbeat objects change their names regularly, for buckets that limit the versions of a key.",
+        BackupTimelines: "A continuous backup detects nodes that have returned to an earlier state, and starts from a new backup.",
         RestoreNotes: "A cluster records the point in time that it restores, so a repeated command selects the same one.",
         ColdGaps: "A device skips unavailable cold history when it catches up, and receives those messages later.",
         PacedErasure: "Erasure in cold history returns blocks to file storage as it proceeds.",

@@ -103,7 +103,7 @@ impl Scan {
         progress.files |= segment.copies_files == Some(true);
         for run @ &LogRun { shard, after, .. } in &segment.runs {
             let Contents { last_stamp, commits, references } = inspect(run)?;
-            // Segments of 0.4.0 do not list their splits. The start of the child's log shows that a commit took effect.
+            // Segments before version 11 do not list their splits. The start of the child's log shows that a commit took effect.
             if progress.spans(shard).first().is_none_or(|first| after < first.after) {
                 self.starts.insert(Position { timeline, index: after, shard });
             }

@@ -25,11 +25,11 @@ wire_struct! {
     pub struct LogSegment {
         1 => runs: Vec<LogRun>,
         /// See [`super::timeline`].
-        2 [Compatible] => timeline: u64,
+        2 [BackupTimelines] => timeline: u64,
         /// The splits that these entries commit.
-        3 [Compatible] => splits: Vec<Split>,
-        /// Whether the node copies the files that they reference. Release 0.4.0 did not record it.
-        4 [Compatible] => copies_files: Option<bool>,
+        3 [BackupTimelines] => splits: Vec<Split>,
+        /// Whether the node copies the files that they reference. It is unknown before version 11.
+        4 [BackupTimelines] => copies_files: Option<bool>,
     }
 }
 

@@ -179,7 +179,11 @@ impl Shipper {
         let (origin, node, Millis(now)) = (Origin::of(record), self.node.0, self.clock.agreed());
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
         let mut shards: Vec<_> = join_all(confirmations).await.into_iter().zip(shards).collect();
-        let mut evidence = state.evidence.clone().unwrap_or_default();
+        let (mut evidence, has_timelines) =
+            (state.evidence.clone().unwrap_or_default(), record.version.has(Feature::BackupTimelines));
+        if !has_timelines {
+            evidence = Evidence::none(0);
+        }
         for &(is_current, (shard, replica)) in &shards {
             evidence.compare(shard, replica, is_current, Millis(now)).await?;
         }
@@ -209,7 +213,8 @@ impl Shipper {
         // These entries drop old messages, so their segments go first. If that fails, they stay pending like files.
         let _ = timeout(COLD_WITHIN, self.parts.copy(store, cold.into_iter().collect())).await;
         if !segment.runs.is_empty() {
-            let segment = LogSegment { timeline, copies_files: Some(self.parts.copies_files), ..segment };
+            let segment =
+                LogSegment { timeline, copies_files: has_timelines.then_some(self.parts.copies_files), ..segment };
             let content = blocking::run(move || seal(segment.to_wire())).await.map_err(unreadable)?;
             store.put(&new_place(origin, self.clock.agreed()), content).await?;
         }
@@ -260,7 +265,7 @@ impl Shipper {
             for (split, point) in commits {
                 if newest == Some(split) || record.splits.contains(&split) {
                     draft.progress.add_split(split.child.0, point);
-                    draft.segment.splits.push(split);
+                    draft.segment.splits.extend(record.version.has(Feature::BackupTimelines).then_some(split));
                 }
             }
             draft.cold.extend(parts.iter().filter(|part| is_cold(part)));
