@@ -78,12 +78,7 @@ pub async fn run(
     let pusher = Pusher::new(Services::configured(config.push.as_ref()).map_err(BootError::Config)?);
     let sender = WebhookSender::new(SenderSettings::read(&config.webhooks).map_err(BootError::Config)?);
     HookEndpoint::configured(&config).map_err(BootError::Config)?;
-    let media = config.media.as_ref().map(|media| Media::open(media, files)).transpose();
-    let media = media.map_err(|error| BootError::Config(format!("media.place: {error}")))?;
-    if let Some(media) = &media {
-        super::backups::guard_deletions(&config, media);
-        media.forbid(Forbidden::configured(media.config()).map_err(BootError::Config)?);
-    }
+    let media = open_media(&config, files)?;
     let first = first_record_of(&config, versions)?;
     let listeners = Listeners {
         client: bind(&config, &this.client_addr).await?,
@@ -446,4 +441,12 @@ impl Node {
 
 fn search_options(config: &Config) -> SearchOptions {
     SearchOptions { directory: config.node.data_dir.join("search"), memory_bytes: config.search.memory_bytes as usize }
+}
+
+fn open_media(config: &Config, threads: Handle) -> Result<Option<Media>, BootError> {
+    let Some(settings) = &config.media else { return Ok(None) };
+    let media = Media::open(settings, threads).map_err(|error| BootError::Config(format!("media.place: {error}")))?;
+    media.forbid(Forbidden::configured(settings).map_err(BootError::Config)?);
+    super::backups::guard_deletions(config, &media);
+    Ok(Some(media))
 }

@@ -46,10 +46,10 @@ pub fn decode_block(location: &BlockLocation, content: &Bytes) -> Option<BlockRo
 
 /// Encodes a segment, and returns the locations of its blocks.
 #[must_use]
-pub fn encode_segment(segment: SegmentId, blocks: &[BlockContent], compresses: bool) -> (Bytes, Vec<ColdBlock>) {
+pub fn encode_segment(segment: SegmentId, blocks: &[BlockContent], uses_zstd: bool) -> (Bytes, Vec<ColdBlock>) {
     let (mut object, mut located) = (header(segment), Vec::new());
     for BlockContent { span, content } in blocks {
-        let frame = if compresses { compress(content) } else { None };
+        let frame = if uses_zstd { compress(content) } else { None };
         let (length, compressed) = (content.len() as u32, frame.as_ref().map(|frame| frame.len() as u32));
         object.extend(compressed.unwrap_or(length).to_be_bytes());
         let location =

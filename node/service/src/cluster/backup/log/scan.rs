@@ -52,7 +52,7 @@ pub(super) fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
                     contents.commits.push((op.split, point));
                 }
                 op @ (Op::CommitBlocks(_) | Op::ExtendAsset(_) | Op::ProcessedAsset(_)) => {
-                    contents.references.entry(index).or_default().push(op)
+                    contents.references.entry(index).or_default().push(op);
                 }
                 _ => {}
             }

@@ -36,8 +36,8 @@ fn shard_line((id, shard): (usize, &PlannedShard)) -> String {
     };
     let loss = match (shard.lost_messages, shard.loss) {
         (0, _) => loss,
-        (lost, Loss::Nothing) => format!("{lost} old messages"),
-        (lost, _) => format!("{lost} old messages, and {loss}"),
+        (count, Loss::Nothing) => format!("{count} old messages"),
+        (count, _) => format!("{count} old messages, and {loss}"),
     };
     let slots = format!("{}-{}", shard.slots.start, shard.slots.end - 1);
     format!("{id:<5}  {slots:<11}  {source:<9}  {:>10}  {loss}", shard.messages)

@@ -255,10 +255,10 @@ impl World {
                 .shards
                 .split_at(THREADS.get(usize::from(at)).map_or(Slot::of_user(&ann()), |it| Slot::of_thread(*it))),
             Step::Wait => self.wait(2 * HOUR).await,
-            Step::Cold(is_on) => {
-                if !is_on || cold::prepare_store(&self.live.router, &self.live.media, deadline()).await.is_ok() {
-                    cold::set(&self.live.router, is_on.then_some(3_600), deadline()).await.unwrap();
-                }
+            Step::Cold(is_on)
+                if !is_on || cold::prepare_store(&self.live.router, &self.live.media, deadline()).await.is_ok() =>
+            {
+                cold::set(&self.live.router, is_on.then_some(3_600), deadline()).await.unwrap();
             }
             Step::Claim => drop(cold::claim(&self.live.router, &self.live.media).await),
             Step::Discard => self.discard().await,
