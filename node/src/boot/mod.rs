@@ -21,6 +21,7 @@ mod listeners;
 mod location;
 mod log_targets;
 mod logging;
+mod media;
 mod node;
 mod reload;
 mod resources;

@@ -41,7 +41,7 @@ use messenger_raft::store::{Store, StoreOptions};
 use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig, measure_round_trips};
 use messenger_raft::types::Identity;
 use messenger_router::Router;
-use messenger_service::files::media::{Forbidden, Media};
+use messenger_service::files::media::Media;
 use messenger_service::integrations::send_hook::HookEndpoint;
 use messenger_service::integrations::webhooks::{SenderSettings, WebhookSender, Webhooks};
 use messenger_service::notifications::account_mail::Mails;
@@ -78,7 +78,7 @@ pub async fn run(
     let pusher = Pusher::new(Services::configured(config.push.as_ref()).map_err(BootError::Config)?);
     let sender = WebhookSender::new(SenderSettings::read(&config.webhooks).map_err(BootError::Config)?);
     HookEndpoint::configured(&config).map_err(BootError::Config)?;
-    let media = open_media(&config, files)?;
+    let media = super::media::open(&config, files)?;
     let first = first_record_of(&config, versions)?;
     let listeners = Listeners {
         client: bind(&config, &this.client_addr).await?,
@@ -441,12 +441,4 @@ impl Node {
 
 fn search_options(config: &Config) -> SearchOptions {
     SearchOptions { directory: config.node.data_dir.join("search"), memory_bytes: config.search.memory_bytes as usize }
-}
-
-fn open_media(config: &Config, threads: Handle) -> Result<Option<Media>, BootError> {
-    let Some(settings) = &config.media else { return Ok(None) };
-    let media = Media::open(settings, threads).map_err(|error| BootError::Config(format!("media.place: {error}")))?;
-    media.forbid(Forbidden::configured(settings).map_err(BootError::Config)?);
-    super::backups::guard_deletions(config, &media);
-    Ok(Some(media))
 }

@@ -1,0 +1,17 @@
+//! Opening of a node's file storage.
+//!
+//! Owns: what must be set before any job uses it.
+//! Must not know: how files are stored.
+
+use super::BootError;
+use messenger_base::config::Config;
+use messenger_service::files::media::{Forbidden, Media};
+use tokio::runtime::Handle;
+
+pub(super) fn open(config: &Config, threads: Handle) -> Result<Option<Media>, BootError> {
+    let Some(settings) = &config.media else { return Ok(None) };
+    let media = Media::open(settings, threads).map_err(|error| BootError::Config(format!("media.place: {error}")))?;
+    media.forbid(Forbidden::configured(settings).map_err(BootError::Config)?);
+    super::backups::guard_deletions(config, &media);
+    Ok(Some(media))
+}
