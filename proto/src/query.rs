@@ -265,6 +265,8 @@ crate::wire_struct! {
         1 => messages: Vec<Message>,
         /// The event number to go on from in the same direction; `None` when there is no more.
         2 => next: Option<Seq>,
+        /// The commands that record omitted messages, to execute before the page is sent to the device.
+        3 [ColdGaps] => gaps: Vec<crate::cold::UpdateGap>,
     }
 }
 

@@ -157,17 +157,16 @@ impl Refusal {
 
 crate::wire_struct! {
     /// Events that a device has skipped, because their block was unavailable.
-    #[derive(Copy)]
     pub struct OpenGap {
         /// The position before them.
         1 => from: Position,
-        /// The first message that could not be read.
-        2 => message: Seq,
+        /// Messages that could not be read. Empty if the device was only too far behind, and has yet to find one.
+        2 => messages: Vec<Seq>,
     }
 }
 
 crate::wire_struct! {
-    /// Changes a device's [`OpenGap`] in a thread.
+    /// Changes a device's [`OpenGap`] in a thread. In a response, one that changes nothing reports a gap that is still open.
     pub struct UpdateGap {
         1 => thread: ThreadId,
         2 => user: UserId,

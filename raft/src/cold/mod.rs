@@ -32,6 +32,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 /// The time limit of a fetch. It is shorter than a client request's deadline, so that the client receives the cause.
 const FETCH_WITHIN: Duration = Duration::from_secs(3);
+/// How long a fetch waits for its turn, before that limit starts.
+const QUEUE_WITHIN: Duration = Duration::from_secs(2);
 /// How long a query waits for a segment that has just timed out.
 const FAILING_WAIT: Duration = Duration::from_millis(250);
 /// How long a query waits for other segments during an outage.
@@ -97,6 +99,10 @@ fn unavailable() -> Refusal {
     )
 }
 
+fn overloaded() -> Refusal {
+    Refusal::new(ErrorCode::Overloaded, "too many older messages are being loaded; try again shortly")
+}
+
 fn damaged() -> Refusal {
     Refusal::new(
         ErrorCode::StorageUnavailable,
@@ -110,11 +116,11 @@ impl Inner {
     }
 
     async fn download(self: Arc<Self>, location: BlockLocation) -> Fetched {
-        let request = async {
-            let _turn = self.requests.acquire().await;
-            self.store.read(location).await
+        let Ok(_turn) = timeout(QUEUE_WITHIN, self.requests.acquire()).await else {
+            self.state().fetches.remove(&location);
+            return Err(overloaded());
         };
-        let response = timeout(FETCH_WITHIN, request).await.ok();
+        let response = timeout(FETCH_WITHIN, self.store.read(location)).await.ok();
         let failure = if response.is_some() { Response::Failed } else { Response::TimedOut };
         let response = response.and_then(Result::ok);
         let is_failing = response.is_none();
@@ -210,10 +216,7 @@ impl BlockCache {
             return ready(Ok(block.clone()));
         }
         if state.fetches.len() >= FETCHES_MAX {
-            return ready(Err(Refusal::new(
-                ErrorCode::Overloaded,
-                "too many older messages are being loaded; try again shortly",
-            )));
+            return ready(Err(overloaded()));
         }
         let start = || {
             let task = inner.runtime.spawn(boxed(Arc::clone(inner).download(location)));

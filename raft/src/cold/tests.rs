@@ -70,3 +70,12 @@ async fn a_forbidden_or_hanging_object_does_not_fail_the_read_of_another() {
         assert!(cache.get(&block(1_500)).is_some());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_timeout_in_the_queue_is_not_a_failure_of_storage() {
+    let cache = BlockCache::new(Arc::new(SlowStore::default()), Handle::current(), 10_000);
+    let results = join_all((1_600..1_800).map(|offset| cache.fetch(&block(offset)))).await;
+    let refusals: Vec<_> = results.into_iter().filter_map(Result::err).collect();
+    assert_eq!(refusals, vec![overloaded(); 200 - 2 * REQUESTS_MAX]);
+    assert!(!cache.has_failed(&block(1_799)));
+}

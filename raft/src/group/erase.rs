@@ -31,7 +31,6 @@ use messenger_machine::rows::version_envelopes::VersionEnvelopesKey;
 use messenger_machine::rows::vote::VoteKey;
 use messenger_machine::rows::voted_poll::VotedPollKey;
 use messenger_machine::{of_messages, places_of_user};
-use messenger_proto::cold::BlockSpan;
 use messenger_proto::event::{Event, ThreadEventBody};
 use messenger_proto::ids::{LogIndex, Seq, ThreadId, UserId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,6 +42,8 @@ use tokio::time::{Instant, sleep};
 const THREADS_MAX: usize = 1_000;
 /// Deleted users of a group that are noted one by one.
 const USERS_MAX: usize = 100;
+/// A group is compacted when it has offloaded this percentage of the size of its rows.
+const OFFLOADED_PERCENT: u64 = 10;
 /// How long a round waits for a group's log to be cut short.
 const PURGE_MAX: Duration = Duration::from_secs(30);
 /// How long erasure is postponed for a continuous backup that stores nothing.
@@ -116,11 +117,15 @@ impl Due {
 
 /// What the groups of a node are to erase; cheap to clone.
 #[derive(Clone, Default)]
-pub(super) struct Erasures(Arc<Mutex<BTreeMap<GroupId, Due>>>);
+pub(super) struct Erasures {
+    due: Arc<Mutex<BTreeMap<GroupId, Due>>>,
+    /// The bytes that each group has offloaded since they last caused a compaction.
+    offloaded: Arc<Mutex<BTreeMap<GroupId, u64>>>,
+}
 
 impl Erasures {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<GroupId, Due>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.due.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Takes note of what events took away or changed.
@@ -156,13 +161,31 @@ impl Erasures {
 
     /// Any message of a thread may have deleted rows on the disk.
     pub(super) fn note_thread(&self, group: GroupId, thread: ThreadId) {
-        self.note_block(group, BlockSpan { thread, first: Seq(0), last: Seq(u64::MAX) });
+        let spans = Spans::from([(thread, (Seq(0), Seq(u64::MAX)))]);
+        self.lock().entry(group).or_default().merge(Due { spans, ..Due::default() });
     }
 
-    /// The rows of these messages were deleted, and still occupy the disk.
-    pub(super) fn note_block(&self, group: GroupId, BlockSpan { thread, first, last }: BlockSpan) {
-        let spans = Spans::from([(thread, (first, last))]);
-        self.lock().entry(group).or_default().merge(Due { spans, ..Due::default() });
+    fn offloaded(&self) -> MutexGuard<'_, BTreeMap<GroupId, u64>> {
+        self.offloaded.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Rows were offloaded, and still occupy the disk.
+    pub(super) fn note_offloaded(&self, group: GroupId, bytes: u64) {
+        if bytes > 0 {
+            *self.offloaded().entry(group).or_default() += bytes;
+        }
+    }
+
+    /// Schedules the compaction of the groups that have offloaded enough to justify it.
+    fn release_space(&self, row_bytes: impl Fn(GroupId) -> u64) {
+        let offloaded = std::mem::take(&mut *self.offloaded());
+        for (group, bytes) in offloaded {
+            if bytes > row_bytes(group) / 100 * OFFLOADED_PERCENT {
+                self.note_all(group);
+            } else {
+                self.note_offloaded(group, bytes);
+            }
+        }
     }
 
     /// Accounts of a group have older versions on the disk that contain secrets.
@@ -196,6 +219,10 @@ pub(super) async fn follow(store: Store, registry: Registry, erasures: Erasures,
         pause = every.get();
         if !waiting.is_empty() {
             erase(&store, &registry, &erasures, std::mem::take(&mut waiting)).await;
+        }
+        if !erasures.offloaded().is_empty() {
+            let (store, erasures) = (store.clone(), erasures.clone());
+            let _ = blocking::run(move || erasures.release_space(|group| store.size_of_rows(group))).await;
         }
         let mut noted = std::mem::take(&mut *erasures.lock());
         let all = store.clone();
@@ -266,6 +293,17 @@ mod tests {
 
     fn thread(n: u64) -> ThreadId {
         ThreadId(u128::from(n).to_be_bytes())
+    }
+
+    #[test]
+    fn offloading_compacts_only_above_a_share_of_the_rows() {
+        let erasures = Erasures::default();
+        let compacts = [60, 60, 60].map(|bytes| {
+            erasures.note_offloaded(GroupId(1), bytes);
+            erasures.release_space(|_| 1_000);
+            erasures.lock().remove(&GroupId(1)).is_some()
+        });
+        assert_eq!(compacts, [false, true, false]);
     }
 
     #[test]

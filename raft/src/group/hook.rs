@@ -45,9 +45,7 @@ impl ApplyHook for ShardHook {
         for thread in self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
             self.erasures.note_thread(self.group, thread);
         }
-        for span in self.news.offloaded.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
-            self.erasures.note_block(self.group, span);
-        }
+        self.erasures.note_offloaded(self.group, self.news.offloaded.swap(0, Ordering::Relaxed));
         if self.news.encrypted.swap(false, Ordering::Relaxed) {
             self.erasures.note_accounts(self.group);
         }

@@ -8,9 +8,9 @@
 use super::tail::Tail;
 use crate::store::{LogPosition, Machine, Outcome};
 use bytes::Bytes;
+use messenger_machine::cold::offloaded_bytes;
 use messenger_machine::tables::{Overlay, TableError};
 use messenger_machine::{Applied, Omitted, Outputs};
-use messenger_proto::cold::BlockSpan;
 use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
 use messenger_proto::ids::ThreadId;
@@ -18,7 +18,7 @@ use messenger_proto::polls::EraseVotes;
 use messenger_proto::preserved::ErasePreserved;
 use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 fn decode(batch: &Bytes, position: LogPosition) -> Result<CommandBatch, TableError> {
@@ -43,8 +43,8 @@ pub(super) struct BatchEffects {
     pub(super) said_again: AtomicBool,
     /// The threads whose preserved versions or votes were erased, which emits no event.
     pub(super) erased_threads: Mutex<Vec<ThreadId>>,
-    /// The blocks that were offloaded, whose rows occupy the disk until they are compacted.
-    pub(super) offloaded: Mutex<Vec<BlockSpan>>,
+    /// The bytes that were offloaded, whose rows occupy the disk until they are compacted.
+    pub(super) offloaded: AtomicU64,
     /// A TOTP secret was encrypted, so its earlier form must leave the disk.
     pub(super) encrypted: AtomicBool,
     /// Events were omitted because the tail had no subscriber.
@@ -78,7 +78,10 @@ impl Machine for ShardRules {
             self.news.encrypted.store(true, Ordering::Relaxed);
         }
         let outputs = Outputs { replies: has_caller, live_events: self.tail.has_subscribers() };
+        let offloaded_before = offloaded_bytes(tables, &batch.commands)?;
         let applied = messenger_machine::apply_for(tables, position.index, &batch, outputs)?;
+        let offloaded = offloaded_bytes(tables, &batch.commands)?.saturating_sub(offloaded_before);
+        self.news.offloaded.fetch_add(offloaded, Ordering::Relaxed);
         if applied.omitted != Omitted::default() {
             self.news.omitted_events.store(true, Ordering::Relaxed);
         }
@@ -106,9 +109,6 @@ impl Machine for ShardRules {
         for command in &batch.commands {
             if let Op::ErasePreserved(ErasePreserved { thread }) | Op::EraseVotes(EraseVotes { thread }) = &command.op {
                 self.news.erased_threads.lock().unwrap_or_else(PoisonError::into_inner).push(*thread);
-            } else if let Op::CommitBlocks(commit) = &command.op {
-                let spans = commit.blocks.iter().map(|block| block.span);
-                self.news.offloaded.lock().unwrap_or_else(PoisonError::into_inner).extend(spans);
             }
         }
         let Applied { results, events, reshaped, split, omitted } = applied;

@@ -307,6 +307,11 @@ impl Store {
         self.0.engine.erase(groups)
     }
 
+    /// The approximate bytes of a group's rows on disk, or 0 if the group cannot be read.
+    pub(crate) fn size_of_rows(&self, group: GroupId) -> u64 {
+        self.0.engine.applied(group).map_or(0, |applied| self.0.engine.row_bytes(group, applied.generation))
+    }
+
     /// The log of a group.
     ///
     /// # Errors

@@ -128,7 +128,11 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/messenger }
+            {{- $needsTmp := true }}
+            {{- range .Values.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $needsTmp = false }}{{ end }}{{ end }}
+            {{- if $needsTmp }}
             - { name: tmp, mountPath: /tmp }
+            {{- end }}
             - { name: config, mountPath: /etc/messenger, readOnly: true }
             {{- include "messenger.secretMounts" . | nindent 12 }}
             {{- range $index, $secret := .Values.extraSecrets }}
@@ -137,7 +141,9 @@ spec:
             {{- if $needsBackupKey }}{{ include "messenger.backupKeyMount" . | nindent 12 }}{{ end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
+        {{- if $needsTmp }}
         - { name: tmp, emptyDir: {} }
+        {{- end }}
         - name: config
           configMap: { name: {{ $name }}-config }
         - name: keys

@@ -136,7 +136,8 @@ frame! {
 
 frame! {
     /// The device missed too many events in a thread to replay them all. The newest events follow. Fetch the rest by
-    /// listing the thread's messages with `changed_since` set to `after_seq`.
+    /// listing the thread's messages with `changed_since` set to `after_seq`. A gap also replaces old messages that are
+    /// unavailable in file storage. They are replayed when they become available.
     "gap" => GapFrame {
         thread_id: ThreadId,
         after_seq: u64,

@@ -369,6 +369,7 @@ impl Connection {
     fn done(&mut self, done: Done) {
         let now = Instant::now();
         match done {
+            Done::Probed => self.replay.gaps.is_probing = false,
             Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
             Done::Indexed(answers) => {
                 let Indexed { index, status, blocks } = *answers;

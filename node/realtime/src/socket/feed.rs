@@ -219,7 +219,7 @@ impl ThreadFeed {
         let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: BATCH_BYTES };
         let answer = sessions::missed(node.router(), query, deadline()).await.and_then(|answer| {
             // A feed has no stored position, so it could not return to a gap.
-            if answer.gaps.iter().any(|gap| gap.opens.is_some()) {
+            if answer.gaps.iter().any(|gap| gap.opens.as_ref().is_some_and(|gap| !gap.messages.is_empty())) {
                 return Err(Refusal::new(
                     ErrorCode::StorageUnavailable,
                     "Older messages are unavailable in file storage.",

@@ -7,6 +7,7 @@
 mod channel;
 mod connection;
 mod feed;
+mod gaps;
 mod hints;
 mod inbound;
 mod notices;

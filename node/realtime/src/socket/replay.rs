@@ -7,6 +7,7 @@
 //! nobody else's threads back; a thread is resumed only after its shard's stream carries it; a failure is tried again,
 //! later each time.
 
+use super::gaps::{self, Gaps};
 use super::notices;
 use super::work::{Done, Work};
 use crate::mailbox::{Losses, Mailbox};
@@ -78,6 +79,7 @@ pub(super) struct Replay {
     parked: Vec<ThreadId>,
     retry: Option<Instant>,
     failures: u32,
+    pub(super) gaps: Gaps,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,8 +95,8 @@ enum Asking {
 impl Replay {
     pub(super) fn new(user: UserId, device: DeviceId, last_seen: Option<MessageId>) -> Self {
         let (index, turn, asked) = (Asking::Wanted, Turn::Without, BTreeMap::new());
-        let (silent, parked) = (BTreeSet::new(), Vec::new());
-        Self { user, device, last_seen, index, turn, asked, silent, parked, retry: None, failures: 0 }
+        let (silent, parked, gaps) = (BTreeSet::new(), Vec::new(), Gaps::default());
+        Self { user, device, last_seen, index, turn, asked, silent, parked, retry: None, failures: 0, gaps }
     }
 
     /// When there is something to do without an answer.
@@ -155,6 +157,11 @@ impl Replay {
                 self.device.clone(),
                 Arc::clone(mailbox),
             )));
+        }
+        if let Some((pause, threads)) = self.gaps.next_probe() {
+            let (user, device) = (self.user.clone(), self.device.clone());
+            let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: 0 };
+            work.push(Box::pin(gaps::probe(node.clone(), pause, query, Arc::clone(mailbox))));
         }
         let shard_of = |thread| node.shard_of_thread(thread);
         for threads in by_shard(shard_of, session.take_listen(), |thread| *thread).into_values() {
@@ -270,6 +277,7 @@ impl Replay {
         match outcome {
             Ok(answer) if !answer.threads.is_empty() => {
                 self.silent.remove(&shard);
+                self.gaps.note(&answer.gaps);
                 if self.parked.is_empty() {
                     self.failures = 0;
                 }

@@ -39,6 +39,8 @@ pub(super) type SendOutcome = Result<Replied<MessageReply>, Refusal>;
 pub(super) enum Done {
     /// The connection is registered, or will be tried again elsewhere.
     Registered,
+    /// The device's gaps in cold history were probed.
+    Probed,
     /// The user's shard was asked.
     Indexed(Box<Indexed>),
     /// The streams carry these threads.

@@ -2,7 +2,7 @@
 //!
 //! Owns: recording the confirmation, and passing it on to a shard.
 //! Must not know: what a shard postpones, or which node leads it.
-//! Invariants: the confirmation is one write to the cluster record, so a crash cannot leave it half made. No shard resumes before
+//! Invariants: the confirmation is one write to the cluster record, so a crash cannot leave it incomplete. No shard resumes before
 //! that write.
 
 use messenger_base::rpc::meta::MetaClient;

@@ -88,16 +88,18 @@ pub async fn missed(router: &Router, query: ResumeQuery, deadline: Instant) -> R
 /// The shard's refusal.
 pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
     let ResumeAnswer { mut threads, gaps } = missed(router, query, deadline).await?;
-    let updates: Vec<_> = gaps.iter().map(|gap| router.run(CommandHeader::INTERNAL, gap.clone(), deadline)).collect();
+    let changes: Vec<_> = gaps.iter().filter(|gap| gap.rewinds || gap.opens.is_some()).cloned().collect();
+    let updates: Vec<_> =
+        changes.iter().map(|gap| router.run(CommandHeader::INTERNAL, gap.clone(), deadline)).collect();
     let results = join_all(updates).await;
-    for (gap, result) in gaps.iter().zip(results) {
+    for (gap, result) in changes.iter().zip(results) {
         let Err(refusal) = result else { continue };
         threads.retain(|resumed| resumed.thread != gap.thread);
         if threads.is_empty() {
             return Err(refusal);
         }
     }
-    Ok(ResumeAnswer { threads, gaps: Vec::new() })
+    Ok(ResumeAnswer { threads, gaps })
 }
 
 /// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.

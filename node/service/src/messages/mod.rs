@@ -293,7 +293,11 @@ pub async fn history(
     limit: u32,
 ) -> Result<MessagesAnswer, Refusal> {
     let (viewer, device) = (actor.identity.user.clone(), actor.identity.device.clone());
-    actor.ask(HistoryQuery { thread, viewer, device, range, limit }).await
+    let mut page = actor.ask(HistoryQuery { thread, viewer, device, range, limit }).await?;
+    if let Some(gap) = page.gaps.pop() {
+        actor.router.run(messenger_proto::request::CommandHeader::INTERNAL, gap, actor.deadline).await?;
+    }
+    Ok(page)
 }
 
 /// Notes that a thread was read up to a message; whether that was known.

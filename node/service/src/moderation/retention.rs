@@ -27,6 +27,8 @@ use tokio::time::Instant;
 
 /// The time limit for one query or command of a job.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
+/// The pause when erasure only waits for recalled blocks to be offloaded again.
+const PACED_PAUSE: Duration = Duration::from_millis(500);
 /// How long the cluster's job works before it stores its position.
 const RUN_FOR: Duration = Duration::from_secs(20);
 /// The number of batches that the cluster's job has in flight, which leaves most of a shard's log to users.
@@ -179,10 +181,14 @@ async fn erase(router: &Router, mut threads: VecDeque<ThreadId>, until: Instant)
         let round: Vec<ThreadId> = threads.drain(..threads.len().min(CONCURRENT_BATCHES)).collect();
         let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
         let replies = join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await;
+        if replies.iter().all(|reply| matches!(reply, Err(Refusal { code: ErrorCode::RateLimited, .. }))) {
+            tokio::time::sleep(PACED_PAUSE).await;
+        }
         for (thread, reply) in round.into_iter().zip(replies) {
             match reply {
                 // A damaged block of cold history must not delay other threads. The next pass finds this one again.
                 Err(Refusal { code: ErrorCode::StorageUnavailable, .. }) => {}
+                Err(Refusal { code: ErrorCode::RateLimited, .. }) => threads.push_back(thread),
                 reply => threads.extend(reply?.body.more.then_some(thread)),
             }
         }

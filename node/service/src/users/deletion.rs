@@ -19,6 +19,8 @@ use tokio::time::Instant;
 
 /// How long one step may take.
 const STEP_WITHIN: Duration = Duration::from_secs(10);
+/// The pause when erasure only waits for recalled blocks to be offloaded again.
+const PACED_PAUSE: Duration = Duration::from_millis(500);
 
 /// Deletes a user. Returns once no node takes its tokens; the rest is done later.
 ///
@@ -69,13 +71,18 @@ async fn leave_threads(
     threads: Vec<ThreadId>,
     messages: LeftMessages,
 ) -> Result<Vec<ThreadId>, Refusal> {
-    let (mut left, mut failure) = (Vec::new(), None);
+    let (mut left, mut failure, mut is_paced) = (Vec::new(), None, false);
     for thread in threads {
         match leave(router, user, thread, messages).await {
             Ok(()) => left.push(thread),
+            Err(refusal) if refusal.code == ErrorCode::RateLimited => is_paced = true,
             Err(refusal) if refusal.code == ErrorCode::StorageUnavailable => failure = Some(refusal),
             Err(refusal) => return Err(refusal),
         }
+    }
+    if is_paced && left.is_empty() {
+        tokio::time::sleep(PACED_PAUSE).await;
+        return Ok(left);
     }
     match failure {
         Some(refusal) if left.is_empty() => Err(refusal),

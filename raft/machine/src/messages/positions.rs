@@ -5,7 +5,7 @@
 //!
 //! Owns: where a position is stored.
 //! Must not know: sockets, or when a gateway reports a position.
-//! Invariants: a position only moves forward. The position in a watermark overrides the device's row, which may be older.
+//! Invariants: only [`rewind`] moves a position back. The position in a watermark overrides the device's row, which may be older.
 
 use super::rows::position::{PositionKey, PositionRow};
 use super::rows::watermark::{DevicePosition, WatermarkRow};

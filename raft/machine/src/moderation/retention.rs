@@ -26,6 +26,7 @@ use crate::threads::rows::member::SeqRange;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::{group_admin, thread_policy};
 use messenger_proto::command::{Command, Reply, ReplyBody};
+use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::job::{JobSubject, NewJob, WebhooksSubject};
@@ -170,11 +171,19 @@ impl Rule for EraseOldMessages {
             let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
-            crate::cold::paced(step, thread, command.id, |step| erase(step, &messages))?;
+            let mut next_batch = now;
+            match crate::cold::paced(step, thread, command.id, |step| erase(step, &messages)) {
+                // A refusal would make the thread's job back off.
+                Err(Stop::Refused(refusal)) if refusal.code == ErrorCode::RateLimited && self.run.is_some() => {
+                    (more, next_batch) = (true, after(now, 1_000));
+                }
+                erased => erased?,
+            }
             let current = step.get(&ThreadRetentionKey { thread })?.map(|row| row.run);
             if let Some(own) = own.filter(|_| self.run.is_some() && self.run == current) {
                 let first = kept.first().map_or(after(now, u64::from(own) * 1_000), |(_, meta)| due_at(meta, own));
-                let due = if more { now } else { first.clamp(after(now, interval_ms(own)), after(now, WAIT_MAX_MS)) };
+                let due =
+                    if more { next_batch } else { first.clamp(after(now, interval_ms(own)), after(now, WAIT_MAX_MS)) };
                 schedule_thread(step, thread, due, command.id)?;
             }
         }

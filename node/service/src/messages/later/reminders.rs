@@ -58,7 +58,7 @@ pub async fn delete(actor: Actor<'_>, id: LaterId) -> Result<(), Refusal> {
 /// Returns a page of reminders with their messages, and the `from` of the next page.
 ///
 /// # Errors
-/// `unavailable` before version 9; the refusal of any shard, so that no reminder is silently missing.
+/// `unavailable` before version 9; a shard's refusal, except that unavailable cold history only makes the page partial.
 pub async fn list(actor: Actor<'_>, from: Option<LaterId>, limit: u32) -> Result<Page<Reminder, LaterId>, Refusal> {
     actor.require(Feature::Later)?;
     let user = actor.identity.user.clone();

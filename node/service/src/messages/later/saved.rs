@@ -25,7 +25,7 @@ pub async fn set(actor: Actor<'_>, message: MessageId, present: bool) -> Result<
 /// Returns a page of messages with the times at which they were saved, and the `before` of the next page.
 ///
 /// # Errors
-/// `unavailable` before version 9; the refusal of any shard, so that no message is silently missing.
+/// `unavailable` before version 9; a shard's refusal, except that unavailable cold history only makes the page partial.
 pub async fn list(actor: Actor<'_>, before: Option<Saved>, limit: u32) -> Result<Page<Saved, Saved>, Refusal> {
     actor.require(Feature::Later)?;
     let user = actor.identity.user.clone();

@@ -4,6 +4,7 @@
 //! Must not know: how events are collected or sent.
 //! Invariants: a gap is deleted only in the write that moves its device back to its start.
 
+use super::offload::block_from;
 use super::optional;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
@@ -18,11 +19,18 @@ use crate::messages::positions;
 use messenger_proto::cold::{OpenGap, UpdateGap};
 use messenger_proto::command::Command;
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{DeviceId, Position, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, Position, Seq, ThreadId, UserId};
+
+/// The maximum number of blocks that a gap probes for recovery.
+const PROBES_MAX: usize = 32;
+
+fn is_active(tables: &dyn Tables) -> Result<bool, TableError> {
+    Ok(rows::get(tables, &ShardKey)?.is_some_and(|shard| shard.version.has(Feature::ColdGaps)))
+}
 
 /// As [`optional`], once all nodes record gaps.
 pub(crate) fn skippable<T>(tables: &dyn Tables, read: Result<T, TableError>) -> Result<Option<T>, TableError> {
-    if read.is_err() && rows::get(tables, &ShardKey)?.is_some_and(|shard| shard.version.has(Feature::ColdGaps)) {
+    if read.is_err() && is_active(tables)? {
         return optional(tables, read);
     }
     read.map(Some)
@@ -38,15 +46,41 @@ pub(crate) fn find(
     rows::get(tables, &ColdGapKey { thread, user: user.clone(), device: device.clone() })
 }
 
-/// The start of a device's gap, if its first message can be read again.
-pub(crate) fn recovered(
+/// The gap to record for a device that is too far behind, if filling it can need a block.
+pub(crate) fn for_backlog(
     tables: &dyn Tables,
     thread: ThreadId,
-    user: &UserId,
-    device: &DeviceId,
-) -> Result<Option<Position>, TableError> {
-    let Some(gap) = find(tables, thread, user, device)? else { return Ok(None) };
-    Ok(optional(tables, rows::get(tables, &MessageKey { thread, seq: gap.message }))?.map(|_| gap.from))
+    from: Position,
+) -> Result<Option<OpenGap>, TableError> {
+    let is_needed = is_active(tables)? && block_from(tables, thread, Seq(0))?.is_some();
+    Ok(is_needed.then(|| OpenGap { from, messages: Vec::new() }))
+}
+
+/// Whether any message of a gap can be read again.
+pub(crate) fn has_recovered(tables: &dyn Tables, thread: ThreadId, gap: &OpenGap) -> Result<bool, TableError> {
+    for &seq in &gap.messages {
+        if optional(tables, rows::get(tables, &MessageKey { thread, seq }))?.is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Keeps one message per block. Beyond the limit, it keeps the earliest blocks and the latest one.
+fn probes(tables: &dyn Tables, thread: ThreadId, mut messages: Vec<Seq>) -> Result<Vec<Seq>, TableError> {
+    messages.sort_unstable();
+    let (mut kept, mut covered) = (Vec::new(), Seq(0));
+    for seq in messages {
+        if seq > covered {
+            kept.truncate(PROBES_MAX - 1);
+            kept.push(seq);
+            if kept.len() < PROBES_MAX {
+                let block = block_from(tables, thread, seq)?.filter(|(_, row)| row.first <= seq);
+                covered = block.map_or(seq, |(key, row)| key.block(&row).span.last);
+            }
+        }
+    }
+    Ok(kept)
 }
 
 impl Rule for UpdateGap {
@@ -58,7 +92,12 @@ impl Rule for UpdateGap {
             positions::rewind(step, &PositionKey { thread, user, device }, gap.from)?;
             step.delete(&key);
         }
-        if let Some(gap) = opens.filter(|gap| recorded.is_none_or(|recorded| gap.from.seq < recorded.from.seq)) {
+        if let Some(mut gap) = opens {
+            if let Some(OpenGap { from, messages }) = recorded {
+                gap.from = Position { seq: gap.from.seq.min(from.seq), rev: gap.from.rev.min(from.rev) };
+                gap.messages.extend(messages);
+            }
+            gap.messages = probes(&step.rows, thread, gap.messages)?;
             step.put(&key, &gap);
         }
         Ok(Outcome::done(None))

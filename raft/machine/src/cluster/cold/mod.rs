@@ -26,6 +26,7 @@ mod tables;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use offload::offloaded_bytes;
 pub(crate) use outline::{Outlines, expect_meta, full_bytes, full_row, is_outline, meta_at};
 pub(crate) use pacing::paced;
 pub use reads::{BlockSource, ColdReads, optional};

@@ -21,13 +21,14 @@ use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
 use bytes::Bytes;
 use messenger_proto::cold::{BlockContent, BlockSpan, ColdBlock, CommitBlocks, RecallBlocks};
-use messenger_proto::command::Command;
+use messenger_proto::command::{Command, Op};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId};
 use messenger_proto::restore::{Row, Rows};
 use messenger_proto::slot::Slot;
 use messenger_proto::wire::Wire;
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 /// The rows of messages that are not offloaded.
@@ -106,6 +107,20 @@ impl Rule for CommitBlocks {
         }
         Ok(Outcome::done(None))
     }
+}
+
+/// The offloaded bytes of the slots in which commands commit blocks. Moved and refused blocks do not increase it.
+///
+/// # Errors
+/// Storage fails.
+pub fn offloaded_bytes(tables: &dyn Tables, commands: &[Command]) -> Result<u64, TableError> {
+    let mut slots = BTreeSet::new();
+    for command in commands {
+        if let Op::CommitBlocks(commit) = &command.op {
+            slots.extend(commit.blocks.iter().map(|block| Slot::of_thread(block.span.thread)));
+        }
+    }
+    slots.into_iter().map(|slot| Ok(rows::get(tables, &ColdCountKey { slot })?.map_or(0, |row| row.bytes))).sum()
 }
 
 fn put_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlockRow) {

@@ -15,12 +15,13 @@ use messenger_proto::wire::Wire;
 
 /// The number of recalled blocks after which a pass starts.
 const RECALLED_MAX: u32 = 4;
-/// After this time, the refusal names file storage, so that the caller continues with other threads.
+/// After this time, the refusal names file storage, so that the caller stops waiting for the thread.
 const STALLED_MS: u64 = 2 * 60 * 1_000;
 /// Erasure continues after this time, so that file storage that rejects writes cannot prevent it.
 const WAIT_MAX_MS: u64 = 60 * 60 * 1_000;
 
-/// Runs one step of an erasure, unless the blocks of earlier steps are still being offloaded.
+/// Runs one step of an erasure, unless the blocks of earlier steps are still being offloaded. It then refuses with
+/// [`ErrorCode::RateLimited`], and the caller continues with other threads and returns shortly.
 pub(crate) fn paced<T>(
     step: &mut Step<'_>,
     thread: ThreadId,
@@ -32,7 +33,7 @@ pub(crate) fn paced<T>(
     let has_pass = jobs::waiting(&step.rows, &thread.into(), &COLD_OFFLOAD)? > 0;
     let waited_ms = row.pass_started_at.filter(|_| has_pass).map(|at| step.now.0.saturating_sub(at.0));
     if let Some(waited_ms) = waited_ms.filter(|waited_ms| *waited_ms < WAIT_MAX_MS) {
-        let code = if waited_ms < STALLED_MS { ErrorCode::Unavailable } else { ErrorCode::StorageUnavailable };
+        let code = if waited_ms < STALLED_MS { ErrorCode::RateLimited } else { ErrorCode::StorageUnavailable };
         return refuse(code, "older messages are being returned to file storage; try again shortly");
     }
     let erased = erase(step)?;

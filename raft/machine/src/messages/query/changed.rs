@@ -17,6 +17,7 @@ use crate::engine::tables::{Direction, TableError};
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
 use bytes::Bytes;
+use messenger_proto::cold::{OpenGap, UpdateGap};
 use messenger_proto::ids::{DeviceId, Seq};
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -24,8 +25,14 @@ use std::ops::ControlFlow;
 /// Rows of either kind that one page looks at.
 const SCAN_MAX: usize = 2_000;
 
-/// Up to `limit` messages whose latest change is after an event.
-pub(crate) fn changed(view: &View<'_>, device: &DeviceId, after: Seq, limit: usize) -> Result<Page, TableError> {
+/// Up to `limit` messages whose latest change is after an event. Adds the unavailable messages that it omits to `gaps`.
+pub(crate) fn changed(
+    view: &View<'_>,
+    device: &DeviceId,
+    after: Seq,
+    limit: usize,
+    gaps: &mut Vec<UpdateGap>,
+) -> Result<Page, TableError> {
     let after = after.max(view.member.cleared().seq);
     let range = SeqRange { first: Seq(after.0.saturating_add(1)), last: view.head.seq };
     if range.first > range.last {
@@ -44,7 +51,8 @@ pub(crate) fn changed(view: &View<'_>, device: &DeviceId, after: Seq, limit: usi
     let mut page = Page { messages: Vec::new(), places: Vec::new(), next: full.copied().or(known_to) };
     // A client that fills a gap reads no frames meanwhile. If the gap is recorded, it receives the omitted messages later.
     let gap = cold::gaps::find(view.tables, view.id, view.visibility.viewer(), device)?;
-    let (may_omit, mut unavailable) = (gap.is_some_and(|gap| gap.from.seq <= after), None);
+    let from = gap.map(|gap| gap.from).filter(|from| from.seq <= after);
+    let (mut omitted, mut unavailable) = (Vec::new(), None);
     for (place, seq) in places.into_iter().take(limit) {
         let key = MessageKey { thread: view.id, seq };
         // The rows after an unavailable one are still read, so that their blocks are fetched concurrently.
@@ -53,9 +61,14 @@ pub(crate) fn changed(view: &View<'_>, device: &DeviceId, after: Seq, limit: usi
                 page.messages.push(view.message(Some(device), key, row)?);
                 page.places.push(place);
             }
-            None if !may_omit => unavailable = unavailable.or(Some(key)),
-            _ => {}
+            None if from.is_some() => omitted.push(seq),
+            None => unavailable = unavailable.or(Some(key)),
+            Some(_) => {}
         }
+    }
+    if let Some(from) = from.filter(|_| !omitted.is_empty()) {
+        let (user, opens) = (view.visibility.viewer().clone(), Some(OpenGap { from, messages: omitted }));
+        gaps.push(UpdateGap { thread: view.id, user, device: device.clone(), rewinds: false, opens });
     }
     if let Some(key) = unavailable {
         page.next = Some(end_before(view, key, page.places.last().copied(), after)?);

@@ -56,7 +56,7 @@ impl Page {
             self.messages.truncate(fitting);
             self.next = self.places.get(fitting - 1).copied();
         }
-        MessagesAnswer { messages: self.messages, next: self.next }
+        MessagesAnswer { messages: self.messages, next: self.next, gaps: Vec::new() }
     }
 }
 
@@ -105,15 +105,16 @@ fn root_seq(view: &View<'_>, id: MessageId) -> Result<Seq, Stop> {
 pub(crate) fn history(tables: &dyn Tables, query: &HistoryQuery) -> Result<MessagesAnswer, Stop> {
     let view = View::open(tables, query.thread, &query.viewer)?;
     let limit = query.limit.clamp(1, PAGE_MAX) as usize;
+    let mut gaps = Vec::new();
     let mut page = match &query.range {
-        HistoryRange::ChangedAfter(bound) => changed::changed(&view, &query.device, bound.seq, limit)?,
+        HistoryRange::ChangedAfter(bound) => changed::changed(&view, &query.device, bound.seq, limit, &mut gaps)?,
         range => {
             let window = window(&view, range)?;
             self::page(&view, &query.device, (&window, HistoryFilter::default(), None), limit)?
         }
     };
     receipts::count_own(tables, &query.viewer, &mut page.messages)?;
-    Ok(page.within(PAGE_BYTES_MAX))
+    Ok(MessagesAnswer { gaps, ..page.within(PAGE_BYTES_MAX) })
 }
 
 fn window(view: &View<'_>, range: &HistoryRange) -> Result<Window, Stop> {

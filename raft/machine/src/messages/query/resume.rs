@@ -138,6 +138,8 @@ pub(crate) struct Missed<'a> {
     hidden: bool,
     /// The device returns to a gap whose messages are available again.
     rewinds: bool,
+    /// The device has skipped unavailable messages on an earlier connection.
+    has_skipped: bool,
     pub(crate) behind: Option<Behind>,
 }
 
@@ -181,12 +183,17 @@ impl<'a> Missed<'a> {
         }
         let visibility = Visibility::of(tables, thread, &head, &query.user)?;
         let end = member.end().unwrap_or_else(|| head.end());
+        let mut has_skipped = false;
         let (start, behind, rewinds) = if let Some(position) = from.position {
             (position, None, false)
         } else {
             let (start, behind) = place(tables, query, thread, &head)?;
-            let recovered = gaps::recovered(tables, thread, &query.user, &query.device)?;
-            recovered.map_or((start, behind, false), |gap| (earlier(start, gap), None, true))
+            let gap = gaps::find(tables, thread, &query.user, &query.device)?;
+            has_skipped = gap.as_ref().is_some_and(|gap| !gap.messages.is_empty());
+            match gap {
+                Some(gap) if gaps::has_recovered(tables, thread, &gap)? => (earlier(start, gap.from), None, true),
+                _ => (start, behind, false),
+            }
         };
         let start = earlier(later(start, member.start()), end);
         let removal = EventKey { thread, seq: end.seq };
@@ -205,6 +212,7 @@ impl<'a> Missed<'a> {
             left_at,
             hidden,
             rewinds,
+            has_skipped,
             behind,
         }))
     }
@@ -224,16 +232,17 @@ impl<'a> Missed<'a> {
         };
         answer.more = self.start != self.end && !self.hidden;
         let opens = if answer.more && budget.open() { self.add_events(&mut answer, budget)? } else { None };
-        if self.rewinds || opens.is_some() {
+        if self.has_skipped || opens.is_some() {
             let (user, device) = (self.query.user.clone(), self.query.device.clone());
             gaps.push(UpdateGap { thread: self.thread, user, device, rewinds: self.rewinds, opens });
         }
         Ok(answer)
     }
 
-    /// Adds the events that fit the budget. Returns the gap to record if it has skipped unavailable ones.
+    /// Adds the events that fit the budget. Returns the gap to record, if any.
     fn add_events(&self, answer: &mut ResumedThread, budget: &mut Budget) -> Result<Option<OpenGap>, TableError> {
-        answer.gap = self.gap(&mut answer.position)?;
+        // The SDKs do not fill the same gap twice, so a replay starts with events, and its next response reports any gap.
+        answer.gap = if self.rewinds { None } else { self.gap(&mut answer.position)? };
         let ranges = quiet::exclude(&self.head, self.member.followed(answer.position.seq, self.end.seq));
         let (mut items, all) = missed_events::collect(self, &ranges, budget)?;
         items.extend(missed_receipts::collect(self)?.into_iter().map(|event| (Item::Event(event), EVENT_OVERHEAD)));
@@ -255,13 +264,15 @@ impl<'a> Missed<'a> {
                     answer.events.push(event);
                 }
                 Item::Unavailable { at, message } => {
-                    opens.get_or_insert(OpenGap { from: self.start, message });
+                    opens.get_or_insert(OpenGap { from: self.start, messages: Vec::new() }).messages.push(message);
                     (answer.position, last_skipped) = (at, Some(at.seq));
                 }
             }
         }
         if let Some(last) = last_skipped {
             answer.gap = Some(self.gap_through(last)?);
+        } else if answer.gap.is_some() {
+            opens = gaps::for_backlog(self.tables, self.thread, self.start)?;
         }
         if !answer.more {
             answer.position = self.end;

@@ -89,7 +89,8 @@ fn erasure_waits_until_its_recalled_blocks_are_offloaded() {
     cold.command(&CommandHeader::INTERNAL.with(erase.clone())).results.remove(0).unwrap();
     assert_eq!(crate::first_jobs(&cold.tables, &COLD_OFFLOAD, 9).unwrap().len(), 1);
     assert!(!cold.candidates(Millis(cold.now), true).is_empty());
-    assert_eq!(cold.once(erase.clone()).unwrap_err().code, ErrorCode::Unavailable);
+    assert_eq!(cold.once(erase.clone()).unwrap_err().code, ErrorCode::RateLimited);
+    cold.once(EraseOldMessages { run: Some(Millis(1)), ..erase.clone() }).expect("a thread's job does not fail");
     cold.now += 60 * 60 * 1_000;
     cold.once(erase).unwrap();
 }
