@@ -69,6 +69,7 @@ const SERVICE: Layers = &[
             "integrations::webhooks",
         ],
     ),
+    ("cluster::scrub", &[USE_CASES, "files::media", "cluster::backup"]),
     ("notifications::mail_preferences", &[USE_CASES, "accounts", "notifications::mail"]),
     ("notifications::test_push", &[USE_CASES, "notifications::push"]),
     (

@@ -180,8 +180,8 @@ async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     }
     let RestoredFiles { count, bytes, damaged, lost_messages } = restorer.restored;
     if args.place.output == Output::Json {
-        let files = json!({ "count": count, "bytes": bytes, "damaged": damaged, "lost_messages": lost_messages });
-        outln!("{}", json!({ "backup_id": backup_id, "restored_files": files }));
+        let files = json!({ "count": count, "bytes": bytes, "damaged": damaged });
+        outln!("{}", json!({ "backup_id": backup_id, "restored_files": files, "missing_messages": lost_messages }));
     } else {
         for line in &damaged {
             outln!("{line}");

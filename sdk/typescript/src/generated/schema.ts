@@ -6034,7 +6034,7 @@ export interface components {
             user_id: components["schemas"]["UserId"];
             username: string | null;
         };
-        /** @description The device missed too many events in a thread to replay them all. The newest events follow. Fetch the rest by listing the thread's messages with `changed_since` set to `after_seq`. */
+        /** @description The device missed too many events in a thread to replay them all. The newest events follow. Fetch the rest by listing the thread's messages with `changed_since` set to `after_seq`. A gap also replaces old messages that are unavailable in file storage. They are replayed when they become available. */
         GapFrame: {
             after_id: components["schemas"]["MessageId"] | null;
             /** Format: int64 */
@@ -8055,6 +8055,8 @@ export interface components {
         /** @description A page of reminders. */
         ReminderPage: {
             next_cursor: components["schemas"]["Cursor"];
+            /** @description Entries are omitted from this page, because their messages are unavailable in file storage. */
+            partial?: boolean;
             reminders: components["schemas"]["Reminder"][];
         };
         /** @description What a repair does to an account. */
@@ -8270,6 +8272,8 @@ export interface components {
         /** @description A page of saved messages. */
         SavedMessagePage: {
             next_cursor: components["schemas"]["Cursor"];
+            /** @description Entries are omitted from this page, because their messages are unavailable in file storage. */
+            partial?: boolean;
             saved: components["schemas"]["SavedMessage"][];
         };
         /** @description A Slack app after a change. */
