@@ -85,6 +85,8 @@ impl Mail {
 pub enum CloseReason {
     /// The node is going away.
     Draining,
+    /// Skipped messages are available again, and the next connection replays them.
+    Rewound,
     /// A newer connection of the device took its place.
     Replaced,
     /// The device was deleted.

@@ -5,7 +5,7 @@ import { request } from "./webhooks.js";
 
 const QUESTION =
   "Confirm the restore? In threads without a legal hold, deleted messages, messages past their maximum age, and their files " +
-  "will be erased permanently.";
+  "will be erased permanently. Never confirm a trial restore that shares file storage.";
 
 const section = document.getElementById("restore");
 const button = html("button", { type: "button" }, "Confirm restore");

@@ -304,6 +304,7 @@ impl Member {
         loop {
             match self.mailbox.closing() {
                 Some(CloseReason::Draining) => return Err(Close::DRAINING),
+                Some(CloseReason::Rewound) => return Err(Close::REWOUND),
                 Some(CloseReason::Replaced) => return Err(Close::REPLACED),
                 Some(CloseReason::Disowned) => return Err(Close::UNAUTHENTICATED),
                 Some(CloseReason::Revoked) => return Err(Close::REVOKED),

@@ -249,6 +249,7 @@ impl Connection {
         match self.mailbox.closing() {
             Some(CloseReason::Replaced) => return Err(Over(Some(Close::REPLACED))),
             Some(CloseReason::Draining) => return Err(Over(Some(Close::DRAINING))),
+            Some(CloseReason::Rewound) => return Err(Over(Some(Close::REWOUND))),
             Some(CloseReason::Disowned) => return Err(Over(Some(Close::UNAUTHENTICATED))),
             Some(CloseReason::Revoked) => {
                 self.node.revocations().forget(&self.identity.user, &self.identity.device);

@@ -57,7 +57,7 @@ pub(super) async fn probe(node: Realtime, pause: Duration, query: ResumeQuery, m
     tokio::time::sleep(pause).await;
     let answer = sessions::missed(node.router(), query, deadline()).await;
     if answer.is_ok_and(|answer| answer.gaps.iter().any(|gap| gap.rewinds)) {
-        mailbox.close(CloseReason::Draining);
+        mailbox.close(CloseReason::Rewound);
     }
     Done::Probed
 }

@@ -85,6 +85,7 @@ pub struct Close {
 
 impl Close {
     pub(super) const DRAINING: Self = Self { code: 1001, reason: "the node is draining" };
+    pub(super) const REWOUND: Self = Self { code: 1001, reason: "reconnect to receive older messages" };
     pub(super) const UNCONFIRMED: Self = Self { code: 1001, reason: "the device cannot be verified right now" };
     pub(super) const PROTOCOL: Self = Self { code: 1002, reason: "not a WebSocket frame" };
     pub(super) const BINARY: Self = Self { code: 1003, reason: "frames must be text" };

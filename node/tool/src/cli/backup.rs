@@ -290,7 +290,8 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
         let cluster = history.origin().cluster.to_string();
         if history.has_damaged_progress() {
             eprintln!(
-                "warning: the log of cluster {cluster} has a damaged progress object, so later times may be restorable too"
+                "warning: the log of cluster {cluster} has a damaged index, so restorable times may be missing here; \
+                 `messenger restore --at` does not need that index"
             );
         }
         for window in history.windows() {

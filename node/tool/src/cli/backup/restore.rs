@@ -79,6 +79,7 @@ pub struct RestoreArgs {
 /// # Errors
 /// [`CliError`].
 pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
+    stop_with_parent();
     // This only reports a mistyped location before the cluster is contacted.
     BackupStore::open(&args.place.place)?;
     let (admin, output) = (&args.admin, args.place.output);
@@ -121,6 +122,16 @@ fn print_next_step(restore: &RestoreBegun) {
             "next: place any lost legal holds again, check the maximum ages, and run `messenger cluster confirm-restore`. \
              Until then, the cluster deletes no files and applies no maximum age. Do not confirm a trial restore."
         );
+    }
+}
+
+/// Exits when `messenger setup` does, if that started this command. A restore can be interrupted at any point.
+fn stop_with_parent() {
+    if std::env::var_os(messenger_node::boot::PARENT_ENV).is_some() {
+        std::thread::spawn(|| {
+            let _closed = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
+            std::process::exit(1);
+        });
     }
 }
 

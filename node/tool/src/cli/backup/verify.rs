@@ -89,8 +89,7 @@ fn verdict(newest: &Manifest, found: &Verified) -> Result<(), CliError> {
     let advice = "`messenger backup create --full` stores everything that the cluster still has";
     let problem = if found.damage().next().is_some() && !found.is_newest_damaged {
         format!(
-            "can be restored, but {} other objects in the location are damaged or missing. `--backup ID` shows which backups they \
-             affect",
+            "can be restored, but other backups or parts of the log are damaged or missing (objects: {})",
             found.damage().count()
         )
     } else if !found.faults.is_empty() {

@@ -33,5 +33,5 @@ pub(super) fn status_text(status: &ClusterStatus) -> &'static str {
         return "";
     }
     "restore: waiting for confirmation, so no file is deleted and no maximum age applies; place any lost legal holds \
-     again, then run `messenger cluster confirm-restore`\n"
+     again, then run `messenger cluster confirm-restore`, unless this is a trial\n"
 }

@@ -14,11 +14,13 @@ use crate::cli::config::test_store;
 use crate::cli::{CliError, environment};
 use clap::Args;
 use messenger_base::variables;
+use messenger_node::boot::PARENT_ENV;
 use messenger_proto::ids::BackupId;
 use std::ffi::OsString;
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 
 /// Files in the cluster's directory. The first is renamed to the second, and both hold the requested backup and time.
 const PENDING: &str = "restore-pending";
@@ -182,11 +184,15 @@ impl Restore {
 
     /// Restores the backup into the running node.
     pub(super) async fn run(&self, layout: &Layout, node: &LocalNode) -> Result<(), CliError> {
-        let status = node.operator_command(layout)?.args(&self.arguments).status().await?;
+        let mut child =
+            node.operator_command(layout)?.args(&self.arguments).env(PARENT_ENV, "1").stdin(Stdio::piped()).spawn()?;
+        // The restore stops when this pipe closes, even if setup is killed.
+        let _pipe = child.stdin.take();
+        let status = child.wait().await?;
         if !status.success() {
             let keys = if self.keys.is_none() { " (--old-keys supplies missing encryption keys)" } else { "" };
             let message = format!(
-                "the restore is incomplete: fix the cause{keys}, and run this command again. If it requires a new cluster, {}",
+                "the restore is incomplete: fix the cause{keys}, and run this command again. Only if the error above asks for a new cluster, {}",
                 start_over(layout)
             );
             let status = status.code().and_then(|code| code.try_into().ok()).unwrap_or(1);
