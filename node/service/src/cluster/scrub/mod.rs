@@ -14,8 +14,8 @@ mod runner;
 #[cfg(test)]
 mod tests;
 
-use super::backup::BackupStore;
-use super::backup::manifest::Origin;
+use crate::cluster::backup::BackupStore;
+use crate::cluster::backup::manifest::Origin;
 use crate::files::media::Media;
 use messenger_base::auth::Clock;
 use messenger_base::config::{BackupConfig, Config, ScrubConfig};
