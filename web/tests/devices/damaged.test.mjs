@@ -67,6 +67,29 @@ test("channels work without the key store, which can recover or be restored", as
   await message(page, "welcome").waitFor();
 });
 
+test("after a key reset and a link, a group shows its messages and no placeholder", async () => {
+  const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor")];
+  const { page } = ann;
+  await create(ben, "encrypted", "Trip", [ann]);
+  for (const user of [ben, ann]) {
+    await open(user.page, "Trip");
+    await send(user.page, `from ${user.name}`);
+    await sent(user.page, `from ${user.name}`);
+  }
+  const other = await signInAnew(all, ann);
+  await link(other, page);
+  await damage(page, true);
+  for (const name of ["Restore encrypted chats", "Reset keys"]) await button(page, name).click();
+  await link(page, other);
+  await send(ben.page, "welcome back");
+  for (const device of [page, other]) {
+    await open(device, "Trip");
+    await device.getByText("This is the beginning of your conversation.").waitFor();
+    for (const text of ["from Ben", "from Ann", "welcome back"]) await message(device, text).waitFor();
+    await absent(device.getByText(/can’t be decrypted|before you signed in/));
+  }
+});
+
 test("a device can be removed and the password changed without the key store", async () => {
   const { page, api } = await member(all, "Cleo Hart");
   await damage(page, false);

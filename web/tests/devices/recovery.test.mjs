@@ -5,7 +5,7 @@ import { createDecipheriv, hkdfSync } from "node:crypto";
 import { link, message, PASSWORD, programOf, send, signIn, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
 import { clearSiteData, protectWithPasskey } from "../support/backup.mjs";
 import { look } from "../support/look.mjs";
-import { addAuthenticator, atLocalhost } from "../support/passkeys.mjs";
+import { addAuthenticator, atLocalhost, signInWithPasskey } from "../support/passkeys.mjs";
 
 const staged = stage();
 const TEXTS = ["the first secret", "the second secret"];
@@ -80,6 +80,35 @@ test("nothing that the server receives or stores opens the backup", async () => 
   await signInAgain(all, ben);
   await button(page, "Use a passkey").click();
   await page.getByRole("alert").getByText("This passkey doesn’t unlock your backup.").waitFor();
+});
+
+test("the backup's passkey is explained at sign-in, and then restores what arrived without a browser", async () => {
+  const { all, ann, ben } = await colleagues({ hasPrf: true });
+  const { page } = ben;
+  await protectWithPasskey(page);
+  await clearSiteData(all, page);
+  await send(ann.page, "meanwhile");
+  await message(ann.page, "meanwhile").getByRole("img", { name: "Sent" }).waitFor();
+  await ann.page.close();
+  await page.goto(`${all.site.url}?again`);
+  await signInWithPasskey(page);
+  assert.match(await page.getByRole("alert").innerText(), /unlocks your message backup.+Keep it/);
+  await signInAgain(all, ben);
+  for (const name of ["Use a passkey", "Go to chats"]) await button(page, name).click();
+  await page.getByRole("link", { name: ann.name }).click();
+  for (const text of [...TEXTS, "meanwhile"]) await message(page, text).waitFor();
+});
+
+test("with a passkey that does not sync, the setup ends only when the recovery key is saved", async () => {
+  const { page } = (await colleagues({ hasPrf: true, isSynced: false })).ben;
+  for (const name of ["Protect your history", "Use a passkey"]) await button(page, name).click();
+  await page.getByText("This passkey isn’t synced").waitFor();
+  assert.ok(await button(page, "Done").isDisabled());
+  await page.reload();
+  for (const name of ["Protect your history", "Use a recovery key"]) await button(page, name).click();
+  await page.getByLabel("I’ve saved my key").check();
+  await button(page, "Done").click();
+  await button(page, "Protect your history").waitFor({ state: "detached" });
 });
 
 test("a link request that does not follow a sign-in appears when the user returns to the old device", async () => {

@@ -9,11 +9,12 @@ export function atLocalhost(at) {
 }
 
 /** Attaches Chromium's virtual authenticator, which approves every request, to a page. */
-export async function addAuthenticator(page, { hasPrf = false } = {}) {
+export async function addAuthenticator(page, { hasPrf = false, isSynced = true } = {}) {
   const session = await page.context().newCDPSession(page);
   await session.send("WebAuthn.enable");
   const options = { protocol: "ctap2", transport: "internal", hasResidentKey: true, hasUserVerification: true, isUserVerified: true, automaticPresenceSimulation: true };
-  const { authenticatorId } = await session.send("WebAuthn.addVirtualAuthenticator", { options: { ...options, hasPrf } });
+  const syncing = { defaultBackupEligibility: isSynced, defaultBackupState: isSynced };
+  const { authenticatorId } = await session.send("WebAuthn.addVirtualAuthenticator", { options: { ...options, ...syncing, hasPrf } });
   return { verifyUser: (isUserVerified) => session.send("WebAuthn.setUserVerified", { authenticatorId, isUserVerified }) };
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { Api, FullEncryption } from "../../index.js";
+import { MessengerError, type Api, type FullEncryption } from "../../index.js";
 import { LinkOffer, LinkRequest } from "./linking.js";
 import { listBackupPasskeys, storePasskey, unwrapKey, wrapKey } from "./wrapped-keys.js";
 
@@ -54,6 +54,36 @@ test("the server cannot restart either side of a link until the codes are equal"
   for (let poll = 0; poll < 20; poll++) await Promise.allSettled([request.poll(), offer.isShown()]);
   expect(begin).toHaveBeenCalledTimes(10);
   await expect(request.poll()).rejects.toMatchObject({ code: "link_ended" });
+});
+
+test.each([
+  ["unavailable", true],
+  ["unreachable", true],
+  ["forbidden", false],
+] as const)("a restart that fails with %s counts on both sides", async (code, retryable) => {
+  const begin = vi.fn(() => Promise.resolve());
+  const [asked, offered] = ["refused", "withdrawn"].map((state) => () => Promise.resolve({ state }));
+  const encryption = { askForKey: begin, offerKey: begin, asked, offered } as unknown as FullEncryption;
+  const [request, offer] = [new LinkRequest("new", server().api, encryption), new LinkOffer(server().api, encryption)];
+  await Promise.all([request.start(true), offer.start("new", true)]);
+  begin.mockRejectedValue(new MessengerError("failed", { code, retryable }));
+  for (let poll = 0; poll < 20; poll++) await Promise.allSettled([request.poll(), offer.isShown(), offer.isShown()]);
+  expect(begin).toHaveBeenCalledTimes(10);
+  await expect(request.poll()).rejects.toMatchObject({ code: "link_ended" });
+  await expect(offer.isShown()).rejects.toMatchObject({ code: "link_ended" });
+});
+
+test.each([
+  ["is wrong", () => Promise.resolve(false)],
+  ["ends with an error", () => Promise.reject(new Error("failed"))],
+])("the offer that follows a code that %s counts as a restart", async (_, giveKey) => {
+  const offer = new LinkOffer(server().api, { offerKey: () => Promise.resolve(), giveKey } as unknown as FullEncryption);
+  for (let attempt = 0; attempt < 5; attempt++) {
+    await offer.start("new", true);
+    await offer.give("1234 5678").catch(() => undefined);
+  }
+  await expect(offer.start("new", true)).rejects.toMatchObject({ code: "link_ended" });
+  await expect(offer.start("new", true)).resolves.toBeUndefined();
 });
 
 test("the receipt is published only for a correct code, and then confirms the link", async () => {
