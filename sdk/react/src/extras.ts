@@ -1,7 +1,7 @@
 // The parts that reading and writing plain messages does not need.
 
 export { withLongerNames } from "messenger-sdk/text";
-export { BackupNotices, OpenBackup } from "./backup/notices.js";
+export { BackupNotice, LinkNotice, OpenBackup } from "./backup/notices.js";
 export { Commands } from "./composer/commands.js";
 export { Completions } from "./composer/completions.js";
 export { Mentions } from "./composer/mentions.js";
@@ -18,4 +18,4 @@ export { Held } from "./message/held.js";
 export { openReport } from "./message/report.js";
 export { DamagedKeys } from "./security/damaged-keys.js";
 export { DeviceWarning } from "./security/device-warning.js";
-export { KeyWarning } from "./security/key-warning.js";
+export { HeldForKeys, KeyWarning } from "./security/key-warning.js";

@@ -32,11 +32,18 @@ export interface Access<E extends Encryption = Encryption> extends Identity {
   readonly encryption: E | undefined;
 }
 
+/** Returns an encryption that has an optional method, or throws a `TypeError`. */
+export function withMethod<N extends keyof Encryption>(encryption: Encryption | undefined, name: N): Required<Pick<Encryption, N>> {
+  if (!encryption?.[name]) throw new TypeError(`an encryption that implements ${name} is required`);
+  return encryption as Required<Pick<Encryption, N>>;
+}
+
 export async function openAccess<E extends Encryption>(
   servers: Servers,
   { userId, deviceId, tokens }: Identity,
   open: ((options: EncryptionOptions) => Promise<E>) | undefined,
   onNews: (news: DeviceNews) => void,
+  holdForVerified = false,
 ): Promise<Access<E>> {
   const sending = new SendingApi({ servers, tokens });
   const sends = new SendFields();
@@ -49,10 +56,18 @@ export async function openAccess<E extends Encryption>(
       return sending.answer({ method, path, key: idempotencyKey, body });
     },
   });
+  if (holdForVerified && encryption) {
+    try {
+      await withMethod(encryption, "holdForVerified").holdForVerified(true);
+    } catch (error) {
+      await encryption.close();
+      throw error;
+    }
+  }
   return { userId, deviceId, tokens, api: new Api({ servers, tokens }), sending, sends, encryption };
 }
 
-export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<OutboxOptions, "onFailed">, UpkeepHandlers {
+export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<OutboxOptions, "onFailed" | "onHeld">, UpkeepHandlers {
   readonly sendOverSocket?: boolean | undefined;
   /** Makes one attempt to send, with `Contents.deliver`. */
   readonly deliver: (message: QueuedMessage) => Promise<KeptMessage | null>;
@@ -91,6 +106,7 @@ export class Core {
       deliver: options.deliver,
       limitedFor: () => sending.limitedFor,
       onFailed: options.onFailed,
+      onHeld: options.onHeld,
       onSent: (clientSeq, message) => {
         this.live?.expect();
         options.onSent?.(clientSeq, message);
@@ -140,8 +156,16 @@ export class Core {
     await this.#greeted;
     if (frame.t === "prekeys_low") this.upkeep?.publish();
     else await this.#options.onFrame(frame);
-    // A message may be waiting for a user's first device.
-    if (frame.t === "device") this.outbox.wake();
+    // A message may be waiting for a user's first device, or for a device to be linked or removed.
+    if (frame.t === "device") this.outbox.release();
+    // A gap can hide changes of the members.
+    if (frame.t === "gap" || (frame.t === "thread" && !frame.op.endsWith("pinned"))) this.upkeep?.checkGroup(frame.thread_id);
+  }
+
+  /** Retries the messages and resends that were held, because keys have become trusted. */
+  release(): void {
+    this.outbox.release();
+    this.upkeep?.recover();
   }
 
   /** Retries pending work immediately, and checks the connection. */

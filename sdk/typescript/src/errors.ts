@@ -109,6 +109,11 @@ export function isRetryable(error: unknown): boolean {
   return typeof error === "object" && error !== null && "retryable" in error && error.retryable === true;
 }
 
+/** Whether an operation waits until the user accepts a verified contact's changed keys. */
+export function isHeld(error: unknown): boolean {
+  return isRetryable(error) && (error as { code?: string }).code === "keys_changed";
+}
+
 /** Whether the user cannot see the requested resource, for example after leaving its thread. */
 export function isInaccessible(error: unknown): boolean {
   return error instanceof MessengerError && [403, 404].includes(error.status);

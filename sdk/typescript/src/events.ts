@@ -31,6 +31,8 @@ export interface MessengerEvents {
    * sends it again.
    */
   failed: { readonly message: QueuedMessage; readonly error: unknown };
+  /** A queued message, and the later ones of its thread, wait because a verified recipient's keys changed. See `holdForVerified`. */
+  held: QueuedMessage;
   /** A thread was created, or its title, members or pins changed. */
   thread: ThreadFrame;
   /** The user's messages up to `id` were delivered to a recipient. */

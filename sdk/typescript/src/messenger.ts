@@ -5,11 +5,12 @@ import { emitInteraction } from "./bots/emitting.js";
 import { formMembers, Interaction, type FormOptions } from "./bots/interaction.js";
 import type { Credentials, Form, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
 import type { Contents } from "./messages/contents.js";
-import { closedError, Core, openAccess, type Access } from "./core.js";
+import { closedError, Core, openAccess, withMethod, type Access } from "./core.js";
+import { copySettings } from "./continued-groups.js";
 import { Conversation } from "./conversation.js";
 import { Deletions } from "./messages/deletions.js";
 import { Echoes } from "./messages/echoes.js";
-import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, KeptMessage, QueuedMessage, Taken, ThreadEncryption } from "./encryption/types.js";
+import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, GroupStatus, KeptMessage, QueuedMessage, Taken, ThreadEncryption } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import { Events, type EventName, type Handler } from "./events.js";
 import { capabilitiesOf, Kinds, mismatch, reportedKind, requirePlain } from "./messages/kinds.js";
@@ -22,7 +23,7 @@ import { searchMessages, type SearchMatches, type SearchOptions } from "./messag
 import { Seen } from "./realtime/seen.js";
 import { Servers } from "./servers.js";
 import { newDeviceId, Session } from "./session.js";
-import { membershipOf, SIGNED, signingApi, type Membership } from "./signed-groups.js";
+import { explainFullLog, membershipOf, SIGNED, signingApi, type Membership, type Signer } from "./signed-groups.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
 import { tokensOf, type TokenSource } from "./token.js";
@@ -51,6 +52,11 @@ export interface MessengerOptions {
    * the kind of a thread that it sees for the first time, so display that kind to the user. Default: `false`.
    */
   readonly allowReadable?: boolean;
+  /**
+   * Holds messages to a verified contact whose keys have changed, including those in shared groups, until the user accepts the keys or
+   * the contact links or removes the device. Handle the `held` event. Default: `false`.
+   */
+  readonly holdForVerified?: boolean;
   /** Sends messages over the WebSocket while it is open and caught up. If `false`, all messages are sent over REST. Default: `true`. */
   readonly sendOverSocket?: boolean;
 }
@@ -84,6 +90,7 @@ export class Messenger {
   readonly files: Files;
 
   readonly #core: Core;
+  readonly #signer: Signer;
   readonly #events = new Events();
   readonly #kinds: Kinds;
   readonly #content: Contents;
@@ -94,7 +101,8 @@ export class Messenger {
 
   private constructor(access: Access, storage: Storage, options: MessengerOptions) {
     const { api, encryption, tokens } = access;
-    this.api = signingApi({ api, user: access.userId, encryption, publish: () => this.#core.upkeep?.published() });
+    this.#signer = { api, user: access.userId, encryption, publish: () => this.#core.upkeep?.published() };
+    this.api = signingApi(this.#signer);
     this.session = tokens instanceof Session ? tokens : undefined;
     this.encryption = encryption as FullEncryption | undefined;
     this.userId = access.userId;
@@ -117,6 +125,7 @@ export class Messenger {
       onReadable: (taken) => this.#show(taken, () => true),
       onError: (error) => void this.#events.emit("error", error),
       onFailed: (message, error) => void this.#events.emit("failed", { message, error }),
+      onHeld: (message) => void this.#events.emit("held", message),
       onSent: (clientSeq, message) => {
         void this.#events.emit("sent", { clientSeq, message });
         const placed = this.#echoes.sent(message);
@@ -174,7 +183,7 @@ export class Messenger {
     let tell: (news: DeviceNews) => void = () => undefined;
     const access = await openAccess(place.servers, { userId, deviceId, tokens }, options.encryption, (news) => {
       tell(news);
-    });
+    }, options.holdForVerified);
     const { encryption } = access;
     if (options.allowReadable === true && encryption && !encryption.pinEncryption) {
       // Without a permanent record of encrypted threads, the server could obtain plain text by reporting one as readable.
@@ -182,7 +191,10 @@ export class Messenger {
       throw new TypeError("allowReadable requires an encryption that implements pinEncryption");
     }
     const messenger = new Messenger(access, place.storage, options);
-    tell = (news) => void messenger.#events.emit("devices", news);
+    tell = (news) => {
+      if (news.type === "device_signed") messenger.#core.outbox.release();
+      void messenger.#events.emit("devices", news);
+    };
     return messenger;
   }
 
@@ -315,8 +327,35 @@ export class Messenger {
    * messages. Never approve automatically: the server may have added the member.
    */
   async approveMembers(threadId: string, userIds: readonly string[], role: "member" | "admin" = "member"): Promise<void> {
-    await this.encryption?.signMembership(threadId, role === "admin" ? "promote" : "add", userIds);
+    await this.encryption?.signMembership(threadId, role === "admin" ? "promote" : "add", userIds).catch(explainFullLog);
     this.#core.outbox.wake();
+  }
+
+  /** Returns whether a signed group is stuck, which group it continues, and who has rights without being a participant. */
+  async groupStatus(threadId: string): Promise<GroupStatus | null> {
+    return (await this.#signer.encryption?.groupStatus?.(threadId)) ?? null;
+  }
+
+  /**
+   * Continues a signed group in a new one that has its verified, active members and its settings, with this user as the admin. Repeat
+   * the call if it fails. Rejects with `not_linked` if this device lacks the account key.
+   */
+  async continueGroup(threadId: string): Promise<Conversation> {
+    const id = await withMethod(this.encryption, "continueGroup").continueGroup(threadId);
+    await copySettings(this.#signer, threadId, id);
+    return this.thread(id);
+  }
+
+  /** Accepts those of `encryption.keyWarnings()` that the user has seen, and sends the messages that they held. */
+  async acceptKeys(userId: string, warningIds: readonly string[]): Promise<void> {
+    await withMethod(this.encryption, "acceptKeys").acceptKeys(userId, warningIds);
+    this.#core.release();
+  }
+
+  /** Records the safety number that the user has compared, or clears it, and sends the messages that are no longer held. */
+  async setVerified(userId: string, digits: string | null): Promise<void> {
+    await withMethod(this.encryption, "setVerified").setVerified(userId, digits);
+    this.#core.release();
   }
 
   async #make(body: { type: Thread["type"]; title?: string; participants: string[] }, { encryption = "e2e" }: ThreadOptions): Promise<Conversation> {

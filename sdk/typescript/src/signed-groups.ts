@@ -171,7 +171,15 @@ function unlessOutsider(error: unknown): void {
   if (!(error instanceof EncryptionError && ["not_a_member", "not_found"].includes(error.code))) throw error;
 }
 
+/** Rethrows an error from signing. The code of a full log is also that of other limits, so the message names the cause. */
+export function explainFullLog(error: unknown): never {
+  if (!(error instanceof EncryptionError && error.code === "quota_exceeded")) throw error;
+  const message = "the group's membership log is full, so the change is not signed; an admin can continue the group";
+  throw new EncryptionError({ code: error.code, message, retryable: false });
+}
+
 /** Returns a client that sends the same requests as `signer.api`, and signs those that change a signed group. */
 export function signingApi(signer: Signer): Api {
-  return Object.assign(Object.create(signer.api) as Api, { answer: (call: Call) => send(signer, call), isSigning: true });
+  const answer = (call: Call): Promise<RawAnswer> => send(signer, call).catch(explainFullLog);
+  return Object.assign(Object.create(signer.api) as Api, { answer, isSigning: true });
 }

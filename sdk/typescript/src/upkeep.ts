@@ -1,10 +1,13 @@
-/** Keeps a device's published keys in order, and asks again for what could not be read. */
+/** Publishes a device's keys, recovers unreadable messages, and keeps signed groups up to date. */
 import { Backoff, Pauses, type Pause } from "./backoff.js";
 import type { Encryption, Taken } from "./encryption/types.js";
-import { isRetryable } from "./errors.js";
+import { isHeld, isRetryable } from "./errors.js";
+import { isSignedGroup } from "./messages/kinds.js";
 
 const PAUSE: Pause = { first: 500, ceiling: 30_000 };
 const RECOVER_MAX_MS = 10 * 60_000;
+/** Combines a burst of member changes, and gives their author time to sign them first. */
+const GROUP_DELAY_MS = 500;
 
 export interface UpkeepHandlers {
   /** Receives the messages that became readable when their group keys were fetched. */
@@ -14,6 +17,12 @@ export interface UpkeepHandlers {
   readonly wasPublished?: () => Promise<boolean>;
   /** Called after each connection, once the cluster has the keys. */
   readonly onPublished?: () => Promise<void>;
+}
+
+/** A hold can last for days, so it uses the single timer of `recover` instead of starting retries with each call. */
+function pauseIfHeld(error: unknown): number {
+  if (isHeld(error)) return PAUSE.ceiling;
+  throw error;
 }
 
 /** The background work of encryption; one thing at a time. */
@@ -26,6 +35,8 @@ export class Upkeep {
   #working: Promise<void> = Promise.resolve();
   #isPublished = false;
   #recovery: ReturnType<typeof setTimeout> | undefined;
+  /** The groups whose check has not started. */
+  readonly #dueGroups = new Set<string>();
   readonly #closing = new AbortController();
 
   constructor(encryption: Encryption, handlers: UpkeepHandlers) {
@@ -63,10 +74,28 @@ export class Upkeep {
       this.#do(async () => {
         await this.#fetchKeys();
         const pause = this.pausedUntil - Date.now();
-        const next = pause > 0 ? pause : await this.#encryption.recover();
+        const next = pause > 0 ? pause : await this.#encryption.recover().catch(pauseIfHeld);
         if (next !== null) this.recover(Math.min(next, RECOVER_MAX_MS));
       });
     }, after);
+  }
+
+  /**
+   * Reads a signed group's log soon. A device must see a join before its link expires, and an admin's device signs the removals and
+   * confirmations that are due.
+   */
+  checkGroup(threadId: string, backoff = new Backoff(PAUSE), after = GROUP_DELAY_MS): void {
+    if (!isSignedGroup(threadId) || this.#dueGroups.has(threadId) || this.#isClosed()) return;
+    this.#dueGroups.add(threadId);
+    void this.#retries.wait(after).then(() => {
+      this.#do(async () => {
+        this.#dueGroups.delete(threadId);
+        await this.#encryption.signedMembers?.(threadId, false).catch((error: unknown) => {
+          // Otherwise the user has left the group, or its log is invalid, which the next send reports.
+          if (isRetryable(error)) this.checkGroup(threadId, backoff, backoff.next());
+        });
+      });
+    });
   }
 
   /** Does nothing more; what is under way ends with the encryption. */

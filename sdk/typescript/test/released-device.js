@@ -40,6 +40,7 @@ export async function openReleasedEncryption({ userId, deviceId, call, onNews = 
     signMembership: undefined,
     signInvite: undefined,
     signJoin: undefined,
+    groupStatus: undefined,
     // The tests call this method on every device.
     fetchKeys: () => Promise.resolve({ messages: [], removed: [], recover: false }),
   };

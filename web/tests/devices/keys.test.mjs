@@ -6,6 +6,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { attach, composer, idOf, link, message, openBrowser, photo, send, signIn, signUp, stage, test, writeTo } from "../harness.mjs";
+import { look } from "../support/look.mjs";
+import { absent, button, closeDialogs, confirm, openChat } from "../support/team.mjs";
 import { terminal } from "../support/terminal.mjs";
 
 const all = stage();
@@ -94,7 +96,7 @@ test("a contact is warned about unlinked devices and a new account key, and a li
   const again = await signIn(all, eve);
   await again.getByRole("link", { name: "Dan Ruiz" }).click();
   await send(dan.page, "to the new device too");
-  await message(again, "to the new device too").waitFor();
+  await message(dan.page, "to the new device too").getByText("This message waits").waitFor();
   const warning = dan.page.getByRole("alert").filter({ hasText: "Eve Long has a new device that isn’t linked to their other devices. The safety number changed." });
   await warning.waitFor();
   await dan.page.reload();
@@ -113,6 +115,7 @@ test("a contact is warned about unlinked devices and a new account key, and a li
   await again.getByRole("button", { name: "Link this device" }).click();
   await link(again, eve.page);
   await warning.waitFor({ state: "detached" });
+  await message(again, "to the new device too").waitFor();
   assert.equal(await safetyNumber(dan.page), before);
   await dialog.getByText("Verified", { exact: true }).waitFor();
   await dialog.getByText("The number stays the same when you or Eve Long link a new device.").waitFor();
@@ -127,6 +130,49 @@ test("a contact is warned about unlinked devices and a new account key, and a li
   await send(dan.page, "after the reset");
   await dan.page.getByRole("alert").filter({ hasText: "Eve Long’s encryption keys changed." }).getByRole("button", { name: "Verify encryption" }).click();
   await dialog.getByText("This isn’t the number that you verified.").waitFor();
+  await absent(message(again, "after the reset"));
+  await button(dialog, "Mark as verified").click();
+  await message(again, "after the reset").waitFor();
+});
+
+test("a message to a verified contact with a changed key waits until the sender accepts the key", async () => {
+  const [kim, lou, max] = [await signUp(all, "Kim Park"), await signUp(all, "Lou Reyes"), await signUp(all, "Max Vogel")];
+  const { page } = kim;
+  await writeTo(page, lou);
+  await safetyNumber(page);
+  await button(page, "Mark as verified").click();
+  await page.getByRole("dialog", { name: "Verify encryption" }).waitFor({ state: "detached" });
+  await page.keyboard.press("Escape");
+  await lou.page.getByRole("button", { name: "Settings" }).click();
+  await lou.page.getByRole("button", { name: "Devices" }).click();
+  await button(lou.page, "Reset account key").click();
+  await confirm(lou.page, "Reset account key");
+  await lou.page.getByText("Your account key has been reset.").waitFor();
+  await lou.page.reload();
+
+  await send(page, "for Lou only");
+  const note = message(page, "for Lou only").getByText("This message waits because Lou Reyes’s keys changed");
+  const banners = page.locator(".warning, .backup-notice");
+  await note.waitFor();
+  assert.equal(await banners.count(), 1);
+  await look(page, "held-message");
+  await button(banners, "Verify encryption").click();
+  await page.locator(".digits").waitFor();
+  await page.reload();
+  await note.waitFor();
+
+  await writeTo(page, max);
+  await page.getByLabel(`Message to ${max.name}`).waitFor();
+  await send(page, "not held");
+  await openChat(max.page, kim.name);
+  await message(max.page, "not held").waitFor();
+  await absent(lou.page.getByText("for Lou only"));
+
+  await openChat(page, lou.name);
+  await button(banners, "Accept new keys").click();
+  await openChat(lou.page, kim.name);
+  await message(lou.page, "for Lou only").waitFor();
+  await button(banners, "Protect your history").waitFor();
 });
 
 test("sending held messages again releases only that contact's requests", async () => {
@@ -136,9 +182,8 @@ test("sending held messages again releases only that contact's requests", async 
     await writeTo(hal.page, contact);
     await hal.page.getByLabel(`Message to ${contact.name}`).waitFor();
     await safetyNumber(hal.page);
-    await hal.page.getByRole("button", { name: "Mark as verified" }).click();
-    await hal.page.getByRole("dialog", { name: "Verify encryption" }).waitFor({ state: "detached" });
-    await hal.page.keyboard.press("Escape");
+    // Displaying the number is enough to hold resends. Marking it as verified would also hold new messages.
+    await closeDialogs(hal.page);
     await contact.context.close();
     await send(hal.page, "missed");
     await message(hal.page, "missed").getByRole("img", { name: /^(Sent|Delivered)/ }).waitFor();

@@ -58,16 +58,6 @@ export const LinkNotice = /* @__PURE__ */ replaceable("LinkNotice", function Lin
   );
 });
 
-export function BackupNotices(): ReactElement {
-  const offer = useStore(useUi().chat.offer);
-  return (
-    <>
-      <LinkNotice />
-      {offer !== null && <BackupNotice offer={offer} />}
-    </>
-  );
-}
-
 export function OpenBackup(): ReactElement {
   const ui = useUi();
   return <IconButton icon="key" label={wordsIn(ui).backup} onClick={() => ui.openDialog(<BackupDialog />)} />;

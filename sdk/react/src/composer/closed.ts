@@ -9,6 +9,7 @@ import { stringsOf } from "../strings/index.js";
 export function whyClosed(ui: Ui, thread: Thread): string | null {
   const { chat, t, me, partner, titleOf, isBlocked } = ui;
   if (thread.left) return thread.channel ? t.leftChannel : t.leftGroup;
+  if (thread.continuedIn) return t.groupContinued;
   const other = chat.people.peek().get(partner(thread) ?? "");
   if (other?.deleted) return `${t.errors.user_deleted} ${t.cannotReply}`;
   if (other?.deactivated && thread.state === "accepted") return `${stringsOf(t, people).isDeactivated} ${t.cannotReply}`;

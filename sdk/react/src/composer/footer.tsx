@@ -1,7 +1,7 @@
 // The composer, or the reason why the user cannot write.
 
 import type { ReactElement } from "react";
-import { extrasChunk } from "../chunks.js";
+import { extrasChunk, membershipChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { useLazy } from "../shared/lazy.js";
@@ -15,6 +15,7 @@ export function Footer(props: PartProps["Composer"]): ReactElement | null {
   const { thread, root, hidden, onDeclined } = props;
   const isRequest = thread.state === "requested" && root === undefined;
   const extras = useLazy(extrasChunk, isRequest);
+  const membership = useLazy(membershipChunk, Boolean(thread.continuedIn));
   const lacksEncryption = useStore(chat.timeline(thread.id), ({ error }) => error?.code === "encryption_unavailable");
   const lacksKeys = useStore(chat.keyStoreError) && !thread.readable;
   const closed = whyClosed(ui, thread);
@@ -25,7 +26,7 @@ export function Footer(props: PartProps["Composer"]): ReactElement | null {
     <>
       {closed && !hidden && (
         <p className="over quiet">
-          {closed}{" "}
+          {closed} {membership && thread.continuedIn && !thread.left && <membership.OpenContinuation thread={thread} />}
           {canUnblock && (
             <button type="button" className="link" onClick={() => void attempt("block", { user, on: false })}>
               {t.unblock}

@@ -15,6 +15,7 @@ import type { PartProps, ThreadProps } from "../shared/parts.js";
 import { useApp } from "./apps.js";
 import { ThreadGate, type ThreadIdProps } from "./gate.js";
 import { Header, Pins, UnreadReplies } from "./header.js";
+import { useHistory } from "./history.js";
 import { Messages, type MessageListOptions } from "./message-list.js";
 import { paneOf } from "./pane.js";
 import type { ReplyThreadOptions } from "./replies.js";
@@ -37,9 +38,13 @@ export interface ReplyThreadProps extends ThreadIdProps, ReplyThreadOptions {}
 function Replies(props: PartProps["ReplyThread"]): ReactElement | null {
   const { t } = useUi();
   const extras = useLazy(extrasChunk);
+  // The root may be in a group that this one continues.
+  const { timeline, lineage } = useHistory(props.thread);
+  const owner = timeline.messages.findLast(({ id, rootId }) => (rootId ?? id) === props.root)?.thread;
+  const thread = lineage.find(({ id }) => id === owner) ?? props.thread;
   useEffect(() => void (extras === null && props.onClose?.()), [extras]);
   if (extras === null) return <Placeholder text={t.partFailed} />;
-  return extras ? <extras.ReplyPanel key={props.root} {...props} /> : null;
+  return extras ? <extras.ReplyPanel key={`${thread.id} ${props.root}`} {...props} thread={thread} /> : null;
 }
 
 /** A message list and its reply panel. `isWhole` adds the header and the composer. */

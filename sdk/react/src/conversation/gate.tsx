@@ -54,14 +54,17 @@ function Missing({ id }: { id: string }): ReactElement {
   );
 }
 
-function Resolved({ thread: id, isSilent, onBack, children }: Props): ReactElement | null {
+function Resolved(props: Props): ReactElement | null {
+  const { thread: id, isSilent, onBack, children } = props;
   const { chat, t } = useUi();
   const thread = useThread(id ?? "");
-  const { key, mounted } = paneOf(chat, id ?? "");
+  const { key, mounted, redirect } = paneOf(chat, id ?? "");
+  const next = useStore(redirect);
   useLayoutEffect(() => {
     mounted.value++;
     return () => void mounted.value--;
   }, [mounted]);
+  if (next !== null) return <Resolved {...props} thread={next} />;
   // The key discards all component state when the thread or the user changes.
   if (thread) return <Boundary key={key}>{children(thread)}</Boundary>;
   return isSilent ? null : (

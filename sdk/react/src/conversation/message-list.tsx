@@ -4,7 +4,6 @@ import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince, withPri
 import { useEffect, useMemo, useRef, useState } from "react";
 import { membershipChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
-import { useTimeline } from "../hooks/timelines.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
 import { PrivateRow, usePrivateMessages } from "../message/bots.js";
 import { estimate, MessageRow, ReplyCount } from "../message/message.js";
@@ -15,6 +14,7 @@ import { Icon } from "../shared/icons.js";
 import { useLazy } from "../shared/lazy.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
+import { useHistory } from "./history.js";
 import { useJump, useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
@@ -60,9 +60,9 @@ export const Messages = /* @__PURE__ */ replaceable(
     const { chat, t, me, explain } = useUi();
     const { id } = thread;
     const pane = paneOf(chat, id);
-    const timeline = useTimeline(id);
+    const { timeline, lineage, notes } = useHistory(thread);
     const isReady = useStore(chat.ready);
-    const stored = useMemo(() => rowsOf(timeline, thread.notes), [timeline, thread.notes]);
+    const stored = useMemo(() => rowsOf(timeline, notes), [timeline, notes]);
     const privateMessages = usePrivateMessages(id);
     const rows = useMemo(() => withPrivate(stored, timeline.ready ? privateMessages : []), [stored, privateMessages]);
     const counts = useMemo(() => replyCounts(timeline.messages), [timeline]);
@@ -108,16 +108,34 @@ export const Messages = /* @__PURE__ */ replaceable(
       jump,
     });
 
-    const markRead = (): void => {
+    // The messages of an earlier group cannot be quoted, edited or selected in this one.
+    const earlierActions = useHandlers<MessageActions>({
+      ...handlersIn(handlers),
+      edit: () => undefined,
+      openReplies: onRootChange,
+      jump: (target) => void timeline.loadOlder(target).then(() => (pane.target.value = target)),
+    });
+
+    const markThreadRead = (id: string): void => {
       const now = chat.threads.peek().get(id);
       if (now?.state !== "accepted" || !isViewed()) return;
       // A reply has no row, so the marker passes one that mentions the user once all rows are read.
       if (now.unread === 0 && (now.orphanMention ?? "") > now.read)
         return void chat.call("read", { thread: id, upTo: now.orphanMention ?? "" }).catch(() => undefined);
-      if (seen.current > now.read && (now.unread > 0 || (now.seen ?? "") > now.read))
-        void chat.call("read", { thread: id, upTo: seen.current }).catch(() => undefined);
+      const upTo = timeline.messages.findLast((message) => message.thread === id && message.id <= seen.current)?.id ?? "";
+      if (upTo > now.read && (now.unread > 0 || (now.seen ?? "") > now.read))
+        void chat.call("read", { thread: id, upTo }).catch(() => undefined);
     };
-    useEffect(markRead, [thread.unread, thread.newest, thread.orphanMention, thread.state, root, view]);
+    const markRead = (): void => lineage.forEach(({ id }) => markThreadRead(id));
+    useEffect(markRead, [
+      lineage.map(({ unread }) => unread).join(),
+      timeline.ready,
+      thread.newest,
+      thread.orphanMention,
+      thread.state,
+      root,
+      view,
+    ]);
 
     const since = unreadSince(thread, me);
     const firstUnread =
@@ -125,6 +143,7 @@ export const Messages = /* @__PURE__ */ replaceable(
         ? undefined
         : timeline.messages.find(
             (message) =>
+              message.thread === id &&
               message.id > opened.read &&
               message.sender !== me &&
               message.content !== "absent" &&
@@ -192,9 +211,10 @@ export const Messages = /* @__PURE__ */ replaceable(
                     </p>
                   );
                 const { message } = row;
+                const earlier = lineage.slice(1).find((other) => other.id === message.thread);
                 return (
                   <MessageRow
-                    thread={thread}
+                    thread={earlier ?? thread}
                     message={message}
                     newDay={newDay}
                     first={first}
@@ -202,8 +222,8 @@ export const Messages = /* @__PURE__ */ replaceable(
                     isFirstUnread={message === firstUnread || message.id === marked}
                     highlighted={lit === message.id}
                     replies={counts.get(message.id)}
-                    selected={selection?.has(message.id)}
-                    actions={actions}
+                    selected={earlier ? undefined : selection?.has(message.id)}
+                    actions={earlier ? earlierActions : actions}
                   />
                 );
               }}

@@ -1,7 +1,7 @@
 // The state that the message list and the composer of one conversation or reply thread share, wherever they are rendered.
 
 import { effect, signal, type Signal } from "@preact/signals-core";
-import type { Chat, Message } from "messenger-sdk/chat";
+import { holdDraft, type Chat, type Message } from "messenger-sdk/chat";
 import type { Chosen } from "../files/chosen.js";
 import type { Press, Recording } from "../files/recorder.js";
 import { useChat } from "../hooks/provider.js";
@@ -27,6 +27,8 @@ export interface Pane {
   recording: Signal<Press | Recording | null>;
   /** The id of a message that the list scrolls to as soon as it has a row. */
   target: Signal<string | null>;
+  /** The group's continuation, once the user has opened it in an application that cannot navigate. */
+  redirect: Signal<string | null>;
   /** The number of mounted components. Playback and the viewer end when it reaches 0. */
   mounted: Signal<number>;
   /** The number of mounted lists, each of which displays the security warnings. */
@@ -51,7 +53,7 @@ export const panesOf = /* @__PURE__ */ perUser(
       pane.isDiscarded = true;
       for (const { picture } of pane.chosen.peek()) if (picture) URL.revokeObjectURL(picture);
       pane.chosen.value = [];
-      pane.recording.value = null;
+      pane.recording.value = pane.mode.value = null;
     }
   },
 );
@@ -73,12 +75,17 @@ export function paneOf(chat: Chat, thread: string, root = ""): Pane {
     chosen: signal([]),
     recording: signal(null),
     target: signal(null),
+    redirect: signal(null),
     mounted: signal(0),
     warned: signal(0),
   };
   all.set(`${thread} ${root}`, pane);
   // Only this tab has the chosen files and the recording.
   effect(() => (pane.chosen.value.length > 0 || pane.recording.value ? guardUnload() : undefined));
+  effect(() => {
+    const hasInput = pane.chosen.value.length > 0 || pane.recording.value || pane.mode.value?.kind === "edit";
+    return hasInput ? holdDraft(chat.me.peek()?.id ?? "", thread, root) : undefined;
+  });
   return pane;
 }
 

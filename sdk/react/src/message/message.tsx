@@ -147,11 +147,12 @@ function Unsent({ thread, message }: { thread: Thread; message: Message }): Reac
   const { t, sentence, attempt } = ui;
   const { outgoing, error } = message;
   const files = useLazy(filesChunk, message.files.length > 0);
-  const extras = useLazy(extrasChunk, error === "nobody");
+  const extras = useLazy(extrasChunk, error === "nobody" || error === "keys_changed");
   if (outgoing === null || error === null) return null;
   if (outgoing === "waiting") {
     if (error === "slow_mode") return <p className="held">{stringsOf(t, limits).slowModeHeld}</p>;
     if (error === "nobody") return extras ? <extras.Held thread={thread} /> : null;
+    if (error === "keys_changed") return extras ? <extras.HeldForKeys thread={thread} /> : <p className="held">{sentence(error)}</p>;
     return <p className="held">{t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;
   }
   const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;

@@ -28,6 +28,8 @@ function describe(ui: Ui, { kind, by, who, title }: Note, isChannel: boolean): s
       return notes.dismissed(name(who));
     case "rules":
       return notes.rules(name(by));
+    case "continued":
+      return notes.continued;
   }
 }
 

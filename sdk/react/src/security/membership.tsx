@@ -1,23 +1,26 @@
 // Shows whether an encrypted group's members are signed, and lets the user approve or remove unverified ones. Loaded on demand.
 
 import { signal } from "@preact/signals-core";
-import { failureOf, may, type Result, type Thread } from "messenger-sdk/chat";
-import { useEffect, useState, type ReactElement } from "react";
+import { failureOf, isSaid, may, type Result, type Thread } from "messenger-sdk/chat";
+import { useEffect, useState, type ReactElement, type ReactNode } from "react";
 import { useStore } from "../hooks/store.js";
 import { useThread } from "../hooks/stores.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
-import { Icon } from "../shared/icons.js";
+import { Icon, IconButton } from "../shared/icons.js";
 import type { ThreadProps } from "../shared/parts.js";
 import catalogue from "../strings/generated/membership.js";
 import { stringsOf } from "../strings/index.js";
+import { ContinueButton, mustContinue, OpenContinuation } from "./continuation.js";
+
+export { OpenContinuation };
 
 type Membership = Result<"membership">;
 
 /** No frame announces an approval, so a group with unverified users is checked again, at intervals that grow between these limits. */
 const [FIRST_RECHECK_MS, LAST_RECHECK_MS] = [1_000, 15_000];
 const NAMES_MAX = 3;
-/** Counts this page's approvals. */
+/** Counts this page's approvals, revocations and retries. Each starts a new check. */
 const approvals = signal(0);
 
 /** Returns `undefined` until the group has been checked, and `null` if the server provides no valid signatures. */
@@ -25,6 +28,15 @@ export function useMembership({ id, members, group, readable, left }: Thread, de
   const { chat, isOnline } = useUi();
   const [membership, setMembership] = useState<Membership | null>();
   const isChecked = group && !readable && !left;
+  // Whether a group is stuck also depends on its admins' accounts and keys, and on whether this device is linked.
+  const admins = members.flatMap((member) => (member.admin ? member.id : []));
+  const inputs = [
+    members,
+    admins.filter((user) => chat.people.peek().get(user)?.deactivated),
+    useStore(chat.keyNews).filter(({ user }) => admins.includes(user)),
+    useStore(chat.unverified).length,
+    useStore(chat.offer),
+  ];
   useEffect(() => {
     if (!isChecked || !isOnline) return undefined;
     let isCurrent = true;
@@ -35,8 +47,9 @@ export function useMembership({ id, members, group, readable, left }: Thread, de
         .catch((error: unknown) => (failureOf(error).code === "invalid_membership" ? null : undefined));
       if (!isCurrent) return;
       if (found !== undefined) setMembership(found);
-      // A new admin is signed just after the frame that announces the role.
-      const isSettled = found?.unverified.length === 0 && (found.unverifiedAdmins.length === 0 || pause === LAST_RECHECK_MS);
+      // A new admin or a removal is signed just after the frame that announces it.
+      const mayBeSigned = found?.isStuck === true || Boolean(found?.unverifiedAdmins.length) || Boolean(found?.absent?.length);
+      const isSettled = found?.unverified.length === 0 && (!mayBeSigned || pause === LAST_RECHECK_MS);
       if (!isSettled) timer = setTimeout(() => void check(Math.min(2 * pause, LAST_RECHECK_MS)), pause);
     };
     const unsubscribe = approvals.subscribe(() => {
@@ -48,7 +61,7 @@ export function useMembership({ id, members, group, readable, left }: Thread, de
       clearTimeout(timer);
       unsubscribe();
     };
-  }, [id, isChecked, isOnline, JSON.stringify(members)]);
+  }, [id, isChecked, isOnline, JSON.stringify(inputs)]);
   return isChecked ? membership : undefined;
 }
 
@@ -117,23 +130,61 @@ function ReviewButton({ thread }: ThreadProps): ReactElement {
   );
 }
 
-/** The warning stays until the members are approved or removed. */
-export function MembershipWarning({ thread }: ThreadProps): ReactElement | null {
-  const ui = useUi();
-  const words = stringsOf(ui.t, catalogue);
-  const membership = useMembership(thread);
-  if (membership === undefined || membership?.unverified.length === 0) return null;
-  const users = membership?.unverified ?? [];
-  const others = users.filter((user) => user !== ui.me);
+export type GroupBanners = Partial<Record<"invalid" | "unverified" | "withheld" | "stuck", ReactNode>>;
+
+function Warning({ text, children }: { text: string; children: ReactNode }): ReactElement {
   return (
     <div className="warning account" role="alert">
       <Icon name="alert" />
-      <span className="grow small">
-        {membership === null ? words.invalid : others.length < users.length ? words.youAreUnverified : words.warning(namesOf(ui, others))}
-      </span>
-      {others.length > 0 && <ReviewButton thread={thread} />}
+      <span className="grow small">{text}</span>
+      {children}
     </div>
   );
+}
+
+/** Members can approve a user for their own messages, which only those messages reveal. The banner therefore follows the latest one. */
+function Withheld({ thread }: ThreadProps): ReactElement | null {
+  const { chat, t, me } = useUi();
+  const [isDismissed, setDismissed] = useState(false);
+  const latest = useStore(chat.timeline(thread.id), ({ messages }) =>
+    messages.findLast(({ sender, content }) => sender !== me && content !== "deleted" && content !== "expired"),
+  );
+  if (latest === undefined || isSaid(latest) || isDismissed) return null;
+  return (
+    <Warning text={stringsOf(t, catalogue).youAreUnverified}>
+      <IconButton icon="close" label={t.close} onClick={() => setDismissed(true)} />
+    </Warning>
+  );
+}
+
+/** Passes the banners that apply to a group to `children`, which chooses one. */
+export function WithGroupBanners({ thread, children }: ThreadProps & { children: (banners: GroupBanners) => ReactElement }): ReactElement {
+  const ui = useUi();
+  const { t, me = "" } = ui;
+  const words = stringsOf(t, catalogue);
+  const membership = useMembership(thread);
+  const others = membership?.unverified.filter((user) => user !== me) ?? [];
+  if (thread.continuedIn) return children({});
+  return children({
+    invalid: membership === null && (
+      <Warning text={words.invalid}>
+        <button type="button" className="link small" onClick={() => approvals.value++}>
+          {t.retry}
+        </button>
+      </Warning>
+    ),
+    unverified: others.length > 0 && (
+      <Warning text={words.warning(namesOf(ui, others))}>
+        <ReviewButton thread={thread} />
+      </Warning>
+    ),
+    withheld: membership?.unverified.includes(me) && <Withheld thread={thread} />,
+    stuck: mustContinue(thread, membership, me) && (
+      <Warning text={`${words.stuck} ${words.continueHint}`}>
+        <ContinueButton thread={thread} />
+      </Warning>
+    ),
+  });
 }
 
 /** Notes at the beginning of a conversation that the group lacks the protection. */
@@ -154,19 +205,58 @@ interface StatusProps extends ThreadProps {
   membership: Membership;
 }
 
-function CannotSign({ thread, membership: { signed, signers, unverifiedAdmins } }: StatusProps): ReactElement | null {
-  const { chat, t, me = "" } = useUi();
+/** Explains why other members would not accept this device's signature. `hasAction` is false if the dialog has a button to continue. */
+export function CannotSign({ thread, membership, hasAction = true }: StatusProps & { hasAction?: boolean }): ReactElement | null {
+  const ui = useUi();
+  const { t, me = "" } = ui;
   const words = stringsOf(t, catalogue);
-  const cannotSign = signed && may(thread, me, "add_members") && !signers.includes(me);
-  const [isLinked, setLinked] = useState<boolean>();
-  useEffect(() => {
-    if (cannotSign) chat.call("hasAccountKey", {}).then(setLinked, () => setLinked(false));
-  }, [chat, cannotSign]);
-  if (!cannotSign || isLinked === undefined) return null;
+  const { signed, signers, unverified, unverifiedAdmins, isLinked } = membership;
+  if (thread.continuedIn) {
+    return (
+      <p role="note">
+        {t.groupContinued} {hasAction && <OpenContinuation thread={thread} />}
+      </p>
+    );
+  }
+  const isStuck = mustContinue(thread, membership, me);
+  const isUnsignedAdmin = isLinked && unverifiedAdmins.includes(me);
+  const cannotAdd = signed && may(thread, me, "add_members") && !signers.includes(me);
+  if (!isStuck && !isUnsignedAdmin && !cannotAdd) return null;
+  const others = unverified.filter((user) => user !== me);
   return (
-    <p className="wrong" role="note">
-      {isLinked ? words.notApproved : words.cannotSign} {isLinked && unverifiedAdmins.includes(me) && words.requestApproval}
-    </p>
+    <>
+      <p className="wrong" role="note">
+        {isStuck ? words.stuck : cannotAdd && (isLinked ? words.notApproved : words.cannotSign)}{" "}
+        {!isStuck && isUnsignedAdmin && words.requestApproval}
+      </p>
+      {(isStuck || isUnsignedAdmin) && (
+        <p className="small">
+          {words.continueHint} {others.length > 0 && words.leftOut(namesOf(ui, others))} {hasAction && <ContinueButton thread={thread} />}
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Lists the users who have signed rights without being members. */
+function AbsentGrants({ thread, membership: { absent = [] } }: StatusProps): ReactElement {
+  const { t, me, nameOf, attempt } = useUi();
+  const words = stringsOf(t, catalogue);
+  const isAdmin = thread.members.some(({ id, admin }) => admin && id === me);
+  const revoke = (user: string): void => void attempt("revokeGrant", { thread: thread.id, user }).then(() => approvals.value++);
+  return (
+    <>
+      {absent.map((user) => (
+        <p key={user} className="wrong" role="note">
+          {words.absent(nameOf(user))}{" "}
+          {isAdmin && (
+            <button type="button" className="link" onClick={() => revoke(user)}>
+              {words.revoke}
+            </button>
+          )}
+        </p>
+      ))}
+    </>
   );
 }
 
@@ -186,6 +276,7 @@ export function MembershipStatus({ thread, membership }: StatusProps): ReactElem
         {summaryOf(ui, membership)}{" "}
         {[...unverified, ...unverifiedAdmins].some((user) => user !== ui.me) && <ReviewButton thread={thread} />}
       </p>
+      <AbsentGrants thread={thread} membership={membership} />
       <CannotSign thread={thread} membership={membership} />
     </div>
   );

@@ -23,18 +23,25 @@ export function Verify({ user, children = (_, digits) => digits }: Props): React
   }, [user]);
   const name = nameOf(user);
   const number = safety?.number ?? null;
-  const confirm = async (): Promise<void> => {
-    if (number !== null && (await attempt("verified", { user, number })) !== undefined) closeDialog();
+  const mark = async (number: string | null): Promise<void> => {
+    if ((await attempt("verified", { user, number })) !== undefined) closeDialog();
   };
   return (
     <Dialog
       title={words.verify}
       footer={
         number === null ? undefined : (
-          <button type="button" className="button main" onClick={() => void confirm()}>
-            <Icon name="check" size={18} />
-            {words.markVerified}
-          </button>
+          <>
+            {(safety?.verified === true || safety?.changed === true) && (
+              <button type="button" className="button" onClick={() => void mark(null)}>
+                {words.clearVerified}
+              </button>
+            )}
+            <button type="button" className="button main" onClick={() => void mark(number)}>
+              <Icon name="check" size={18} />
+              {words.markVerified}
+            </button>
+          </>
         )
       }
     >

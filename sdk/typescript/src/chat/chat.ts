@@ -115,10 +115,11 @@ export class Chat {
   /** The statuses, titles and suggested prompts that apps have set in reply threads. */
   readonly assistants = this.#field("assistants");
 
-  /** The threads to list, most recently active first. */
+  /** The threads to list, most recently active first. A group that was continued is listed only while it is unread. */
   readonly conversations: Store<readonly Thread[]> = computed(() =>
     [...this.threads.value.values()]
       .filter(({ hidden, state }) => !hidden && state !== "declined")
+      .filter((thread) => isUnread(thread) || this.threads.value.get(thread.continuedIn ?? "")?.state !== "accepted")
       .sort((a, b) => b.active - a.active || (a.id < b.id ? 1 : -1)),
   );
 
@@ -204,7 +205,10 @@ export class Chat {
     return () => void setTimeout(() => void (--this.#users === 0 && this.close()));
   }
 
-  /** Closes the chat in all tabs, and deletes the user's messages and keys from this device. */
+  /**
+   * Closes the chat in all tabs, and deletes the user's messages and keys from this device. If online, it first tries to send and back up
+   * what is left. Call `prepareSignOut` before it to show the user what would be lost.
+   */
   signOut(): Promise<void> {
     const close = (): Promise<void> => {
       this.#set({ signedOut: "" });

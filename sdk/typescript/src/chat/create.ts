@@ -1,6 +1,6 @@
 // Creates a chat for an application: chooses its credentials, its storage and its encryption.
 
-import { sleep } from "../backoff.js";
+import { Pauses, sleep } from "../backoff.js";
 import type { Identity } from "../core.js";
 import type { EncryptionOptions, FullEncryption } from "../encryption/types.js";
 import { Servers } from "../servers.js";
@@ -34,6 +34,8 @@ export interface ChatOptions {
   user?: string | undefined;
   /** Enables encrypted threads: `() => import("messenger-sdk/encryption")`. */
   encryption?: (() => Promise<EncryptionModule>) | undefined;
+  /** Holds messages to a verified contact whose keys have changed until the user accepts them. Default: `false`. */
+  holdForVerified?: boolean | undefined;
   /** Holds the cache and unsent messages, for one chat at a time. Default: IndexedDB, which tabs share, or memory if there is none. */
   storage?: Storage | undefined;
   /** Separates the stored data of different clusters that one application uses. Default: `chat`. */
@@ -51,6 +53,9 @@ async function homeIn(databases: Databases, name: string, isInMemory = false): P
   return { databases, isInMemory, deviceId: await deviceIdIn(storageIn(tables)).finally(() => tables.close()) };
 }
 
+/** `prepareSignOut` needs less, but the tab that runs it may be frozen. */
+const PREPARE_WITHIN_MS = 10_000;
+
 /** The storages of running engines. Two engines on one storage would overwrite each other's changes. */
 const inUse = new WeakSet<object>();
 
@@ -64,7 +69,7 @@ async function reserve(storage: Storage): Promise<void> {
 }
 
 /** Creates a chat. It has no effects until it is opened, so it can be created during server rendering. */
-export function createChat({ server, token, session, user, encryption, storage, name = "chat" }: ChatOptions): Chat {
+export function createChat({ server, token, session, user, encryption, holdForVerified, storage, name = "chat" }: ChatOptions): Chat {
   if (!server) throw new TypeError("the server option is required");
   if (session ? token !== undefined : typeof token !== "function") throw new TypeError("give either a token function or a session");
   const servers = new Servers(server);
@@ -97,6 +102,7 @@ export function createChat({ server, token, session, user, encryption, storage, 
           isInMemory,
           openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
           forgetEncryption,
+          holdForVerified,
           // Only encrypted history, which cannot be fetched again, justifies a prompt.
           isProtected: Promise.resolve(
             storage !== undefined ||
@@ -122,6 +128,11 @@ export function createChat({ server, token, session, user, encryption, storage, 
     // A known user is not identified again, because the token function may return another user's token by now.
     if (!identity) await device();
     const [own, { databases, isInMemory }] = [identity as Identity, home as Home];
+    if (chat.connection.peek() === "online") {
+      const timeout = new Pauses();
+      await Promise.race([chat.call("prepareSignOut", {}).catch(() => undefined), timeout.wait(PREPARE_WITHIN_MS)]);
+      timeout.wake();
+    }
     await session?.signOut();
     await close();
     const erase = async (): Promise<void> => {
@@ -131,5 +142,10 @@ export function createChat({ server, token, session, user, encryption, storage, 
     await (databases === indexedDatabases ? signOutTabs(accountOf(own), erase) : erase());
   }
 
-  return new Chat({ servers, device, signOut: (close) => signOut(close).catch((error: unknown) => Promise.reject(failureOf(error))) });
+  const chat = new Chat({
+    servers,
+    device,
+    signOut: (close) => signOut(close).catch((error: unknown) => Promise.reject(failureOf(error))),
+  });
+  return chat;
 }

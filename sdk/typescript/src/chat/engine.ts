@@ -10,6 +10,7 @@ import type { Contents } from "../messages/contents.js";
 import { storageIn } from "../storage/tables.js";
 import type { Bots } from "./bots/index.js";
 import type { Backup } from "./devices/backup.js";
+import { KeyWarnings } from "./devices/key-warnings.js";
 import { OwnDevices } from "./devices/own-devices.js";
 import type { DeviceFiles } from "./files/index.js";
 import { HiddenMessages } from "./messages/hidden.js";
@@ -25,7 +26,7 @@ import { CallError } from "./tabs/calls.js";
 import { countReply, loadFollowed, takeReplyThread } from "./threads/followed.js";
 import { ListedKinds, withKind } from "./threads/kinds.js";
 import { Pinning, reconciled, withRecipient } from "./threads/members.js";
-import { summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads/threads.js";
+import { mayContinue, summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, personOf, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -35,8 +36,6 @@ const UNAPPLIED_MAX = 200;
 
 /** Partners whose profiles are asked for again after an absence. */
 const RENEWED = 100;
-/** What is new about people's keys, until it was looked at. */
-const KEY_NEWS = "key_news";
 /** Whether this device has files of messages. */
 const HAS_FILES = "files";
 const BLOCKS = "blocks";
@@ -74,8 +73,8 @@ export class Engine {
   keyStoreError: string | null = null;
   sections: OwnSection[] | undefined;
   private durability: Durability = "durable";
-  keyNews: KeyNews[] = [];
-  private hasFiles = false;
+  readonly keys: KeyWarnings;
+  hasFiles = false;
   private opening: Promise<DeviceFiles> | undefined;
   /** The same, once they are open. */
   private opened: DeviceFiles | undefined;
@@ -108,6 +107,10 @@ export class Engine {
   private readonly following = new Retry(() => loadFollowed(this));
   private readonly erasing = new Retry(() => this.hidden.sync());
   private readonly marking = new Retry(() => this.sendMarks());
+  private readonly continuing = new Retry(async () => {
+    const isDue = this.encryption && [...this.threads.values()].some((thread) => thread.isContinuing || mayContinue(thread, this.threads));
+    if (isDue) await (await import("./threads/continuation.js")).linkContinuations(this);
+  });
 
   constructor(
     access: Access<FullEncryption>,
@@ -124,6 +127,7 @@ export class Engine {
     this.people = new People(api, database, push);
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
     this.ownDevices = encryption && new OwnDevices(api, database, encryption, push);
+    this.keys = new KeyWarnings(this, encryption);
     this.pinning = new Pinning(encryption);
     this.cache = new ReadableCache(database);
     this.core = new Core(access, {
@@ -216,13 +220,13 @@ export class Engine {
     this.people.load(people);
     for (const thread of threads) this.threads.set(thread.id, thread);
     const { database } = this;
-    [this.keyNews = [], this.blocks = [], this.hasFiles = false] = await Promise.all([
-      database.value<KeyNews[]>(KEY_NEWS),
+    [this.blocks = [], this.hasFiles = false] = await Promise.all([
       database.value<string[]>(BLOCKS),
       database.value<boolean>(HAS_FILES),
       this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
       this.hidden.load().then(() => this.loadPreviews()),
       this.ownDevices?.load(),
+      this.keys.load(),
     ]);
     this.runFiles();
   }
@@ -403,6 +407,7 @@ export class Engine {
     const later = this.unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
     this.unapplied.delete(thread.id);
     for (const frame of later) this.set(withFrame(withNotes(this.thread(thread.id), frame), frame, this.user));
+    if (!before && thread.group) this.continuing.start();
   }
 
   /** The user created this thread as encrypted, or the device holds an encrypted message of it. The server cannot override that. */
@@ -453,6 +458,7 @@ export class Engine {
     this.listing.start();
     this.marking.start();
     this.erasing.start();
+    this.continuing.start();
     this.core.upkeep?.recover();
   }
 
@@ -465,7 +471,7 @@ export class Engine {
     this.restoring.start();
   }
 
-  /** Handles a change of devices, keys or recipients. If the browser cannot store it, it is displayed for as long as the engine runs. */
+  /** Handles a change of devices, keys or recipients. */
   heard(news: DeviceNews): void {
     if ("threadId" in news) {
       const thread = this.threads.get(news.threadId);
@@ -475,25 +481,23 @@ export class Engine {
     }
     // `recipient_added` reports the same change together with its thread.
     if (news.type === "joined") return;
-    const { type: kind, userId: user, deviceId: device } = news;
-    // The device's resend requests are no longer held.
-    if (kind === "device_signed") this.core.upkeep?.recover();
-    if (user === this.user) return this.ownDevices?.heard(news);
-    // A warning outlasts its device, which may have received messages before it was removed.
-    if (kind === "gone") return;
-    const others = this.keyNews.filter((item) => item.user !== user || item.device !== device);
-    this.setKeyNews(kind === "device_signed" ? others : [...others, { kind, user, device, at: Date.now() }]).catch(() => undefined);
-    if (kind.startsWith("new_")) this.backup?.recheck(user);
+    if (news.type === "device_signed") this.core.release();
+    if (news.userId === this.user) this.ownDevices?.heard(news);
+    else this.keys.heard(news);
   }
 
-  dismissKeys(user: string): Promise<void> {
-    return this.setKeyNews(this.keyNews.filter((item) => item.user !== user));
+  get keyNews(): KeyNews[] {
+    return this.keys.news;
   }
 
-  private async setKeyNews(news: KeyNews[]): Promise<void> {
-    this.keyNews = news;
-    this.push({ t: "keys", news });
-    await this.database.setValue(KEY_NEWS, news);
+  dismissKeys(user: string, ids?: readonly string[]): Promise<void> {
+    return this.keys.dismiss(user, ids);
+  }
+
+  /** Retries the work that waits for a contact's keys to be accepted. */
+  trustChanged(): void {
+    this.core.release();
+    this.continuing.start();
   }
 
   /** After each connection. The stream tells what changed; the list tells of threads that this device has not met. */
@@ -730,6 +734,10 @@ export class Engine {
   /** Earlier messages are on this device now, and so may be the account key. */
   async restored(): Promise<void> {
     this.ownDevices?.check();
+    this.keys.refresh();
+    this.continuing.start();
+    // The device can now sign what it could not while it was unlinked.
+    for (const { id, members } of this.threads.values()) if (members.some((it) => it.admin && it.id === this.user)) this.core.upkeep?.checkGroup(id);
     await this.loadPreviews();
     this.flush();
     await this.save();
@@ -796,7 +804,7 @@ export class Engine {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.ownDevices, this.backup]) work?.close();
+    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup]) work?.close();
     clearTimeout(this.flushing);
     await this.core.close();
     await this.save().catch(() => undefined);

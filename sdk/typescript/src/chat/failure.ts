@@ -15,6 +15,7 @@ export function failureOf(error: unknown): CallError {
     // The API has no separate code for a feature whose cluster version is not active.
     const detail = error instanceof MessengerError ? error.detail : error.message;
     if (error.code === "unavailable" && detail.includes("cluster finalize")) return new CallError("not_activated", detail);
+    if (error.code === "quota_exceeded" && detail.includes("membership log is full")) return new CallError("log_full", detail);
     if (error.code === "suspended" && isDeactivation(detail)) return new CallError("account_deactivated", detail);
     const code = UNREACHED.has(error.code) ? "offline" : error.code === "encryption_mismatch" ? "kind_changed" : error.code;
     if (!(error instanceof MessengerError)) return new CallError(code, error.message);

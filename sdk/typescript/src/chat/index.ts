@@ -3,6 +3,7 @@ export { inputProblem, inputValues, type InputProblem } from "./bots/inputs.js";
 export { Chat, type SendOptions } from "./chat.js";
 export { createChat, type ChatOptions, type EncryptionModule } from "./create.js";
 export { addBackupPasskey, restoreWithPasskey, supportsBackupPasskeys } from "./devices/passkeys.js";
+export { holdDraft } from "./devices/tab-drafts.js";
 export { listBackupPasskeys, removeBackupPasskey, type BackupPasskey } from "./devices/wrapped-keys.js";
 export { failureOf, rejectionOf } from "./failure.js";
 export { dataUrl, isClear, photo, small, square, withImage } from "./files/pixels.js";
@@ -20,6 +21,7 @@ export { notificationOf } from "./notifications/decision.js";
 export { changePreferences, kindOfThread, levelsOf, preferencesStore, setThreadLevel } from "./notifications/preferences.js";
 export type { Levels, Preferences, PreferencesChange } from "./notifications/preferences.js";
 export { collectionStore, onChanged, type CollectionStore, type Loaded } from "./stores/collection.js";
+export { historyStore, lineageOf } from "./stores/history.js";
 export { mediaStore, repliesStore } from "./stores/paged.js";
 export { place, replyCounts, rowOf, rowsOf, withPrivate, type Place, type PrivateRow, type Row } from "./stores/rows.js";
 export type { Store, TimelineStore } from "./stores/store.js";
@@ -39,6 +41,7 @@ export type {
   Result,
   SafetyNumber,
   SearchFilter,
+  SignOutReport,
   ThreadSettings,
   Version,
 } from "./tabs/calls.js";

@@ -212,7 +212,7 @@ export interface Note {
   /** The thread's event number. One event may leave two notes. */
   seq: number;
   at: Millis;
-  kind: "added" | "removed" | "title" | "about" | "picture" | "admin" | "dismissed" | "rules";
+  kind: "added" | "removed" | "title" | "about" | "picture" | "admin" | "dismissed" | "rules" | "continued";
   /** The user who made the change, or empty if no frame announced it. Users who add or remove themselves join or leave. */
   by: string;
   /** Whom it is about. */
@@ -269,6 +269,10 @@ export interface Thread {
   channel?: Channel | undefined;
   /** The data that applications have attached. Members can write it, so it must not be trusted. */
   metadata?: Record<string, unknown> | undefined;
+  /** The signed group that this one continues. `historyStore` includes its messages. */
+  continues?: string;
+  /** The group in which an admin has continued this one. Lead the user there instead of offering a composer. */
+  continuedIn?: string;
   /** Who may do what, as the API reports it. Use {@link may}. */
   rules?: Partial<Record<Action, string>> | undefined;
   /** An unread message mentions this user. */
@@ -390,6 +394,10 @@ export interface Snapshot {
 
 /** A change of another user's devices or keys. */
 export interface KeyNews {
+  /** Identifies it in `dismissKeys`. */
+  id?: string;
+  /** Whether messages to the user wait until it is dismissed. Their `error` is `keys_changed`. */
+  holdsMessages?: boolean;
   kind: "new_device" | "new_keys" | "gone" | "not_believed" | "joined" | "resend_held";
   user: string;
   device: string;
@@ -417,7 +425,7 @@ export type Change =
   | { t: "person"; person: Person }
   | { t: "presence"; user: string; presence: Presence }
   | { t: "typing"; thread: string; user: string; until: Millis }
-  /** All warnings that were not dismissed: the latest for each device. */
+  /** All warnings that were not dismissed, oldest first. */
   | { t: "keys"; news: KeyNews[] }
   | { t: "offer"; offer: Offer }
   | { t: "durability"; durability: Durability }

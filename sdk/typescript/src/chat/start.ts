@@ -24,6 +24,7 @@ export interface StartOptions {
   /** Whether `database` is in memory. */
   isInMemory: boolean;
   openEncryption: Open | undefined;
+  holdForVerified?: boolean | undefined;
   forgetEncryption?(userId: string, deviceId: string): Promise<void>;
   /** Resolves with whether the platform has agreed not to evict the data. */
   isProtected: Promise<boolean>;
@@ -92,7 +93,7 @@ async function load(options: StartOptions): Promise<Engine> {
       await resetIfRequested(options);
       return openWhenFree(openEncryption, { ...given, storage, onStoreLost, mustExist: (await database.value(PUBLISHED)) === true });
     });
-  const opening = openAccess(servers, identity, open, (news) => engine?.heard(news));
+  const opening = openAccess(servers, identity, open, (news) => engine?.heard(news), options.holdForVerified);
   const opened = opening.catch(() => undefined);
   try {
     // The list does not wait for the encryption, which adds only the last messages.

@@ -29,9 +29,22 @@ const UNREPEATABLE: ReadonlySet<string> = new Set<keyof FullEncryption>([
 export function reopening(first: OpenDevice, reopen: () => Promise<OpenDevice>): OpenDevice {
   let current: Promise<OpenDevice> | undefined = Promise.resolve(first);
   let isClosed = false;
+  let holds = false;
+  /** The store does not keep `holdForVerified`, and a device without it would send the held messages. */
+  const replace = async (): Promise<OpenDevice> => {
+    const device = await reopen();
+    try {
+      if (holds) await device.call("holdForVerified", [true]);
+      return device;
+    } catch (error) {
+      await device.close();
+      throw error;
+    }
+  };
   const call = async (method: string, args: readonly unknown[], isRepeat = false): Promise<unknown> => {
     if (isClosed) throw new EncryptionError({ code: "closed", message: "the encryption module is closed", retryable: false });
-    const used = (current ??= reopen());
+    if (method === "holdForVerified") holds = args[0] === true;
+    const used = (current ??= replace());
     let device: OpenDevice | undefined;
     try {
       device = await used;

@@ -181,6 +181,29 @@ export type DeviceNews =
    */
   | { readonly type: "resend_held"; readonly userId: string; readonly deviceId: string; readonly count: number };
 
+/** A change of another user's keys that this user has not accepted. */
+export interface KeyWarning {
+  /** Identifies the change in {@link Encryption.acceptKeys}. */
+  readonly id: string;
+  readonly userId: string;
+  readonly deviceId: string;
+  readonly type: "new_device" | "new_keys";
+  /** When the change was detected, in milliseconds since 1970. */
+  readonly at: number;
+  /** Whether messages to the user wait because of it. See {@link Encryption.holdForVerified}. */
+  readonly holdsMessages: boolean;
+}
+
+/** Whether a signed group can be managed, and how it relates to others. */
+export interface GroupStatus {
+  /** No active admin can sign, or the membership log is full. An admin should continue the group. */
+  readonly isStuck: boolean;
+  /** The group that this one verifiably continues. */
+  readonly continues: string | null;
+  /** The users who have signed rights but are not participants. They would receive keys if the server listed them. */
+  readonly absent: readonly string[];
+}
+
 /** A member of a signed group whose addition this device has verified. */
 export interface SignedMember {
   readonly userId: string;
@@ -271,7 +294,8 @@ export interface EncryptionFailure {
   /**
    * The server's error code if it rejected a request. Otherwise `nobody` (no recipient has a device yet), `changing` (the device list
    * changed on every attempt), `too_long`, `unexpected_recipient` (the server lists a third user in a direct thread), `unreachable`,
-   * `invalid_membership` (the server withholds or has replaced a signed group's log),
+   * `invalid_membership` (the server withholds or has replaced a signed group's log), `keys_changed` (see
+   * {@link Encryption.holdForVerified}), `not_linked` (this device lacks the account key),
    * `in_use` (another tab or process has the store open), `locked` (see `lockEncryption`), `store` or `closed`.
    */
   readonly code: string;
@@ -378,6 +402,13 @@ export interface Encryption {
   signInvite?(threadId: string, inviteId: string, code: string, lifetimeSeconds: number, maxUses: number): Promise<string>;
   /** Signs this user's join with such a code. */
   signJoin?(code: string): Promise<SignedEntry>;
+  /** Returns `null` unless the thread is a signed group. */
+  groupStatus?(threadId: string): Promise<GroupStatus | null>;
+  /**
+   * Creates a signed group with the title and the verified, active members of another one, and returns its id. This user is its admin. A
+   * repeated call returns the same group. `Messenger.continueGroup` also copies the settings.
+   */
+  continueGroup?(threadId: string): Promise<string>;
 
   /** Queues a message and returns its `clientSeq`. */
   queue(threadId: string, text: string, options?: QueueOptions): Promise<number>;
@@ -409,6 +440,19 @@ export interface Encryption {
 
   /** Fetches a user's current devices and returns the safety number. Later changes to that user's keys are reported. */
   safetyNumber(userId: string): Promise<SafetyNumber>;
+  /** Returns the warnings about other users, without a request. They can change with news, a restore and {@link backUp}. */
+  keyWarnings?(): Promise<KeyWarning[]>;
+  /** Dismisses these warnings and trusts their keys. Pass only the ids of warnings that the user has seen. */
+  acceptKeys?(userId: string, ids: readonly string[]): Promise<void>;
+  /** Records the `digits` that the user has compared, or clears them. If they are current, the keys that they cover are accepted. */
+  setVerified?(userId: string, digits: string | null): Promise<void>;
+  /** Returns the recorded digits. The contact is verified while they equal those of {@link safetyNumber}. */
+  verifiedNumber?(userId: string): Promise<string | null>;
+  /**
+   * Makes {@link deliver}, {@link edit} and {@link recover} reject with the retryable code `keys_changed` while a verified recipient has
+   * a device with a warning. It is off whenever the encryption is opened.
+   */
+  holdForVerified?(isOn: boolean): Promise<void>;
   /** Confirms that the user agrees to resend the held messages (`resend_held`) to the devices of `userId`, or of all users. */
   agreeToResend(userId?: string): Promise<void>;
 

@@ -1,7 +1,7 @@
 /** Sends what waits: in order, one at a time for each thread, again until it is committed or refused for good. */
 import { Backoff, Pauses, requiredPause, type Pause } from "../backoff.js";
 import type { KeptMessage, QueuedMessage } from "../encryption/types.js";
-import { isRetryable } from "../errors.js";
+import { isHeld, isRetryable } from "../errors.js";
 
 /** Between tries of a message, in milliseconds; one is also made whenever the connection comes back. */
 const PAUSE: Pause = { first: 200, ceiling: 15_000 };
@@ -12,6 +12,8 @@ export interface OutboxOptions {
   /** Returns the seconds to wait after a `rate_limited` error that does not state them. */
   readonly limitedFor?: () => number;
   readonly onSent: (clientSeq: number, message: KeptMessage) => void;
+  /** Called once if a message waits for a verified contact's changed keys. */
+  readonly onHeld?: ((message: QueuedMessage) => void) | undefined;
   /** It was refused for good; the ones after it are sent. */
   readonly onFailed: (message: QueuedMessage, error: unknown) => void;
 }
@@ -29,6 +31,8 @@ export class Outbox {
   readonly #retries = new Pauses();
   /** A new connection does not lift a rate limit, so only {@link close} ends these early. */
   readonly #limits = new Pauses();
+  /** Counts the calls of {@link release}. */
+  #releases = 0;
   /** Why nothing is sent now. */
   #closed: Error | undefined;
 
@@ -68,6 +72,12 @@ export class Outbox {
     this.#retries.wake();
   }
 
+  /** Like {@link wake}, after keys were accepted. It also repeats an attempt that is in progress and turns out to be held. */
+  release(): void {
+    this.#releases++;
+    this.wake();
+  }
+
   /** Sends no more, for this reason. */
   close(error: Error): void {
     this.#closed = error;
@@ -90,7 +100,9 @@ export class Outbox {
 
   async #send(lane: QueuedMessage[], message: QueuedMessage): Promise<void> {
     const backoff = new Backoff(PAUSE);
+    let wasHeld = false;
     while (this.#lanes.get(message.threadId) === lane) {
+      const releases = this.#releases;
       try {
         const sent = await this.#options.deliver(message);
         if (sent) this.#options.onSent(message.clientSeq, sent);
@@ -103,6 +115,11 @@ export class Outbox {
           this.#options.onFailed(message, error);
           this.#takeWaiter(message)?.reject(error);
           return;
+        }
+        if (isHeld(error)) {
+          if (releases !== this.#releases) continue;
+          if (!wasHeld) this.#options.onHeld?.(message);
+          wasHeld = true;
         }
         const { code, retryAfter } = error as { code?: string; retryAfter?: number };
         const isLimited = code === "rate_limited";

@@ -43,3 +43,15 @@ void test("an ordinary error and a closed device open nothing", async () => {
   await device.close();
   await assert.rejects(device.call("latest", []), { code: "closed" });
 });
+
+void test("a store that is opened again still holds messages to verified contacts", async () => {
+  const calls: unknown[] = [];
+  const failed = new DeviceFailed(FAILURE, false);
+  const first: OpenDevice = { ...working, call: (method) => (method === "deliver" ? Promise.reject(failed) : Promise.resolve()) };
+  const device = reopening(first, () =>
+    Promise.resolve({ ...working, call: (method, args) => Promise.resolve(calls.push(method, ...args)) }),
+  );
+  await device.call("holdForVerified", [true]);
+  await device.call("deliver", []);
+  assert.deepEqual(calls, ["holdForVerified", true, "deliver"]);
+});

@@ -10,14 +10,15 @@ import type { TestContext } from "node:test";
 import { memoryStorage, Messenger, type DeviceNews, type FullEncryption, type KeptMessage, type Message, type OpenEncryption } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import { memoryDisk } from "../../dist/encryption/disk.js";
+import { lastRelease } from "./last-release.js";
 import { NodeProxy, type NodeRequest } from "./node-proxy.js";
 import { until, type Addresses } from "./place.js";
 import { openReleasedEncryption } from "../released-device.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 
-/** Which encryption module a device runs. */
-export type Version = "current" | "released";
+/** What a device runs: `released` is the encryption module of 0.2.0 in the current SDK, and `0.4.0` is that whole SDK. */
+export type Version = "current" | "released" | "0.4.0";
 
 /** The body of a send or an edit. */
 export interface Upload {
@@ -34,7 +35,8 @@ export function isUpload({ method, path }: NodeRequest): boolean {
 export function tokenOf(userId: string, deviceId: string, scope = "chat.read chat.write"): string {
   const { keys } = JSON.parse(readFileSync(join(folder, "cluster/keys/dev.json"), "utf8")) as { keys: [{ secret: string }] };
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
-  const iat = Math.floor(Date.now() / 1000);
+  // Tests replace `Date.now` to move the devices' clock.
+  const iat = Math.floor(new Date().getTime() / 1000);
   const claims = { iss: "messenger-dev", aud: "messenger", sub: userId, did: deviceId, scope, iat, exp: iat + 3600 };
   const signed = `${part({ alg: "HS256", kid: "dev" })}.${part(claims)}`;
   return `${signed}.${createHmac("sha256", Buffer.from(keys[0].secret, "base64")).update(signed).digest("base64url")}`;
@@ -51,8 +53,9 @@ export class TestDevice {
   readonly events: KeptMessage[] = [];
   /** The store of a device that runs the current module. */
   readonly directory = join(folder, this.deviceId);
-  /** These two options apply from the next restart. */
+  /** These options apply from the next restart. */
   allowReadable = false;
+  holdForVerified = false;
   storage = memoryStorage();
   messenger!: Messenger;
   encryption!: FullEncryption;
@@ -93,6 +96,20 @@ export class TestDevice {
     return device;
   }
 
+  /** Turns the backup on if necessary, updates it, and returns its recovery key. */
+  async backUp(): Promise<string> {
+    const key = await this.encryption.beginBackup();
+    while (await this.encryption.backUp());
+    return key;
+  }
+
+  /** Signs the same user in on another device, and restores the backup there. */
+  async restored(key: string, version: Version = "current"): Promise<TestDevice> {
+    const device = await this.another(version);
+    await device.encryption.restoreBackup(key);
+    return device;
+  }
+
   /** Closes the device and opens its store again. */
   async restart(): Promise<void> {
     await this.messenger.close();
@@ -102,11 +119,13 @@ export class TestDevice {
   /** Opens the store of a released device with the current module. */
   async upgrade(): Promise<void> {
     await this.messenger.close();
-    const bytes = new Uint8Array(this.#released.disk.size());
-    this.#released.disk.read(0, bytes);
-    mkdirSync(this.directory);
-    writeFileSync(join(this.directory, "store"), bytes);
-    writeFileSync(join(this.directory, "key"), this.#released.key);
+    if (this.#version === "released") {
+      const bytes = new Uint8Array(this.#released.disk.size());
+      this.#released.disk.read(0, bytes);
+      mkdirSync(this.directory);
+      writeFileSync(join(this.directory, "store"), bytes);
+      writeFileSync(join(this.directory, "key"), this.#released.key);
+    }
     this.#version = "current";
     await this.#open();
     await this.encryption.publish();
@@ -125,6 +144,11 @@ export class TestDevice {
     const find = (): KeptMessage | undefined => this.events.find((message) => message.kind === "encrypted" && message.text === text);
     await until(`${this.userId} receives "${text.slice(0, 40)}"`, find);
     return find() ?? assert.fail();
+  }
+
+  /** Returns the id of the direct conversation with another user. */
+  async direct({ userId }: TestDevice): Promise<string> {
+    return (await this.messenger.api.post("/v1/threads", { body: { type: "DIRECT", participants: [userId] } })).id;
   }
 
   /** Creates a signed group with the users of these devices, and returns its id. */
@@ -168,6 +192,12 @@ export class TestDevice {
     return this.texts(threadId);
   }
 
+  /** Like {@link sync}, but also returns each placeholder, as its kind. */
+  async rows(threadId: string): Promise<string[]> {
+    await this.sync(threadId);
+    return (await this.encryption.history(threadId, 1_000)).map(({ kind, text }) => (kind === "encrypted" ? text : `(${kind})`));
+  }
+
   /** Returns the texts that this device displays in a thread. */
   async texts(threadId: string): Promise<string[]> {
     const history = await this.encryption.history(threadId, 1_000);
@@ -198,10 +228,11 @@ export class TestDevice {
   }
 
   async #open(): Promise<void> {
+    const sdk = this.#version === "0.4.0" ? await lastRelease() : { Messenger, openEncryption };
     const encryption: OpenEncryption = (options) =>
-      this.#version === "released" ? openReleasedEncryption({ ...options, ...this.#released }) : openEncryption({ ...options, directory: this.directory });
-    const { allowReadable, storage } = this;
-    this.messenger = await Messenger.withTokens({ servers: this.#url, encryption, allowReadable, storage }, () => tokenOf(this.userId, this.deviceId));
+      this.#version === "released" ? openReleasedEncryption({ ...options, ...this.#released }) : sdk.openEncryption({ ...options, directory: this.directory });
+    const { allowReadable, holdForVerified, storage } = this;
+    this.messenger = await sdk.Messenger.withTokens({ servers: this.#url, encryption, allowReadable, holdForVerified, storage }, () => tokenOf(this.userId, this.deviceId));
     this.encryption = this.messenger.encryption ?? assert.fail();
     this.messenger.on("devices", (news) => this.news.push(news));
     for (const name of ["message", "changed"] as const) this.messenger.on(name, (message) => this.events.push(message));

@@ -23,7 +23,8 @@ const SELECTED_MAX = 100;
 /** The page and the list already display these warnings and the offline notice. */
 const WITHOUT_REPEATS: Components = {
   StorageWarning: () => null,
-  DeviceWarning: () => null,
+  // The page's warning is directly above the chat, so it counts as the chat's banner.
+  DeviceWarning: () => <span hidden />,
   LinkNotice: () => null,
   BackupNotice: ({ Default, offer }) => (offer === "suggested" ? <Default offer={offer} /> : null),
   ConnectionNotice: ({ Default }) => (connection.value === "offline" && startFailure.value === null ? null : <Default />),

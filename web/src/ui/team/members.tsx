@@ -10,12 +10,15 @@ import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import { may, statusOf, type Member, type Thread } from "messenger-sdk/chat";
-import { call, isGuest, me, nameOf, people } from "../../state/store";
+import { call, chat, connection, isGuest, me, nameOf, people } from "../../state/store";
 import { fit } from "messenger-sdk/text";
 import { writeTo } from "../chat-list/write-to";
 import { Verify } from "../details/verify";
 import { AuthorName } from "#react/people/name";
-import { AdditionWarning, MembershipStatus, UnverifiedLabel, useMembership } from "#react/security/membership";
+import { mustContinue, useOpenContinuation } from "#react/security/continuation";
+import { CannotSign, MembershipStatus, UnverifiedLabel, useMembership } from "#react/security/membership";
+import membershipStrings from "#react/strings/generated/membership";
+import { stringsOf } from "#react/strings/index";
 import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
@@ -106,16 +109,23 @@ function ChannelMembers({ thread, query }: { thread: Thread; query: string }): J
 }
 
 function AddPeople({ thread }: { thread: Thread }): JSX.Element {
+  const membership = useMembership(thread);
+  const open = useOpenContinuation(thread.id);
+  const continues = thread.continuedIn !== undefined || mustContinue(thread, membership, me.value?.id);
+  // Until the check has finished, it is unknown whether the new members would be unverified.
+  const isChecking = !thread.readable && connection.value === "online" && membership === undefined && chat.value.keyStoreError.value === null;
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const form = useForm(() => Promise.resolve(), { ...tt().errors, banned: tt().cannotAddBanned });
   const add = async (): Promise<void> => {
-    await call("addMembers", { thread: thread.id, users: [...chosen] });
-    closeDialog();
+    const target = continues ? await call("continueGroup", { thread: thread.id }) : { thread: thread.id };
+    await call("addMembers", { ...target, users: [...chosen] });
+    if (continues) await open(target.thread);
+    else closeDialog();
   };
   return (
-    <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || chosen.length === 0} onClick={() => form.run(add)}>{t().add}</button>}>
+    <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || isChecking || chosen.length === 0} onClick={() => form.run(add)}>{continues ? stringsOf(t(), membershipStrings).continueAndAdd : t().add}</button>}>
       <div class="stack">
-        <AdditionWarning thread={thread} />
+        {membership && <CannotSign thread={thread} membership={membership} hasAction={!continues} />}
         <Wrong form={form} />
         <PeoplePicker chosen={chosen} without={thread.members.map(({ id }) => id)} onPick={({ id }) => setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id])} />
       </div>

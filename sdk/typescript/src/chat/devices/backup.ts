@@ -3,7 +3,7 @@
 // Owns: when the backup is added to, and what a device without earlier messages is offered.
 // Must not know: how anything is encrypted, and what a page looks like.
 
-import { EncryptionError, type Api, type FullEncryption, type KeyRequest } from "../../index.js";
+import { BACKUP_DEVICE, EncryptionError, type Api, type FullEncryption, type KeyRequest } from "../../index.js";
 import type { Engine } from "../engine.js";
 import type { AskingDevice, Offer, UnverifiedDevice } from "../model.js";
 import type { BackupInfo } from "../tabs/calls.js";
@@ -111,7 +111,16 @@ export class Backup {
 
   /** Uploads all messages that are not in the backup yet. */
   async flush(): Promise<void> {
-    while (!this.isClosed && (await this.keep.backUp()));
+    try {
+      while (!this.isClosed && (await this.keep.backUp()));
+    } catch (error) {
+      // The module then forgets the key, so only one call receives this error.
+      if (error instanceof EncryptionError && error.code === "backup_exists") await this.replaced().catch(() => undefined);
+      throw error;
+    } finally {
+      // An upload also merges the warnings and decisions of the user's other devices.
+      this.engine.keys.refresh();
+    }
   }
 
   private async run(): Promise<void> {
@@ -128,8 +137,6 @@ export class Backup {
       this.problem = failureOf(error).code;
       this.refusedUntil = Date.now() + this.wait;
       this.wait = Math.min(this.wait * 2, WAIT_MAX_MS);
-      // The encryption forgets the key, so this is heard once.
-      if (error instanceof EncryptionError && error.code === "backup_exists") await this.replaced().catch(() => undefined);
     }
     this.isRunning = false;
     this.scheduleNext();
@@ -197,17 +204,24 @@ export class Backup {
     });
   }
 
+  /** Whether losing this device would leave the user without a way to open the backup that it created. */
+  async isKeyUnsaved(): Promise<boolean> {
+    return (await this.database.value(KEY_UNSAVED)) === true && !(await listBackupPasskeys(this.api)).some(({ isSynced }) => isSynced);
+  }
+
+  /** Returns the user's other devices, without the backup's. */
+  async otherDevices(): Promise<{ device_id: string; has_keys: boolean }[]> {
+    const { devices } = await this.api.get("/v1/users/{user_id}/devices", { path: { user_id: this.engine.user } });
+    return devices.filter(({ device_id }) => device_id !== this.engine.device && device_id !== BACKUP_DEVICE);
+  }
+
   private async renewOffer(): Promise<void> {
-    if ((await this.keep.recoveryKey()) !== null) {
-      const isUnsaved = (await this.database.value(KEY_UNSAVED)) === true && (await listBackupPasskeys(this.api)).length === 0;
-      return isUnsaved ? this.suggest() : this.setOffer(null);
-    }
+    if ((await this.keep.recoveryKey()) !== null) return (await this.isKeyUnsaved()) ? this.suggest() : this.setOffer(null);
     if (this.offer === "replaced") return;
     const exists = await this.exists();
     const earlier = await this.database.value<Earlier>(EARLIER);
     if (earlier !== "new") return exists ? this.setOffer(earlier === "declined" ? null : "backup") : this.suggest();
-    const { devices } = await this.api.get("/v1/users/{user_id}/devices", { path: { user_id: this.engine.user } });
-    if (exists || devices.length > 1) return this.setOffer("new");
+    if (exists || (await this.otherDevices()).length > 0) return this.setOffer("new");
     // There was nothing to get; devices that come later have what this one has.
     await this.remember(undefined);
     await this.suggest();

@@ -5,10 +5,7 @@ import type { Handlers } from "../tabs/calls.js";
 import type { DeviceCall } from "../tabs/handlers.js";
 import { backupOf } from "./backup.js";
 
-const verifiedKey = (other: string): string => `verified.${other}`;
-
 export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
-  const { database } = engine;
   const { encryption, ownDevices } = engine.requireEncryption();
   const backup = backupOf(engine);
   return {
@@ -27,11 +24,12 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     async safety({ user: other }) {
       const { digits = null, unsigned = 0 } = await encryption.safetyNumber(other);
       // The mark is kept when the number differs, because the number returns once an unsigned device is linked or removed.
-      const marked = await database.value<string>(verifiedKey(other));
-      return { number: digits, verified: marked === digits, changed: marked !== undefined && marked !== digits, unsigned };
+      const marked = await encryption.verifiedNumber(other);
+      return { number: digits, verified: marked !== null && marked === digits, changed: marked !== null && marked !== digits, unsigned };
     },
     async verified({ user: other, number }) {
-      await database.setValue(verifiedKey(other), number);
+      await encryption.setVerified(other, number);
+      await engine.keys.decided();
       return null;
     },
 
@@ -40,7 +38,7 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
       engine.core.upkeep?.recover();
       return null;
     },
-    dismissKeys: async ({ user: other }) => (await engine.dismissKeys(other), null),
+    dismissKeys: async ({ user: other, ids }) => (await engine.dismissKeys(other, ids), null),
     backup: () => backup.info(),
     beginBackup: ({ remind = false }) => backup.begin(remind),
     keySaved: async () => (await backup.keySaved(), null),

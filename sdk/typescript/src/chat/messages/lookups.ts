@@ -11,6 +11,7 @@ import { isShownReaction } from "../../text/reactions.js";
 import { CallError, type Handlers, type Version } from "../tabs/calls.js";
 import { resolveMessages } from "./resolve.js";
 import type { Engine } from "../engine.js";
+import { lineageOf } from "../stores/history.js";
 import type { LookupCall } from "../tabs/handlers.js";
 import { reactionsOf } from "../../messages/history.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
@@ -37,7 +38,9 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
     // A single word is the last resort, and finds a phrase that spans a mention.
     const longest = [terms, terms.join(" ").split(/\s+/)].map((parts) => parts.reduce((a, b) => (b.length > a.length ? b : a), ""));
     const found: KeptMessage[] = [];
-    for (const text of new Set([terms.join(" "), ...longest])) found.push(...(await encrypted.module.search(text, limit, thread ?? undefined)));
+    for (const scope of thread === null ? [undefined] : lineageOf(engine.threads, thread)) {
+      for (const text of new Set([terms.join(" "), ...longest])) found.push(...(await encrypted.module.search(text, limit, scope)));
+    }
     return encrypted.displayed(found.filter(({ threadId }) => !isReadable(threadId)));
   }
 

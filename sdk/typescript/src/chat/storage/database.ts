@@ -20,6 +20,8 @@ export interface StoredThread extends Thread {
   erased?: number;
   /** The memberships that this device has ended, until a frame or a response confirms it. */
   ended?: (Member & { isOwn: boolean })[];
+  /** This device has started to continue the group, and has not copied all settings yet. */
+  isContinuing?: boolean;
   /** The newest reply on this device that `last` does not display. */
   lastReply?: string;
   /** The newest event that was heard of. */

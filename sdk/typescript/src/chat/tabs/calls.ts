@@ -1,7 +1,7 @@
 // The actions of `Chat.call`. Arguments and results are plain data, because they are sent between tabs. A call is repeated if the tab that
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
-import type { AppEventResult, Call, KeyRequest, Membership, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
+import type { AppEventResult, Call, GroupStatus, KeyRequest, Membership, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
 import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
@@ -45,6 +45,22 @@ export interface BackupInfo {
   isWhole: boolean;
   /** Why it lacks something for now, as an error code. */
   problem: string | null;
+}
+
+/** What a sign-out would delete, from all tabs. */
+export interface SignOutReport {
+  /** The number of queued, held and failed messages, including uploads and edits in progress. */
+  messages: number;
+  drafts: number;
+  /**
+   * Where else the encrypted history is:
+   * - `backup`: all of it is in the backup. With `unsaved_key`, the user has saved neither its recovery key nor a synced passkey.
+   * - `incomplete`: the backup could not be updated.
+   * - `devices`: this device does not back up, but the user has another one. With `none`, they do not.
+   * - `server`: the chat has no encryption.
+   * - `unknown`: the server or the key store is unavailable. Without the key store, `messages` omits encrypted ones.
+   */
+  history: "backup" | "unsaved_key" | "incomplete" | "devices" | "none" | "server" | "unknown";
 }
 
 /** A slash command of a conversation. */
@@ -209,7 +225,11 @@ export interface Calls {
   rename(args: { thread: string; title: string | null; about: string | null; picture?: Blob | null | undefined }): null;
   addMembers(args: { thread: string; users: string[] }): null;
   /** Checks an encrypted group's members against their signatures. Without `devices`, only devices that are already known count. */
-  membership(args: { thread: string; devices?: boolean }): Membership;
+  membership(args: { thread: string; devices?: boolean }): Membership & Partial<GroupStatus> & { isLinked?: boolean };
+  /** Continues a signed group in a new one with its verified, active members and its settings. Requires a linked device. */
+  continueGroup(args: { thread: string }): { thread: string };
+  /** Ends the signed rights of a user whom `membership` lists as `absent`. */
+  revokeGrant(args: { thread: string; user: string }): null;
   /** Approves an unverified member, or with `admin` an unverified admin. */
   approveMember(args: { thread: string; user: string; admin?: boolean }): null;
   removeMember(args: { thread: string; user: string }): null;
@@ -255,9 +275,10 @@ export interface Calls {
   safety(args: { user: string }): SafetyNumber;
   /** Resends the messages that one user's devices requested with new keys. */
   sendAgain(args: { user: string }): null;
-  verified(args: { user: string; number: string }): null;
-  /** What is new about somebody's keys was looked at. */
-  dismissKeys(args: { user: string }): null;
+  /** Records the safety number that the user has compared, and accepts the keys that it covers. `null` clears it. */
+  verified(args: { user: string; number: string | null }): null;
+  /** Dismisses warnings and accepts their keys. Pass the `ids` of those that were displayed. Default: all about the user in `keyNews`. */
+  dismissKeys(args: { user: string; ids?: string[] }): null;
   backup(args: Record<string, never>): BackupInfo;
   /** Turns the backup on if necessary, and returns its recovery key. With `remind`, a new backup stays `suggested` until `keySaved`. */
   beginBackup(args: { remind?: boolean }): string;
@@ -266,6 +287,8 @@ export interface Calls {
   /** For a user who cannot restore: deletes the backup permanently, and resets the account key. */
   startOver(args: Record<string, never>): null;
   endBackup(args: Record<string, never>): null;
+  /** Sends the queued messages, unless `send` is false, and updates the backup. Waits up to four seconds for each. */
+  prepareSignOut(args: { send?: boolean }): SignOutReport;
   /** How many messages came. */
   restore(args: { key: string }): number;
   /** Leaves earlier messages where they are. */

@@ -16,7 +16,7 @@ const DEVICES = [
   "keySaved", "cancelLink", "startOver",
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
-const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
+const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "continueGroup", "revokeGrant", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
 const MESSAGING = ["forward", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
@@ -61,7 +61,7 @@ export function handlersOf(engine: Engine): Handlers {
       const draft = known && draftOf(known, extras.rootId);
       core.typing.sent(thread);
       const text = await prepared(thread, typed);
-      if (files.length === 0) await sends.once({ key, thread, text }, () => pending.add(thread, text, replyTo, {}, extras));
+      if (files.length === 0) await pending.track(sends.once({ key, thread, text }, () => pending.add(thread, text, replyTo, {}, extras)));
       else await (await engine.files()).send({ thread, key, text, replyTo, files, extras });
       const before = engine.thread(thread);
       if (before.state === "requested") engine.set({ ...before, state: "accepted" });
@@ -84,7 +84,7 @@ export function handlersOf(engine: Engine): Handlers {
       return null;
     },
     async edit({ thread, id, text: typed, reason }) {
-      const kept = await contents.edit(thread, id, await prepared(thread, typed), reason || undefined, true);
+      const kept = await pending.track(contents.edit(thread, id, await prepared(thread, typed), reason || undefined, true));
       if (kept !== null) await engine.took({ ...NOTHING, messages: [kept] });
       return null;
     },
@@ -121,6 +121,7 @@ export function handlersOf(engine: Engine): Handlers {
       await engine.save();
       return before.members;
     },
+    prepareSignOut: async ({ send }) => (await import("../devices/sign-out.js")).prepareSignOut(engine, send),
     recipients: async ({ thread, id }) => (await import("../messages/recipients.js")).loadRecipients(engine, thread, id),
   };
 
@@ -138,7 +139,7 @@ export function handlersOf(engine: Engine): Handlers {
     const turn = Promise.allSettled([lookup, preparing.get(thread)]);
     preparing.set(thread, turn);
     void turn.then(() => preparing.get(thread) === turn && preparing.delete(thread));
-    return turn.then(() => lookup);
+    return pending.track(turn.then(() => lookup));
   }
 
   return handlers;

@@ -8,7 +8,7 @@
 import { MessengerError } from "../../errors.js";
 import type { UserPage } from "../../index.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
-import { membershipOf, SIGNED, signingApi } from "../../signed-groups.js";
+import { explainFullLog, membershipOf, SIGNED, signingApi } from "../../signed-groups.js";
 import type { FoundPerson, Member } from "../model.js";
 import { RESET_KEYS, type StoredThread } from "../storage/database.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
@@ -47,7 +47,11 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
   async function remove(thread: string, removed: string): Promise<null> {
     const member = engine.thread(thread).members.find(({ id }) => id === removed);
     await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: removed } });
-    return engine.commit(withoutMember(engine.thread(thread), member, user));
+    await engine.commit(withoutMember(engine.thread(thread), member, user));
+    // Clients of earlier releases can still write to the group that this one continues. Its log may be full, or its admin another user.
+    const earlier = engine.threads.get(engine.thread(thread).continues ?? "");
+    if (earlier?.continuedIn === thread && earlier.members.some(({ id }) => id === removed)) await remove(earlier.id, removed).catch(() => null);
+    return null;
   }
 
   /** The server supplies these facts, so they do not apply to a user with whom this device has exchanged encrypted messages. */
@@ -93,9 +97,21 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body: { user_ids: users } });
       return engine.commit(threadOf(wire, engine.thread(thread)));
     },
-    membership: ({ thread, devices = false }) => membershipOf(engine.requireEncryption().encryption, thread, engine.thread(thread).members, devices),
+    async membership({ thread, devices = false }) {
+      const { encryption } = engine.requireEncryption();
+      const membership = await membershipOf(encryption, thread, engine.thread(thread).members, devices);
+      if (!membership.signed) return membership;
+      const status = await encryption.groupStatus(thread);
+      people.want([...(status?.absent ?? [])]);
+      return { ...membership, ...status, isLinked: await encryption.hasAccountKey() };
+    },
+    continueGroup: async ({ thread }) => ({ thread: await (await import("./continuation.js")).continueGroup(engine, thread) }),
+    async revokeGrant({ thread, user: other }) {
+      await engine.requireEncryption().encryption.signMembership(thread, "remove", [other]).catch(explainFullLog);
+      return null;
+    },
     async approveMember({ thread, user: other, admin }) {
-      await engine.requireEncryption().encryption.signMembership(thread, admin ? "promote" : "add", [other]);
+      await engine.requireEncryption().encryption.signMembership(thread, admin ? "promote" : "add", [other]).catch(explainFullLog);
       engine.pending.run();
       return null;
     },

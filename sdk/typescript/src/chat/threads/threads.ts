@@ -245,6 +245,11 @@ export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThrea
   return added.reduce(withNote, thread);
 }
 
+/** Whether a group claims to continue a known one, and this device has not confirmed that. */
+export function mayContinue({ continues, metadata, readable, left }: StoredThread, known: ReadonlyMap<unknown, StoredThread>): boolean {
+  return !continues && !readable && !left && known.has(metadata?.["continues"]);
+}
+
 export function withDraft(thread: StoredThread, root: string | undefined, text: string): StoredThread {
   if (root === undefined) return { ...thread, draft: text };
   const drafts = Object.entries({ ...thread.replyDrafts, [root]: text });

@@ -1,0 +1,105 @@
+/** Holding messages to verified contacts, and managing signed groups whose admins cannot sign. */
+import assert from "node:assert/strict";
+import { Api } from "messenger-sdk";
+import { Groups, Retention } from "messenger-sdk/team";
+import { tokenOf, users, type TestDevice } from "../support/devices.js";
+import { problem } from "../support/node-proxy.js";
+import { until } from "../support/place.js";
+import { test } from "../support/test.js";
+
+const YEAR = 365 * 86_400;
+
+/** A client without keys, whose changes are not signed. */
+function inNameOf({ userId, messenger }: TestDevice): Api {
+  return new Api({ servers: messenger.api.servers, tokens: { token: () => Promise.resolve(tokenOf(userId, "node")) } });
+}
+
+void test("only a program that opts in holds messages to a verified contact, and other threads continue", async (context) => {
+  const [ann, ben, cleo] = await users(context, "ann", "ben", "cleo");
+  const { id } = await ann.messenger.open(ben.userId);
+  await ann.messenger.setVerified(ben.userId, (await ann.encryption.safetyNumber(ben.userId)).digits ?? assert.fail());
+  const unlinked = await ben.another();
+  const first = await ann.send(id, "not held");
+
+  ann.holdForVerified = true;
+  await ann.restart();
+  const held: string[] = [];
+  ann.messenger.on("held", ({ text }) => void held.push(text));
+  const sending = ann.send(id, "held");
+  await until("the message is held", () => held.length > 0);
+  await assert.rejects(ann.messenger.thread(id).edit(first.id, "edited"), { code: "keys_changed" });
+  await ann.send((await ann.messenger.open(cleo.userId)).id, "elsewhere");
+  assert.deepEqual(await unlinked.sync(id), ["not held"]);
+
+  const warnings = await ann.encryption.keyWarnings();
+  assert.deepEqual(
+    warnings.map(({ deviceId, holdsMessages }) => [deviceId, holdsMessages]),
+    [[unlinked.deviceId, true]],
+  );
+  await ann.messenger.acceptKeys(
+    ben.userId,
+    warnings.map(({ id }) => id),
+  );
+  await sending;
+  assert.deepEqual([await unlinked.sync(id), held], [["not held", "held"], ["held"]]);
+});
+
+void test("a connected admin signs an unsigned removal without using the group", async (context) => {
+  const [ann, ben, eve] = await users(context, "ann", "ben", "eve");
+  const id = await ann.group(ben, eve);
+  await inNameOf(ann).delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: id, user_id: eve.userId } });
+  let isSigned = false;
+  ann.node.intercept = async ({ method, path }, forward) => {
+    const response = await forward();
+    isSigned ||= method === "POST" && path.endsWith("/membership-log");
+    return response;
+  };
+  await ann.connect();
+  await until("the removal is signed", () => isSigned);
+  await inNameOf(ann).post("/v1/threads/{thread_id}/participants", { path: { thread_id: id }, body: { user_ids: [eve.userId] } });
+  assert.deepEqual((await ben.messenger.membership(id)).unverified, [eve.userId]);
+});
+
+void test("an admin who started over continues the group with its settings, but signs no rule that was unsigned", async (context) => {
+  const [lost, ben, dan, eve] = await users(context, "ann", "ben", "dan", "eve");
+  const id = await lost.group(ben);
+  const api = inNameOf(lost);
+  await api.patch("/v1/threads/{thread_id}", { path: { thread_id: id }, body: { description: "Plans" } });
+  await new Groups(api).setRules(id, { pin: "admins", add_members: "everyone" });
+  await new Groups(api).ban(id, eve.userId);
+  await new Retention(api).setForThread(id, YEAR);
+  const ann = await lost.another();
+  await assert.rejects(ann.messenger.continueGroup(id), { code: "not_linked" });
+  await ann.messenger.api.delete("/v1/users/me/devices/{device_id}", { path: { device_id: lost.deviceId } });
+  await ann.encryption.resetAccountKey();
+  assert.equal((await ann.messenger.groupStatus(id))?.isStuck, true);
+
+  const next = await (await ann.messenger.continueGroup(id)).get();
+  assert.equal((await ann.messenger.continueGroup(id)).id, next.id);
+  assert.deepEqual([next.description, next.rules?.pin, next.rules?.add_members], ["Plans", "admins", "admins"]);
+  const { max_age_seconds, pending } = await new Retention(api).ofThread(next.id);
+  assert.equal(pending?.max_age_seconds ?? max_age_seconds, YEAR);
+  assert.deepEqual(await ben.messenger.groupStatus(next.id), { isStuck: false, continues: id, absent: [] });
+  await ann.add(next.id, dan);
+  await ben.send(next.id, "welcome");
+  assert.deepEqual(await dan.sync(next.id), ["welcome"]);
+  await assert.rejects(ann.add(next.id, eve), { code: "banned" });
+});
+
+void test("members see a grant to a user who is not a participant, until it is revoked", async (context) => {
+  const [ann, ben, eve] = await users(context, "ann", "ben", "eve");
+  const id = await ann.group(ben);
+  await ann.messenger.approveMembers(id, [eve.userId]);
+  assert.deepEqual((await ben.messenger.groupStatus(id))?.absent, [eve.userId]);
+  await ann.encryption.signMembership(id, "remove", [eve.userId]);
+  assert.deepEqual((await ben.messenger.groupStatus(id))?.absent, []);
+});
+
+void test("a full log rejects an addition, and names the cause", async (context) => {
+  const [ann, ben, dan] = await users(context, "ann", "ben", "dan");
+  const id = await ann.group(ben);
+  ann.node.intercept = ({ method, path }, forward) =>
+    method === "POST" && path.endsWith("/membership-log") ? Promise.resolve(problem(409, "quota_exceeded")) : forward();
+  await assert.rejects(ann.add(id, dan), { code: "quota_exceeded", message: /membership log is full/ });
+  assert.equal((await ann.messenger.thread(id).get()).participants.length, 2);
+});
