@@ -7,6 +7,7 @@
 // Owns: the state of a request and of an offer, and the receipt.
 // Must not know: the key exchange, and what a page looks like.
 // Invariants: a receipt belongs to one code, and reaches the server only after that code was accepted. The server gets one guess.
+// A restart counts before its first request, because the server has seen a request even if it responds with an error.
 
 import { isRetryable } from "../../errors.js";
 import type { Api, FullEncryption, KeyRequest } from "../../index.js";
@@ -52,11 +53,11 @@ export class LinkRequest {
   ) {}
 
   async start(wantsReceipt: boolean, restarts = 0): Promise<void> {
+    this.restarts = restarts;
     checkRestarts(restarts);
     this.wantsReceipt = wantsReceipt;
     await this.reset();
     await this.encryption.askForKey();
-    this.restarts = restarts;
     this.request = WAITING;
   }
 
@@ -113,6 +114,8 @@ export class LinkRequest {
 export class LinkOffer {
   private device = "";
   private hasReceipt = false;
+  /** Whether the last code was wrong or ended with an error. The dialog then starts the next offer by itself. */
+  private hasCodeFailed = false;
   private restarts = 0;
 
   constructor(
@@ -120,11 +123,12 @@ export class LinkOffer {
     private readonly encryption: FullEncryption,
   ) {}
 
-  async start(device: string, hasReceipt: boolean, restarts = 0): Promise<void> {
+  async start(device: string, hasReceipt: boolean, restarts = this.hasCodeFailed ? this.restarts + 1 : 0): Promise<void> {
+    this.restarts = restarts;
+    this.hasCodeFailed = false;
     checkRestarts(restarts);
     if (hasReceipt) await writeEntry(this.api, entryOf(device), PROMISED);
     await this.encryption.offerKey(device);
-    this.restarts = restarts;
     this.device = device;
     this.hasReceipt = hasReceipt;
   }
@@ -143,9 +147,12 @@ export class LinkOffer {
   /** Passes the recovery key if the code is correct, and returns whether it was. */
   async give(code: string): Promise<boolean> {
     const { device, hasReceipt } = this;
-    if (!hasReceipt) return this.encryption.giveKey(code);
     const digits = code.replace(/\D/g, "");
-    if (!(await this.encryption.giveKey(digits.slice(0, CODE_DIGITS)))) return false;
+    // An empty code means that the user has cancelled.
+    this.hasCodeFailed = digits !== "";
+    if (!(await this.encryption.giveKey(hasReceipt ? digits.slice(0, CODE_DIGITS) : code))) return false;
+    this.hasCodeFailed = false;
+    if (!hasReceipt) return true;
     // If this fails, the new device asks the user to confirm.
     await writeEntry(this.api, entryOf(device), digits.slice(CODE_DIGITS) || undefined).catch(() => undefined);
     return true;
