@@ -64,16 +64,18 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
     closeDialogs();
     notify(words.backupBegun);
   };
+  const askToSaveKey = async (reason?: string): Promise<void> => {
+    const key = await chat.call("beginBackup", { remind: true });
+    openDialog(<RecoveryKey value={key} reason={reason} onSaved={isSetup ? finish : closeDialog} />);
+  };
   const addPasskey = (): void =>
     run(async () => {
       const me = chat.me.peek();
-      await addBackupPasskey(chat, words.passkeyName(me?.username ?? me?.name ?? ""));
-      if (isSetup) finish();
+      const { isSynced } = await addBackupPasskey(chat, words.passkeyName(me?.username ?? me?.name ?? ""));
+      if (!isSynced) await askToSaveKey(words.passkeyNotSynced);
+      else if (isSetup) finish();
     });
-  const saveKey = (): void =>
-    run(async () =>
-      openDialog(<RecoveryKey value={await chat.call("beginBackup", { remind: true })} onSaved={isSetup ? finish : closeDialog} />),
-    );
+  const saveKey = (): void => run(askToSaveKey);
   const remove = (passkey: BackupPasskey): void =>
     ask(ui, words.removePasskey, words.removePasskeyHint, t.delete, () => run(() => removeBackupPasskey(chat.api, passkey)));
   const end = (): void =>
@@ -90,7 +92,7 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
         {key !== null && !isSetup && <UploadState info={state} />}
         <p className="quiet">{isLocked ? words.otherBackup : words.backupHint}</p>
         {isChoosing && supportsPasskeys && (
-          <Choice icon="key" label={words.usePasskey} hint={words.passkeyHint} disabled={isBusy} onClick={addPasskey} />
+          <Choice icon="key" label={words.usePasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
         )}
         {isChoosing && <Choice icon="lock" label={words.saveKey} hint={words.saveKeyHint} disabled={isBusy} onClick={saveKey} />}
         {key !== null && !isChoosing && (
@@ -105,7 +107,9 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
                 <IconButton icon="trash" label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
               </div>
             ))}
-            {supportsPasskeys && <Choice icon="plus" label={words.addPasskey} disabled={isBusy} onClick={addPasskey} />}
+            {supportsPasskeys && (
+              <Choice icon="plus" label={words.addPasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
+            )}
             <Choice icon="lock" label={words.showKey} onClick={() => openDialog(<RecoveryKey value={key} />)} />
           </>
         )}
@@ -143,7 +147,7 @@ function UploadState({ info }: { info: BackupInfo }): ReactElement {
 }
 
 /** With `onSaved`, the user is asked to confirm that they have saved the key. */
-function RecoveryKey({ value, onSaved }: { value: string; onSaved?: () => void }): ReactElement {
+function RecoveryKey({ value, reason, onSaved }: { value: string; reason?: string | undefined; onSaved?: () => void }): ReactElement {
   const ui = useUi();
   const words = wordsIn(ui);
   const [isSaved, setSaved] = useState(!onSaved);
@@ -160,6 +164,7 @@ function RecoveryKey({ value, onSaved }: { value: string; onSaved?: () => void }
       }
     >
       <div className="stack">
+        {reason !== undefined && <p>{reason}</p>}
         <p>{words.keyHint}</p>
         <p className="digits key-text" dir="ltr" role="group" aria-label={words.recoveryKey}>
           {value.split("-").map((group, index) => (

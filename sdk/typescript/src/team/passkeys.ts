@@ -70,3 +70,9 @@ export function userOfPasskey({ response }: PasskeyResponse): string | undefined
   const handle = response["userHandle"];
   return typeof handle === "string" ? new TextDecoder().decode(decode(handle)).replaceAll("\0", "") : undefined;
 }
+
+/** Whether the user chose the passkey of a message backup, which cannot sign in. Its handle is 32 random bytes instead of a user id. */
+export function isBackupPasskey(passkey: PasskeyResponse): boolean {
+  const user = userOfPasskey(passkey);
+  return user !== undefined && decode(passkey.response["userHandle"]).length === 32 && /[^\w.~-]/.test(user);
+}

@@ -5,7 +5,7 @@ import type { SignedIn } from "../session.js";
 import { call, route } from "./json-calls.js";
 import { createPasskey, getPasskey, type PasskeyOptions, type PasskeyResponse } from "./passkeys.js";
 
-export { canUsePasskeys, userOfPasskey, type PasskeyOptions, type PasskeyResponse } from "./passkeys.js";
+export { canUsePasskeys, isBackupPasskey, userOfPasskey, type PasskeyOptions, type PasskeyResponse } from "./passkeys.js";
 
 /** A request to prove or to set up a second factor. */
 export interface TwoFactorChallenge {

@@ -3,7 +3,7 @@
 // Invariant: a challenge is answered once, as the device whose messages this browser has retained for the user, if there is one.
 
 import { Api, freshKey, Session, type SessionOptions, type SignedIn } from "messenger-sdk";
-import { answerWithPasskey, challengeOf, TwoFactor, userOfPasskey, type FactorAnswer, type TwoFactorChallenge } from "messenger-sdk/team";
+import { answerWithPasskey, challengeOf, isBackupPasskey, TwoFactor, userOfPasskey, type FactorAnswer, type TwoFactorChallenge } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SERVERS } from "../../account";
@@ -62,6 +62,7 @@ export async function secondStep(error: unknown, options: SessionOptions): Promi
 export async function beginWithPasskey(options: SessionOptions): Promise<Session> {
   const challenge = await twoFactor.startPasskeySignIn();
   const answer = await answerWithPasskey(challenge);
+  if (isBackupPasskey(answer.passkey)) throw new CallError("backup_passkey", "");
   const device_id = await deviceOf(userOfPasskey(answer.passkey));
   return Session.adopt(options, await twoFactor.signInWithPasskey(challenge, answer, { device_id, ...device() }).catch(asPasskeyError));
 }

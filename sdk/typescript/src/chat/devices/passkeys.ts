@@ -7,10 +7,13 @@ import { fromBase64, toBase64 } from "../../files/sealed.js";
 import { prompt } from "../../team/passkeys.js";
 import type { Chat } from "../chat.js";
 import { CallError } from "../tabs/calls.js";
-import { storePasskey, unwrapKey, wrapKey, type BackupPasskey } from "./wrapped-keys.js";
+import { listBackupPasskeys, storePasskey, unwrapKey, wrapKey, type BackupPasskey } from "./wrapped-keys.js";
 
 /** EdDSA, ES256 and RS256. The signatures are not used. */
 const ALGORITHMS = [-8, -7, -257];
+/** The position of the flags in WebAuthn's authenticator data, and the flag of a passkey that its provider has synced. */
+const FLAGS_OFFSET = 32;
+const BACKUP_STATE = 0x10;
 
 const random = (): BufferSource => crypto.getRandomValues(new Uint8Array(32));
 const prf = (): AuthenticationExtensionsClientInputs => ({ prf: { eval: { first: new TextEncoder().encode("messenger backup") } } });
@@ -22,7 +25,7 @@ function userOf(chat: Chat): string {
   return me.id;
 }
 
-function secretOf(credential: PublicKeyCredential): BufferSource {
+function secretOf(credential: PublicKeyCredential): Uint8Array<ArrayBuffer> {
   const output = credential.getClientExtensionResults().prf?.results?.first;
   // The copy also accepts a plain array, in case a password manager's extension returns one.
   const secret = new Uint8Array((output ?? []) as ArrayBuffer);
@@ -36,6 +39,12 @@ function evaluate(ids: readonly string[]): Promise<PublicKeyCredential> {
   return prompt(() =>
     navigator.credentials.get({ publicKey: { challenge: random(), allowCredentials, userVerification: "required", extensions: prf() } }),
   );
+}
+
+/** Returns the recovery key. */
+function unlock(passkeys: readonly BackupPasskey[], credential: PublicKeyCredential, user: string): Promise<string> {
+  const used = passkeys.find(({ credentialId }) => credentialId === idOf(credential));
+  return unwrapKey(used?.wrappedKey ?? "", secretOf(credential), user);
 }
 
 /** Whether this page may be able to use a passkey for the backup. Only an attempt shows whether the user's authenticator can. */
@@ -52,14 +61,16 @@ export async function supportsBackupPasskeys(): Promise<boolean> {
 
 /**
  * Creates a passkey that unlocks the backup, and turns the backup on if necessary. The user's password manager displays `name`.
- * Rejects with `passkey_not_used` if the user cancels, `passkey_unsupported`, `too_many_passkeys` or `backup_exists`.
+ * A second prompt proves that the passkey unlocks it. Unless `isSynced`, the passkey is lost with its device, so the user must also save
+ * the recovery key.
+ * Rejects with `passkey_not_used` if the user cancels, `passkey_unsupported`, `wrong_passkey`, `too_many_passkeys` or `backup_exists`.
  */
-export async function addBackupPasskey(chat: Chat, name: string): Promise<void> {
+export async function addBackupPasskey(chat: Chat, name: string): Promise<{ isSynced: boolean }> {
   const user = userOf(chat);
   const host = location.hostname;
   const publicKey: PublicKeyCredentialCreationOptions = {
     rp: { name: host },
-    // With the user's id here, the authenticator would overwrite their sign-in passkey.
+    // With the user's id here, the authenticator would overwrite their sign-in passkey. `isBackupPasskey` recognizes this handle.
     user: { id: random(), name, displayName: name },
     challenge: random(),
     pubKeyCredParams: ALGORITHMS.map((alg) => ({ type: "public-key", alg })),
@@ -69,11 +80,19 @@ export async function addBackupPasskey(chat: Chat, name: string): Promise<void> 
   const created = await prompt(() => navigator.credentials.create({ publicKey }));
   const { enabled, results } = created.getClientExtensionResults().prf ?? {};
   // Some authenticators produce the secret only when the passkey is used.
-  const secret = secretOf(enabled === true && results === undefined ? await evaluate([idOf(created)]) : created);
+  const expected = enabled === true && results === undefined ? undefined : secretOf(created);
+  const used = await evaluate([idOf(created)]);
+  const secret = secretOf(used);
+  if (expected && expected.join() !== secret.join())
+    throw new CallError("passkey_unsupported", "this passkey's secret changes between uses");
+  const flags = new Uint8Array((used.response as AuthenticatorAssertionResponse).authenticatorData)[FLAGS_OFFSET] ?? 0;
+  const isSynced = (flags & BACKUP_STATE) !== 0;
   if (userOf(chat) !== user) throw new CallError("closed", "the chat belongs to another user");
   const wrappedKey = await wrapKey(await chat.call("beginBackup", { remind: true }), secret, user);
-  await storePasskey(chat.api, { credentialId: idOf(created), host, createdAt: Date.now(), wrappedKey });
-  await chat.call("keySaved", {});
+  await storePasskey(chat.api, { credentialId: idOf(created), host, createdAt: Date.now(), wrappedKey, isSynced });
+  await unlock(await listBackupPasskeys(chat.api), used, user);
+  if (isSynced) await chat.call("keySaved", {});
+  return { isSynced };
 }
 
 /**
@@ -82,6 +101,5 @@ export async function addBackupPasskey(chat: Chat, name: string): Promise<void> 
  */
 export async function restoreWithPasskey(chat: Chat, passkeys: readonly BackupPasskey[]): Promise<number> {
   const credential = await evaluate(passkeys.map(({ credentialId }) => credentialId));
-  const used = passkeys.find(({ credentialId }) => credentialId === idOf(credential));
-  return chat.call("restore", { key: await unwrapKey(used?.wrappedKey ?? "", secretOf(credential), userOf(chat)) });
+  return chat.call("restore", { key: await unlock(passkeys, credential, userOf(chat)) });
 }

@@ -27,6 +27,8 @@ export interface BackupPasskey {
   createdAt: number;
   /** The nonce, followed by the encrypted recovery key. */
   wrappedKey: string;
+  /** Whether its provider kept a copy off the device when it was added. Earlier releases did not record that. */
+  isSynced?: boolean;
 }
 
 async function wrappingKey(secret: BufferSource, user: string): Promise<CryptoKey> {
@@ -60,11 +62,11 @@ export async function unwrapKey(wrappedKey: string, secret: BufferSource, user: 
 /** Returns `undefined` for an entry that is malformed or belongs to another backup. */
 function parse(entry: string, value: string, current: string): BackupPasskey | undefined {
   try {
-    const { backup, credentialId, host, createdAt, wrappedKey } = JSON.parse(value) as Record<string, unknown>;
+    const { backup, credentialId, host, createdAt, wrappedKey, isSynced } = JSON.parse(value) as Record<string, unknown>;
     if (backup !== current || typeof host !== "string" || typeof wrappedKey !== "string") return undefined;
     if (typeof credentialId !== "string" || atob(credentialId) === "") return undefined;
     if (typeof createdAt !== "number" || Number.isNaN(new Date(createdAt).getTime())) return undefined;
-    return { entry, credentialId, host, createdAt, wrappedKey };
+    return { entry, credentialId, host, createdAt, wrappedKey, ...(typeof isSynced === "boolean" && { isSynced }) };
   } catch {
     return undefined;
   }
