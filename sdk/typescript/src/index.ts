@@ -10,6 +10,7 @@ export type * from "./messages/cards.js";
 export { textOf } from "./messages/cleartext.js";
 export { Conversation } from "./conversation.js";
 export type { EditOptions, HistoryOptions, SendOptions, StreamOptions } from "./conversation.js";
+export { BACKUP_DEVICE } from "./encryption/backup-device.js";
 export { EncryptionError } from "./encryption/types.js";
 export type * from "./encryption/types.js";
 export type { Membership } from "./signed-groups.js";

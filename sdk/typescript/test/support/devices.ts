@@ -148,7 +148,7 @@ export class TestDevice {
 
   /** Returns the id of the direct conversation with another user. */
   async direct({ userId }: TestDevice): Promise<string> {
-    return (await this.messenger.api.post("/v1/threads", { body: { type: "DIRECT", participants: [userId] } })).id;
+    return (await this.messenger.api.post("/v1/threads", { body: { type: "1_TO_1", participants: [userId] } })).id;
   }
 
   /** Creates a signed group with the users of these devices, and returns its id. */
