@@ -1,8 +1,5 @@
 // The calls that the web client adds to those of the SDK. They need the engine, or must not be repeated; other requests use `state/api.ts`.
 
-/** Where this device's messages also are: in a complete `backup`, possibly on other `devices`, or nowhere. */
-export type Copies = "backup" | "devices" | "none";
-
 export interface AccountCalls {
   changePassword(args: { current: string; next: string }): null;
   /** Mails a code to the new address. The password is required if the account has one. */
@@ -11,7 +8,5 @@ export interface AccountCalls {
   deleteAccount(args: { password: string; eraseMessages: boolean }): null;
   /** Turns push notifications in `language` on or off, and returns whether they are on. */
   wake(args: { on: boolean; language: string }): boolean;
-  /** Brings the backup up to date, and reports what would remain after a sign-out. */
-  copies(args: Record<string, never>): Copies;
   signOut(args: Record<string, never>): null;
 }

@@ -5,7 +5,7 @@ import type { Handlers, HandlersOf } from "#sdk/chat/tabs/calls";
 import { handlersOf, onDemand } from "#sdk/chat/tabs/handlers";
 import type { AccountCalls } from "./calls";
 
-const ACCOUNT = ["changePassword", "changeEmail", "verifyEmail", "deleteAccount", "wake", "copies", "removeDevice"] as const;
+const ACCOUNT = ["changePassword", "changeEmail", "verifyEmail", "deleteAccount", "wake", "removeDevice"] as const;
 
 /** `deleting` ends the session if the request to delete the account succeeds. */
 export function deferredHandlers(

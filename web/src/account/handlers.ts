@@ -1,6 +1,5 @@
 // Handles the calls of the account settings. Loaded on demand.
 
-import { backupOf } from "#sdk/chat/devices/backup";
 import type { Engine } from "#sdk/chat/engine";
 import type { Handlers, HandlersOf } from "#sdk/chat/tabs/calls";
 import { MessengerError } from "messenger-sdk";
@@ -41,15 +40,5 @@ export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevi
       return null;
     },
     wake: ({ on, language }) => setWoken(engine, on, language),
-    async copies() {
-      const { encryption } = engine.requireEncryption();
-      const isBackedUp = await backupOf(engine).flush().then(async () => (await encryption.backupState()).state === "own", () => false);
-      if (isBackedUp) return "backup";
-      const { devices } = await api.get("/v1/users/{user_id}/devices", { path: { user_id: engine.user } });
-      // The devices of apps and API keys cannot hand messages over. A cluster without accounts lists no sessions.
-      const sessions = await api.get("/v1/users/me/sessions").then((answer) => answer.sessions, () => []);
-      const programs = sessions.filter(({ kind }) => kind === "app" || kind === "api_key").map(({ device_id }) => device_id);
-      return devices.some(({ device_id, has_keys }) => has_keys && ![engine.device, ...programs].includes(device_id)) ? "devices" : "none";
-    },
   };
 }

@@ -9,6 +9,9 @@ import { EncryptionError, type Api } from "messenger-sdk";
 import { forgetEncryption, lockEncryption, unlockEncryption } from "messenger-sdk/encryption";
 import type { Millis } from "messenger-sdk/chat";
 import type { Database, Known, StoreName } from "#sdk/chat/storage/database";
+import { FileStore } from "#sdk/chat/files/store";
+import { ReadableCache } from "#sdk/chat/storage/readable-cache";
+import { QUEUE } from "#sdk/messages/cleartext";
 import { deposit, escrowOf, fetchSecret } from "./escrow";
 import { UNKNOWN } from "#sdk/chat/messages/holes";
 import { rowsIn, type RowChange, type Tables } from "#sdk/storage/tables";
@@ -23,11 +26,15 @@ export interface Retained {
   nonce: Uint8Array<ArrayBuffer>;
   /** {@link Content} as encrypted JSON. */
   sealed: ArrayBuffer;
+  /** The number of unsent messages that were not retained. The files of unfinished uploads can be too large to copy. */
+  lost?: number;
 }
 
 /** An account's database, which holds names, titles and drafts. */
 interface Content extends Known {
   values: [key: string, value: unknown][];
+  /** The unsent messages of readable threads. Those of encrypted threads are in the locked store. */
+  outbox?: [key: string, value: unknown][];
 }
 
 const TABLES: StoreName[] = ["threads", "people", "values"];
@@ -57,6 +64,16 @@ async function keysOf(secret: string): Promise<{ store: Uint8Array<ArrayBuffer>;
   };
 }
 
+async function unsentIn(database: Database): Promise<{ outbox: Content["values"]; uploads: number }> {
+  const [cache, files] = [new ReadableCache(database).tables, new FileStore(database).tables];
+  try {
+    return { outbox: (await cache.entries("values")).filter(([key]) => key.includes(QUEUE)), uploads: (await files.keys("sending")).length };
+  } finally {
+    cache.close();
+    files.close();
+  }
+}
+
 /** Locks the data of an account whose encryption is closed, and returns whether it did. Without a secret on the server, it deletes the store. */
 export async function retain(database: Database): Promise<boolean> {
   const escrow = await escrowOf(database);
@@ -67,10 +84,12 @@ export async function retain(database: Database): Promise<boolean> {
     await discard(user, device);
     return false;
   }
-  const seal = async (content: Content): Promise<void> => {
+  // A damaged cache must not cost the locked history.
+  const { outbox, uploads } = await unsentIn(database).catch(() => ({ outbox: [], uploads: 0 }));
+  const seal = async (content: Content, lost: number): Promise<void> => {
     const nonce = crypto.getRandomValues(new Uint8Array(12));
     const sealed = await crypto.subtle.encrypt({ name: "AES-GCM", iv: nonce }, keys.content, new TextEncoder().encode(JSON.stringify(content)));
-    await setRetained(user, device, { user, device, at: Date.now(), nonce, sealed });
+    await setRetained(user, device, { user, device, at: Date.now(), nonce, sealed, lost });
   };
   // This deletes the browser's copy of the secret.
   const clear = async (): Promise<void> => {
@@ -78,11 +97,11 @@ export async function retain(database: Database): Promise<boolean> {
     await database.tables.write((await Promise.all(rows)).flat());
   };
   try {
-    await seal({ ...(await database.known()), values: await database.tables.entries("values") });
+    await seal({ ...(await database.known()), values: await database.tables.entries("values"), outbox }, uploads);
   } catch {
     // The quota may have no room for a copy. Names and titles can be fetched again, but the locked messages cannot.
     await clear();
-    await seal({ threads: [], people: [], values: [] });
+    await seal({ threads: [], people: [], values: [] }, uploads + outbox.length);
   }
   await clear();
   return true;
@@ -108,6 +127,9 @@ export async function resume(api: Api, database: Database, user: string, device:
   const secret = await fetchSecret(api, device);
   const content = secret === undefined ? undefined : await unlock(retained, secret);
   if (content === undefined) return discard(user, device);
+  // The outbox comes first, because the next write marks the account as resumed.
+  const cache = new ReadableCache(database).tables;
+  await cache.write((content.outbox ?? []).map((entry) => ["values", ...entry] as const), true).finally(() => cache.close());
   await database.tables.write([
     // The messages of readable threads were not retained, and are fetched again.
     ...content.threads.map((thread): RowChange<StoreName> => ["threads", thread.id, thread.readable ? { ...thread, holes: [...UNKNOWN] } : thread]),

@@ -2,7 +2,7 @@ import { ChatProvider, useChat, useConnection, useStore } from "messenger-react/
 import { Session, type Storage } from "messenger-sdk";
 import { followAppState } from "messenger-sdk/react-native";
 import { useEffect, useState } from "react";
-import { AppState, Button, Text, TextInput, View } from "react-native";
+import { Alert, AppState, Button, Text, TextInput, View } from "react-native";
 import { Conversation } from "./conversation";
 import { Conversations } from "./conversations";
 import { showError } from "./errors";
@@ -54,12 +54,18 @@ function Home({ onSignedOut }: { onSignedOut(): void }) {
     if (signedOut !== null) onSignedOut();
   }, [signedOut, onSignedOut]);
 
+  const signOut = () => chat.signOut().catch(showError);
+  const confirmSignOut = async () => {
+    const left = await chat.call("prepareSignOut", {}).catch(() => undefined);
+    if (left && left.messages + left.drafts === 0) return signOut();
+    Alert.alert("Sign out?", "Unsent messages and drafts will be deleted.", [{ text: "Cancel" }, { text: "Sign out", onPress: signOut }]);
+  };
   return (
     <>
       <View style={styles.row}>
         {thread ? <Button title="Back" onPress={() => setThread(undefined)} /> : null}
         <Text style={[styles.fill, styles.note]}>{failure?.error.message ?? connection}</Text>
-        <Button title="Sign out" onPress={() => chat.signOut().catch(showError)} />
+        <Button title="Sign out" onPress={confirmSignOut} />
       </View>
       {thread ? <Conversation thread={thread} /> : <Conversations onSelect={setThread} />}
     </>

@@ -37,6 +37,8 @@ function Inbox({ user, contacts }: Props) {
   const [thread, setThread] = useState<string>();
   const [error, signOut, isSigningOut] = useActionState(async () => {
     try {
+      const left = await chat.call("prepareSignOut", {}).catch(() => undefined);
+      if (left && left.messages + left.drafts > 0 && !confirm("Sign out and delete your unsent messages and drafts?")) return "";
       // Closes the chat in all tabs, and deletes the user's messages and keys. Until then, any tab can still request a token.
       await chat.signOut().finally(endSession);
       location.replace("/login");

@@ -55,7 +55,7 @@ export function RemoveDevice({ device, name }: { device: string; name: string })
   return (
     <Confirm
       title={words.removeDeviceAsk}
-      hints={words.removeDeviceHints(name)}
+      hints={[...words.removeDeviceHints(name), words.removeDeviceLoss]}
       action={words.unverified.remove}
       run={() => chat.call("removeDevice", { device })}
     />

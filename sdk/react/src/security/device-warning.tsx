@@ -1,6 +1,6 @@
 // Warns that an unverified device of the user's account receives their messages. The warning cannot be dismissed.
 
-import type { AskingDevice, UnverifiedDevice } from "messenger-sdk/chat";
+import { BACKUP_DEVICE, type AskingDevice, type UnverifiedDevice } from "messenger-sdk/chat";
 import type { ReactElement } from "react";
 import { LinkDialog } from "../backup/link.js";
 import { wordsIn } from "../backup/shared.js";
@@ -18,6 +18,8 @@ export interface DeviceWarningProps {
 
 /** A device with a token of another issuer has only an id, which is shortened if it is random. */
 export function deviceName(ui: Ui, { device, type, platform }: AskingDevice): string {
+  // This id is listed only if the account key has not signed the device.
+  if (device === BACKUP_DEVICE) return wordsIn(ui).unverifiedBackup;
   if (type !== null && platform) return wordsOf(ui.t).browserOn(type, platform);
   return type ?? platform ?? wordsIn(ui).unnamedDevice(/^[\da-f-]{16,}$/.test(device) ? device.slice(0, 6) : device);
 }

@@ -1,4 +1,5 @@
 /** Observable stores for a chat UI, independent of any framework. */
+export { BACKUP_DEVICE } from "../encryption/backup-device.js";
 export { inputProblem, inputValues, type InputProblem } from "./bots/inputs.js";
 export { Chat, type SendOptions } from "./chat.js";
 export { createChat, type ChatOptions, type EncryptionModule } from "./create.js";

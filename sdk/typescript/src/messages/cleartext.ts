@@ -27,7 +27,7 @@ export interface PlainCache {
 /** The lowest `clientSeq` of a readable message of a client with encryption. The encryption module numbers its own queue below it. */
 export const READABLE_FIRST = 2 ** 52;
 
-const QUEUE = "outbox/";
+export const QUEUE = "outbox/";
 const LAST_NUMBER = "client_seq";
 /** Separates the keys of a client with encryption, which must not send what an earlier run without encryption left in the storage. */
 const READABLE_PREFIX = "readable_";

@@ -242,6 +242,7 @@ function Sessions(): JSX.Element {
           </li>
         ))}
       </ul>
+      {sessions.length > 1 && <p class="quiet small">{td().removeDeviceLoss}</p>}
       <AccountKey />
     </Dialog>
   );

@@ -14,8 +14,10 @@ export function RetainedNote(): JSX.Element | null {
   useEffect(load, []);
   if (devices.length === 0) return null;
   const remove = (): void => void Promise.all(devices.map(({ user, device }) => discard(user, device))).then(load, (error: unknown) => say(explain(error)));
+  const lost = devices.reduce((sum, device) => sum + (device.lost ?? 0), 0);
   return (
     <p class="quiet">
+      {lost > 0 && <span class="danger">{td().unsentLost(lost)} </span>}
       {td().retained} <button type="button" class="link" onClick={() => ask(td().discardRetainedAsk, td().discardRetainedHint, t().delete, remove)}>{td().discardRetained}</button>
     </p>
   );

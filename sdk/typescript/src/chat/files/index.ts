@@ -75,7 +75,8 @@ export class DeviceFiles {
 
   private async queue(sending: Sending, files: MessageFile[]): Promise<void> {
     const { id, thread, text, replyTo, extras, ttl } = sending;
-    await this.engine.pending.add(thread, text, replyTo, { files, ttl, as: { id, key: id } }, extras);
+    const { pending } = this.engine;
+    await pending.track(pending.add(thread, text, replyTo, { files, ttl, as: { id, key: id } }, extras));
     // If this is lost, the next start sees that the message was queued.
     await this.store.sent(sending, copiesOf(sending)).catch(() => undefined);
   }

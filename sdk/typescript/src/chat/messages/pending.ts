@@ -26,6 +26,8 @@ export interface Uploaded {
 export class Pending {
   /** The keys of messages that were displayed before they had a number. */
   readonly keys = new Map<string, string>();
+  /** The number of edits in progress, and of messages that are not in the outbox yet. */
+  inProgress = 0;
   readonly #waiting = new Map<number, Outgoing>();
   #isStarted = false;
 
@@ -48,6 +50,12 @@ export class Pending {
     if (!this.#isStarted) for (const outgoing of this.#waiting.values()) if (outgoing.error === null) outbox.add(outgoing);
     this.#isStarted = true;
     outbox.wake();
+  }
+
+  /** Counts `work` in {@link inProgress} until it ends. */
+  track<T>(work: Promise<T>): Promise<T> {
+    this.inProgress++;
+    return work.finally(() => this.inProgress--);
   }
 
   /** Returns the unsent messages of a thread, oldest first. */

@@ -1,0 +1,71 @@
+// Saves what it can before a sign-out, and reports what the sign-out would still delete. Loaded on demand.
+//
+// Owns: what counts as unsent, and how long a sign-out waits.
+// Must not know: how a session ends, or how the report is displayed.
+// Invariant: a failure or a timeout never makes the history count as backed up.
+
+import { Pauses, sleep } from "../../backoff.js";
+import type { Engine } from "../engine.js";
+import type { Message } from "../model.js";
+import type { SignOutReport } from "../tabs/calls.js";
+import { backupOf } from "./backup.js";
+import { heldDrafts } from "./tab-drafts.js";
+
+const SEND_WITHIN_MS = 4_000;
+const BACK_UP_WITHIN_MS = 4_000;
+const POLL_MS = 50;
+
+type History = SignOutReport["history"];
+
+const unsentOf = (engine: Engine): Message[] => [...engine.threads.keys()].flatMap((id) => engine.toSend(id));
+
+/** Retries the queued messages and uploads. A failed message is sent again only at the user's request. */
+async function send(engine: Engine): Promise<void> {
+  const isSending = (): boolean => engine.pending.inProgress > 0 || unsentOf(engine).some(({ outgoing }) => outgoing === "waiting");
+  if (!isSending()) return;
+  engine.pending.run();
+  engine.core.wake();
+  for (const until = Date.now() + SEND_WITHIN_MS; isSending() && Date.now() < until;) await sleep(POLL_MS);
+}
+
+async function hasOtherDevice(engine: Engine): Promise<boolean> {
+  const devices = await backupOf(engine).otherDevices();
+  // The devices of apps and API keys cannot transfer messages. A cluster without accounts lists no sessions.
+  const { sessions } = await engine.api.get("/v1/users/me/sessions").catch(() => ({ sessions: [] }));
+  const programs = sessions.filter(({ kind }) => kind === "app" || kind === "api_key").map(({ device_id }) => device_id);
+  return devices.some(({ device_id, has_keys }) => has_keys && !programs.includes(device_id));
+}
+
+async function backUp(engine: Engine): Promise<History> {
+  const { encryption } = engine;
+  if (!encryption) return engine.keyStoreError === null ? "server" : "unknown";
+  const backup = backupOf(engine);
+  let fallback: History = "unknown";
+  const check = async (): Promise<History> => {
+    if ((await encryption.backupState()).state !== "own") return (await hasOtherDevice(engine)) ? "devices" : "none";
+    const isKeyUnsaved = await backup.isKeyUnsaved();
+    fallback = "incomplete";
+    await backup.flush();
+    return isKeyUnsaved ? "unsaved_key" : "backup";
+  };
+  const timeout = new Pauses();
+  const history = await Promise.race([check().catch(() => undefined), timeout.wait(BACK_UP_WITHIN_MS)]);
+  timeout.wake();
+  return history ?? fallback;
+}
+
+async function countDrafts(engine: Engine): Promise<number> {
+  const drafts = new Set(await heldDrafts(engine.user));
+  for (const { id, draft, replyDrafts } of engine.threads.values()) {
+    for (const [root, text] of Object.entries({ ...replyDrafts, "": draft })) if (text.trim() !== "") drafts.add(`${id} ${root}`);
+  }
+  return drafts.size;
+}
+
+export async function prepareSignOut(engine: Engine, shouldSend = true): Promise<SignOutReport> {
+  // Stored uploads are listed only after this.
+  if (engine.hasFiles) await engine.files();
+  if (shouldSend) await send(engine);
+  const history = await backUp(engine);
+  return { history, drafts: await countDrafts(engine), messages: unsentOf(engine).length + engine.pending.inProgress };
+}
