@@ -33,9 +33,9 @@ export interface Access<E extends Encryption = Encryption> extends Identity {
 }
 
 /** Returns an encryption that has an optional method, or throws a `TypeError`. */
-export function withMethod<N extends keyof Encryption>(encryption: Encryption | undefined, name: N): Required<Pick<Encryption, N>> {
+export function withMethod<N extends keyof Encryption>(encryption: Encryption | undefined, name: N): Pick<Required<Encryption>, N> {
   if (!encryption?.[name]) throw new TypeError(`an encryption that implements ${name} is required`);
-  return encryption as Required<Pick<Encryption, N>>;
+  return encryption as Required<Encryption>;
 }
 
 export async function openAccess<E extends Encryption>(

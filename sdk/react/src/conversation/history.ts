@@ -20,7 +20,7 @@ export function useHistory(thread: Thread): History {
   const all = useStore(chat.threads, (threads) => (thread.continues ? threads : undefined));
   const lineage = all ? lineageOf(all, thread.id).flatMap((id) => all.get(id) ?? []) : [thread];
   const notes = useMemo(() => {
-    // A removal is repeated in the old group, so its notes end where the next group starts.
+    // A later change to an old group does not apply to its continuation.
     const notesOf = ({ notes }: Thread, index: number): Note[] => notes.filter(({ at }) => at < (lineage[index - 1]?.created ?? Infinity));
     return lineage.map(notesOf).reverse().flat();
   }, [thread.notes, all]);

@@ -494,7 +494,7 @@ export class Engine {
     return this.keys.dismiss(user, ids);
   }
 
-  /** Retries the work that waits for a contact's keys to be accepted. */
+  /** Retries the work that waits for a contact's keys to be accepted, or for a member to be approved. */
   trustChanged(): void {
     this.core.release();
     this.continuing.start();
@@ -724,10 +724,10 @@ export class Engine {
     const fetched = given.filter(({ thread_id }) => thread_id === thread);
     for (const { id, expires_at: at } of fetched) if (at && this.threads.get(thread)?.readable) this.set(withExpiry(this.thread(thread), id, Date.parse(at)));
     await this.pin(thread);
-    const { messages, recover } = await this.contents.takeMessages(fetched);
+    const { messages, removed, recover } = await this.contents.takeMessages(fetched);
     await this.groups.prepare(messages);
     const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
-    await this.took({ messages: messages.filter((message) => !isFetched(message)), removed: [], recover });
+    await this.took({ messages: messages.filter((message) => !isFetched(message)), removed, recover });
     return messages.filter(isFetched);
   }
 

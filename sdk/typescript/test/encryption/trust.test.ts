@@ -79,6 +79,8 @@ void test("an admin who started over continues the group with its settings, but 
   assert.deepEqual([next.description, next.rules?.pin, next.rules?.add_members], ["Plans", "admins", "admins"]);
   const { max_age_seconds, pending } = await new Retention(api).ofThread(next.id);
   assert.equal(pending?.max_age_seconds ?? max_age_seconds, YEAR);
+  assert.equal((await ben.messenger.groupStatus(next.id))?.continues, null, "the admin's new key is not accepted yet");
+  await ben.messenger.setVerified(ann.userId, (await ben.encryption.safetyNumber(ann.userId)).digits ?? assert.fail());
   assert.deepEqual(await ben.messenger.groupStatus(next.id), { isStuck: false, continues: id, absent: [] });
   await ann.add(next.id, dan);
   await ben.send(next.id, "welcome");

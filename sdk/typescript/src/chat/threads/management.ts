@@ -47,11 +47,7 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
   async function remove(thread: string, removed: string): Promise<null> {
     const member = engine.thread(thread).members.find(({ id }) => id === removed);
     await api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: thread, user_id: removed } });
-    await engine.commit(withoutMember(engine.thread(thread), member, user));
-    // Clients of earlier releases can still write to the group that this one continues. Its log may be full, or its admin another user.
-    const earlier = engine.threads.get(engine.thread(thread).continues ?? "");
-    if (earlier?.continuedIn === thread && earlier.members.some(({ id }) => id === removed)) await remove(earlier.id, removed).catch(() => null);
-    return null;
+    return engine.commit(withoutMember(engine.thread(thread), member, user));
   }
 
   /** The server supplies these facts, so they do not apply to a user with whom this device has exchanged encrypted messages. */
@@ -113,6 +109,7 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     async approveMember({ thread, user: other, admin }) {
       await engine.requireEncryption().encryption.signMembership(thread, admin ? "promote" : "add", [other]).catch(explainFullLog);
       engine.pending.run();
+      engine.trustChanged();
       return null;
     },
     removeMember: ({ thread, user: other }) => remove(thread, other),
