@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createDecipheriv, hkdfSync } from "node:crypto";
 import { link, message, PASSWORD, programOf, send, signIn, signInAnew, signUp, stage, test, writeTo } from "../harness.mjs";
 import { clearSiteData, protectWithPasskey } from "../support/backup.mjs";
-import { look } from "../support/look.mjs";
+import { look, sent } from "../support/messaging.mjs";
 import { addAuthenticator, atLocalhost, signInWithPasskey } from "../support/passkeys.mjs";
 
 const staged = stage();
@@ -88,7 +88,7 @@ test("the backup's passkey is explained at sign-in, and then restores what arriv
   await protectWithPasskey(page);
   await clearSiteData(all, page);
   await send(ann.page, "meanwhile");
-  await message(ann.page, "meanwhile").getByRole("img", { name: "Sent" }).waitFor();
+  await sent(ann.page, "meanwhile");
   await ann.page.close();
   await page.goto(`${all.site.url}?again`);
   await signInWithPasskey(page);

@@ -1,7 +1,7 @@
 // The end of a session deletes nothing unsent without saying so.
 
 import { attach, escrowed, message, PASSWORD, resetPassword, send, stage, test } from "../harness.mjs";
-import { create, look, member, open, post } from "../support/messaging.mjs";
+import { create, look, member, open, post, sent } from "../support/messaging.mjs";
 import { sendOverRest } from "../support/sends.mjs";
 import { absent, button, dialog } from "../support/team.mjs";
 
@@ -29,6 +29,18 @@ async function writeUnsent(page) {
   await message(page, "waiting").waitFor();
 }
 
+async function turnOnBackup(page) {
+  for (const name of ["Protect your history", "Use a recovery key"]) await page.getByRole("button", { name }).click();
+  await page.getByLabel("I’ve saved my key").check();
+  await button(page, "Done").click();
+}
+
+async function signInAgain({ page, username }) {
+  await page.getByLabel("Username or email address").fill(username);
+  await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
+  await button(page, "Sign in").click();
+}
+
 async function openSignOut(page) {
   for (const name of ["Settings", "Sign out"]) await button(page, name).click();
   return dialog(page, "Sign out of this device?");
@@ -36,9 +48,7 @@ async function openSignOut(page) {
 
 test("signing out reports unsent messages and uploads, and sends them if it can", async () => {
   const { ben, page } = await conversation("encrypted");
-  for (const name of ["Protect your history", "Use a recovery key"]) await page.getByRole("button", { name }).click();
-  await page.getByLabel("I’ve saved my key").check();
-  await button(page, "Done").click();
+  await turnOnBackup(page);
   await writeUnsent(page);
   const asking = await openSignOut(page);
   await asking.getByText("2 messages haven’t been sent").waitFor();
@@ -74,8 +84,20 @@ test("a password reset keeps the unsent messages of a readable chat, and reports
   await resetPassword(all, ann.username);
   await page.getByText("1 unsent message couldn’t be kept").waitFor();
   await page.unrouteAll();
-  await page.getByLabel("Username or email address").fill(ann.username);
-  await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
-  await button(page, "Sign in").click();
+  await signInAgain(ann);
   await message(ben.page, "waiting").waitFor();
+});
+
+test("after a password reset, the browser reads what only the backup received meanwhile", async () => {
+  const { ann, ben, page } = await conversation("encrypted");
+  await turnOnBackup(page);
+  await escrowed(page);
+  await resetPassword(all, ann.username);
+  await page.getByText("You were signed out.").waitFor();
+  await send(ben.page, "meanwhile");
+  await sent(ben.page, "meanwhile");
+  await ben.page.close();
+  await signInAgain(ann);
+  await open(page, "Trip");
+  await message(page, "meanwhile").waitFor();
 });

@@ -44,3 +44,21 @@ void test("a resend leaves no placeholder on the other devices of the conversati
   const tablet = await ben.restored(await laptop.backUp());
   for (const device of [ann, ben, laptop, tablet]) assert.deepEqual(await device.rows(id), ["hello"]);
 });
+
+void test("the backup device keeps its messages across a reset of the account key", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  const [id, key] = [await ann.direct(ben), await ben.backUp()];
+  await ann.send(id, "before");
+  await ben.encryption.resetAccountKey();
+  assert.deepEqual(await ben.encryption.unverifiedDevices(), []);
+  await ann.send(id, "after");
+  assert.deepEqual(await (await ben.restored(key)).rows(id), ["before", "after"]);
+});
+
+void test("the backup device is deleted after a 0.4.0 client has turned the backup off", async (context) => {
+  const [ben] = await users(context, "ben");
+  await (await ben.restored(await ben.backUp(), "0.4.0")).encryption.endBackup();
+  await ben.restart();
+  await ben.encryption.publishIfGone();
+  assert.deepEqual(await backupIdentities(ben), []);
+});
