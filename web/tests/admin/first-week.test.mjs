@@ -111,7 +111,8 @@ test("a team's first week: history survives a second browser and a cleared one, 
   await second.getByRole("alert").getByText("Ben Okafor has a new device").waitFor();
   await second.goto("about:blank");
   await passkey.click();
-  await ben.page.getByText("4 messages restored.").waitFor();
+  // Ben had backed up four messages, and the backup has received three since.
+  await ben.page.getByText("7 messages restored.").waitFor();
   await button(ben.page, "Go to chats").click();
   await checkChat(ben.page, "general", ["Welcome to Acme"]);
   await second.goto(all.site.url);
