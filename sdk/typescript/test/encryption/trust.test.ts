@@ -63,6 +63,7 @@ void test("a connected admin signs an unsigned removal without using the group",
 void test("an admin who started over continues the group with its settings, but signs no rule that was unsigned", async (context) => {
   const [lost, ben, dan, eve] = await users(context, "ann", "ben", "dan", "eve");
   const id = await lost.group(ben);
+  await ben.send(id, "pins the first account key");
   const api = inNameOf(lost);
   await api.patch("/v1/threads/{thread_id}", { path: { thread_id: id }, body: { description: "Plans" } });
   await new Groups(api).setRules(id, { pin: "admins", add_members: "everyone" });
@@ -104,4 +105,21 @@ void test("a full log rejects an addition, and names the cause", async (context)
     method === "POST" && path.endsWith("/membership-log") ? Promise.resolve(problem(409, "quota_exceeded")) : forward();
   await assert.rejects(ann.add(id, dan), { code: "quota_exceeded", message: /membership log is full/ });
   assert.equal((await ann.messenger.thread(id).get()).participants.length, 2);
+});
+
+void test("the only remaining member can continue a group", async (context) => {
+  const [ann, ben, dan] = await users(context, "ann", "ben", "dan");
+  const id = await ann.group(ben);
+  await inNameOf(ann).delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: id, user_id: ann.userId } });
+  const next = await ben.messenger.continueGroup(id);
+  await ben.add(next.id, dan);
+  assert.deepEqual((await dan.messenger.membership(next.id)).unverified, []);
+});
+
+void test("a member who blocks the admin cannot prevent the continuation", async (context) => {
+  const [ann, ben, eve] = await users(context, "ann", "ben", "eve");
+  const id = await ann.group(ben, eve);
+  await eve.messenger.api.put("/v1/users/me/blocks/{user_id}", { path: { user_id: ann.userId } });
+  const next = await ann.messenger.continueGroup(id);
+  assert.equal((await ben.messenger.groupStatus(next.id))?.continues, id);
 });
