@@ -119,3 +119,27 @@ async fn a_device_that_was_published_is_never_left_out_though_the_leader_dies_be
         }
     }
 }
+
+#[tokio::test]
+async fn a_control_message_is_labelled_for_every_device_and_is_no_preview() {
+    let cluster = Cluster::shared();
+    let (alice, bob) = (cluster.device(1, &unique("alice"), "phone"), cluster.device(2, &unique("bob"), "phone"));
+    let _counts = bob.publish(1, []).await.expect(200);
+    let thread = alice.one_to_one(&bob.user).await;
+    let shown = alice.send(&thread, "hello").await;
+    let keyless = cluster.device(3, &bob.user, "new");
+    let mut socket = keyless.connect().await;
+    socket.catch_up().await;
+    let mut control = envelope(&bob);
+    control["type"] = json!("control");
+    let sent = post(std::slice::from_ref(&alice), &thread, 1_000, &json!([control])).await.expect(202);
+    let path = format!("/v1/messages/{}", text(&sent, "id"));
+    let frame = socket.next_where("msg", |frame| frame["id"] == sent["id"]).await;
+    let page = keyless.get(&format!("/v1/threads/{thread}/messages")).await.expect(200);
+    let one = keyless.get(&path).await.expect(200);
+    let _ = alice.delete(&path).await.expect(204);
+    for message in [&sent, &frame, &page["messages"][0], &one, &keyless.get(&path).await.expect(200)] {
+        assert!(message["envelope_type"] == "control" && message["ciphertext"].is_null(), "{message}");
+    }
+    assert_eq!(bob.get("/v1/threads").await.expect(200)["threads"][0]["last_message"]["id"], shown["id"]);
+}

@@ -1,6 +1,7 @@
 //! Tests of devices: their keys, their access, and the data that they share.
 
 pub(crate) mod access;
+mod backup_device;
 pub(crate) mod encrypted;
 pub(crate) mod envelopes;
 pub(crate) mod group_keys;

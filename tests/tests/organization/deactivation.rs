@@ -180,3 +180,21 @@ async fn only_emergency_admins_use_a_password_when_password_sign_in_is_off() {
     assert_eq!(signs_in_as(&cluster, "root").await, Some(root.user.clone()));
     let _ = root.post("/v1/auth/password", &[], &change).await.expect(204);
 }
+
+#[tokio::test]
+async fn a_group_whose_only_admin_is_deactivated_gets_a_successor() {
+    let cluster = Cluster::shared();
+    let (root, ann) = (with_role(&cluster, "admin").await, register(&cluster, &username("ann"), None).await);
+    let ben = cluster.device(2, &unique("ben"), "phone");
+    let thread = ann.group("Plans", &[&ben.user]).await;
+    let _ = root.put(&format!("/v1/admin/users/{}/deactivation", ann.user), &json!({})).await.expect(200);
+    for listed in [ben.thread(&thread).await, ben.get(&format!("/v1/threads/{thread}/participants")).await.expect(200)]
+    {
+        let participants = listed["participants"].as_array().expect("a list");
+        assert_eq!(participants.len(), 2);
+        for participant in participants {
+            assert_eq!(participant["role"], "admin");
+            assert_eq!(participant["deactivated"].as_bool(), (participant["user_id"] == ann.user).then_some(true));
+        }
+    }
+}
