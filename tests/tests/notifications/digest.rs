@@ -23,7 +23,10 @@ fn header(mail: &str, name: &str) -> Option<String> {
 /// The decoded body of the part with this content type.
 fn part(mail: &str, content_type: &str) -> String {
     let is_wanted = |part: &&str| header(part, "Content-Type").is_some_and(|found| found.starts_with(content_type));
-    let part = mail.split("\r\n--").find(is_wanted).expect("the mail has the part");
+    let multipart = header(mail, "Content-Type").expect("the mail has a type");
+    let (_, boundary) = multipart.split_once("boundary=").expect("the mail has parts");
+    let delimiter = format!("\r\n--{}", boundary.trim_matches('"'));
+    let part = mail.split(&delimiter).find(is_wanted).expect("the mail has the part");
     let (_, body) = part.split_once("\r\n\r\n").expect("the part has a body");
     let bytes = match header(part, "Content-Transfer-Encoding").as_deref() {
         Some("base64") => STANDARD.decode(body.replace("\r\n", "")).expect("it is base64"),
