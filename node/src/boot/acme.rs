@@ -48,7 +48,7 @@ pub(super) fn start(
     let (Some(acme), Some(tls)) = (&config.tls.acme, in_force.secured.client.clone()) else { return Ok(tasks) };
     let clock = node.clock.clone();
     let client = AcmeClient::new(acme, Arc::new(move || clock.agreed())).map_err(BootError::Config)?;
-    tasks.spawn(boxed(serve_stored(node.host.record(), tls)));
+    tasks.spawn(boxed(serve_stored(node.host.record(), node.meta.clone(), tls)));
     tasks.spawn(boxed(client.keep_current(node.host.clone(), node.meta.clone())));
     if let Some(listener) = redirect {
         let names = acme.names.clone();

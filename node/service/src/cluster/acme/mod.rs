@@ -1,7 +1,7 @@
 //! Automatic certificates (ACME, RFC 8555).
 //!
 //! The leader of the meta group places an order and stores its challenges in the cluster record. The certificate authority
-//! connects to any node, which responds from its copy of the record. The leader then stores the certificate, and every node
+//! connects to any node, which responds with the stored challenge. The leader then stores the certificate, and every node
 //! serves it.
 //!
 //! Owns: when a certificate is ordered, and its activation on a node.
@@ -164,17 +164,31 @@ impl AcmeClient {
 }
 
 /// Keeps a listener's certificate and challenge responses equal to those in the cluster record.
-pub async fn serve_stored(mut record: watch::Receiver<Arc<ClusterState>>, listener: ListenerTls) {
+pub async fn serve_stored(mut record: watch::Receiver<Arc<ClusterState>>, meta: MetaClient, listener: ListenerTls) {
     let mut active = None;
     while let Ok(changed) = record.wait_for(|record| record.acme != active).await.map(|record| Arc::clone(&record)) {
-        active.clone_from(&changed.acme);
         activate_stored(&changed, &listener);
+        let local = AcmeState::of(&changed);
+        if !local.challenges.is_empty() {
+            // A node that is catching up replays the challenges of earlier orders, and one wrong response fails the current order.
+            // The listener delays its response until the leader has returned the current challenges.
+            let Ok(current) = Store::read(&meta).await else {
+                sleep(CHECK_EVERY).await;
+                continue;
+            };
+            serve(&AcmeState { challenges: current.state.challenges, ..local }, &listener);
+        }
+        active.clone_from(&changed.acme);
     }
 }
 
-/// Gives a listener the certificate and challenge responses of a cluster record.
+/// Gives a listener the certificate of a cluster record, but not its challenges, which may be outdated.
 pub fn activate_stored(record: &ClusterState, listener: &ListenerTls) {
-    if let Err(error) = activate(&AcmeState::of(record), listener) {
+    serve(&AcmeState { challenges: Vec::new(), ..AcmeState::of(record) }, listener);
+}
+
+fn serve(state: &AcmeState, listener: &ListenerTls) {
+    if let Err(error) = activate(state, listener) {
         tracing::error!(%error, "cannot serve the stored certificate");
     }
 }
