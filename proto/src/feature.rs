@@ -170,6 +170,8 @@ features! {
         PacedErasure: "Erasure in cold history returns blocks to file storage as it proceeds.",
         Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies. It deletes an old segment only if the replacement is intact.",
         RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
+        BackupDevice: "A user's encrypted backup receives messages while the user has no device.",
+        Succession: "A group or channel without an active admin gets a successor, including existing ones.",
     }
 }
 

@@ -60,6 +60,7 @@ crate::wire_struct! {
         3 => joined_at: Millis,
         /// It has not accepted the thread, and is not shown as being there. Clients are not told.
         4 => requested: bool,
+        5 [Succession] => deactivated: bool,
     }
 }
 

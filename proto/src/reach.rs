@@ -150,6 +150,7 @@ shard_wide! {
     // The sender of a claim chooses its slot, and the command does not name it.
     ClaimKey,
     member_snapshot::TellAccess,
+    member_snapshot::RefreshMembers,
     restore::LoadRows,
     restore::ResumeDeletions,
     crate::account_upgrade::MarkUsernamesIndexed,

@@ -3,7 +3,7 @@
 //! Owns: names and values of entries, the command and the question about them, and how much there may be.
 //! Must not know: what is in a value; devices encrypt it.
 
-use crate::ids::UserId;
+use crate::ids::{DeviceId, UserId};
 use crate::wire::{Field, WireError};
 use bytes::Bytes;
 use prost::encoding::WireType;
@@ -18,6 +18,17 @@ pub const DATA_CHANGES_MAX: usize = 100;
 pub const DATA_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// An answer has no more bytes than that, but for one entry.
 pub const DATA_ANSWER_MAX: usize = 512 * 1024;
+
+/// The reserved id of the device that receives messages for a user's backup. It has keys, but no token can name it.
+pub const BACKUP_DEVICE: &str = "~backup-device";
+
+impl DeviceId {
+    /// Whether this is [`BACKUP_DEVICE`].
+    #[must_use]
+    pub fn is_backup(&self) -> bool {
+        self.as_str() == BACKUP_DEVICE
+    }
+}
 
 /// What an entry is called, or how its name begins: 1-128 of `A-Z a-z 0-9 _ . ~ -`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

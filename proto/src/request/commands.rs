@@ -76,6 +76,7 @@ macro_rules! command_table {
             26 => SetBlock(SetBlock) -> Done, Core, user;
             27 => BeginThread(BeginThread) -> KnownAccess, ShardRevocation, user;
             28 => TellAccess(TellAccess) -> Done, ShardRevocation, for_shard;
+            2010 => RefreshMembers($crate::member_snapshot::RefreshMembers) -> Done, Succession, for_shard;
             110 => UpdateProfile(UpdateProfile) -> ProfileReply, Profiles, user, of_profile_change;
             111 => BeginProfile(BeginProfile) -> Done, Profiles, user, |op| of_profile(&op.profile);
             120 => SetThreadSettings(SetThreadSettings) -> Option<ThreadSettingsReply>, ThreadSettings, thread;

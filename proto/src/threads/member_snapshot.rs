@@ -19,7 +19,7 @@ crate::wire_struct! {
         1 => version: u64,
         /// The version in which a device came, went, or changed its registration or identity last.
         2 => devices_version: u64,
-        /// Devices that have keys published, in order of name, at most [`crate::limits::USER_DEVICES_MAX`].
+        /// Devices that have keys published, in order of name, up to [`crate::limits::USER_DEVICES_MAX`] and the backup device.
         3 => devices: Vec<SnapshotDevice>,
         /// Whom the user blocks, in order of name, at most [`crate::limits::USER_BLOCKS_MAX`].
         4 => blocks: Vec<UserId>,
@@ -117,6 +117,11 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// To a shard of users, since version 7: has threads told of deletions and suspensions from before it, so many at a time.
     pub struct TellAccess {}
+}
+
+crate::wire_struct! {
+    /// Queues the snapshots of a shard's next users, so that their threads record who can become an admin.
+    pub struct RefreshMembers {}
 }
 
 crate::wire_struct! {

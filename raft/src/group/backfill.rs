@@ -1,4 +1,4 @@
-//! Deletions and suspensions from before version 7: the leader has threads told of them.
+//! Runs the backfills of member snapshots that new versions require.
 //!
 //! Owns: when the next rows are looked at.
 //! Must not know: which rows, or what threads are told (see [`messenger_machine::Backfill`]).
@@ -9,8 +9,9 @@ use super::outcome::Proposed;
 use super::proposer::Proposer;
 use crate::store::{Format, GroupReader};
 use messenger_machine::Backfill;
-use messenger_proto::feature::Feature;
-use messenger_proto::member_snapshot::TellAccess;
+use messenger_machine::tables::{TableError, Tables};
+use messenger_proto::command::Op;
+use messenger_proto::member_snapshot::{RefreshMembers, TellAccess};
 use messenger_proto::request::CommandHeader;
 use std::pin::pin;
 use std::time::Duration;
@@ -25,28 +26,31 @@ const QUEUE: usize = 256;
 /// For so long: some may have threads in a shard that does not answer, and others are not to wait for it.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Has a shard's threads told while `leads` holds; ends when that is done, or `stopped` resolves.
+type Progress = fn(&dyn Tables) -> Result<Backfill, TableError>;
+
+/// Runs each backfill once its version is active, while `leads` holds. Ends when all are done, or `stopped` resolves.
 pub async fn work(
     reader: GroupReader,
     proposer: Proposer,
     format: Format,
-    leads: impl Fn() -> bool + Send,
+    leads: impl Fn() -> bool + Send + Sync,
     stopped: impl Future<Output = ()> + Send,
 ) {
-    let run = async {
-        format.comes_to(Feature::ShardRevocation.version()).await;
+    let (reader, proposer, format, leads) = (&reader, &proposer, &format, &leads);
+    let pass = move |progress: Progress, op: Op| async move {
+        format.comes_to(op.since()).await;
         let (mut pause, mut queued) = (PAUSE, None::<Instant>);
         loop {
             let is_full =
                 || messenger_machine::member_snapshots_due(&reader.view(), None, QUEUE).map(|due| due.len() == QUEUE);
-            let look = messenger_machine::backfill(&reader.view()).and_then(|state| Ok((state, is_full()?)));
+            let look = progress(&reader.view()).and_then(|state| Ok((state, is_full()?)));
             let is_due = match look {
                 Ok((Backfill::Done, _)) => return,
                 Ok((Backfill::Early, _)) => false,
                 Ok((Backfill::Due, is_full)) => {
                     let waits = is_full && queued.is_none_or(|queued| queued.elapsed() < PATIENCE);
                     if leads() && !waits {
-                        tell(&proposer).await;
+                        tell(proposer, op.clone()).await;
                         queued = Some(Instant::now());
                     }
                     leads()
@@ -57,13 +61,17 @@ pub async fn work(
             sleep(pause).await;
         }
     };
+    let run = futures_util::future::join(
+        pass(messenger_machine::backfill, TellAccess {}.into()),
+        pass(messenger_machine::status_backfill, RefreshMembers {}.into()),
+    );
     let (run, stopped) = (pin!(run), pin!(stopped));
     futures_util::future::select(run, stopped).await;
 }
 
 /// Whatever becomes of it, the rows say what is left.
-async fn tell(proposer: &Proposer) {
-    let command = CommandHeader::INTERNAL.with(TellAccess {});
+async fn tell(proposer: &Proposer, op: Op) {
+    let command = CommandHeader::INTERNAL.with(op);
     if !matches!(proposer.propose(&command).await, Ok(Proposed::Applied(Ok(_)))) {
         sleep(PAUSE).await;
     }

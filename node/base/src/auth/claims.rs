@@ -75,6 +75,8 @@ impl Claims {
             let device = DeviceId::new(device).ok();
             if device.is_none() {
                 reader.complain("did", "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not me");
+            } else if device.as_ref().is_some_and(DeviceId::is_backup) {
+                reader.complain("did", "is reserved for the backup device");
             }
             device
         });

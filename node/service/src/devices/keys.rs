@@ -6,26 +6,36 @@
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, GetPath, IdempotencyKey, Origin, PostPath};
 use futures_util::future::try_join_all;
+use messenger_base::auth::Holder;
 use messenger_proto::command::ClaimKey;
 use messenger_proto::device_list::{DeviceList, DeviceListQuery};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{DeviceId, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, Millis, ThreadId, UserId};
 use messenger_proto::keys::{Bundle, Bundles, KeyCounts, KeyCountsQuery, PublishKeys, PublishedKeys, TakePrekeys};
 use messenger_proto::request::{CommandHeader, Replied};
 use messenger_proto::slot::Slot;
 
-/// Publishes keys of the actor's device, and says what is in store.
+/// Whether the actor may publish a device's keys: its own or, with access to the user's private data, the backup device's.
+#[must_use]
+pub fn may_publish(actor: Actor<'_>, device: &DeviceId) -> bool {
+    *device == actor.identity.device
+        || (device.is_backup() && actor.identity.holder == Holder::Device && actor.router.has(Feature::BackupDevice))
+}
+
+/// Publishes the keys of a device that [`may_publish`] allows, and returns the numbers of stored keys.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn publish(actor: Actor<'_>, mut keys: Box<PublishedKeys>) -> Result<KeyCounts, Refusal> {
+pub async fn publish(actor: Actor<'_>, device: DeviceId, mut keys: Box<PublishedKeys>) -> Result<KeyCounts, Refusal> {
     // The other keys must not wait for an upgrade. The response shows that the attestation was not stored.
     if !actor.router.has(Feature::DeviceLists) {
         keys.attestation = None;
     }
-    let (user, device) = (actor.identity.user.clone(), actor.identity.device.clone());
-    actor.do_once(PublishKeys { user, device, issued_at: actor.identity.issued_at, keys }).await
+    // The command's bearer authorizes the backup device. A leader that has not seen the feature yet would otherwise report an earlier
+    // deletion of that device as the caller's revocation.
+    let issued_at = if device.is_backup() { Millis(u64::MAX) } else { actor.identity.issued_at };
+    actor.do_once(PublishKeys { user: actor.identity.user.clone(), device, issued_at, keys }).await
 }
 
 /// How many keys a device of the actor's has in store.

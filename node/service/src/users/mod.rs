@@ -182,6 +182,10 @@ pub async fn devices(actor: Actor<'_>, user: UserId) -> Result<Vec<DeviceInfo>, 
 pub async fn delete_device(actor: Actor<'_>, revocations: &Revocations, device: DeviceId) -> Result<(), Refusal> {
     let user = actor.identity.user.clone();
     let done = actor.do_once(DeleteDevice { user: user.clone(), device: device.clone() }).await;
+    if device.is_backup() {
+        // It has no tokens or credentials that a node could have cached.
+        return done.map(drop);
+    }
     // Whether or not it is known to be done: what is known of the device is out of date.
     revocations.forget_everywhere(&user, &device).await;
     if device != actor.identity.device {

@@ -28,7 +28,7 @@ use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::view::View;
-use crate::threads::{inbox, membership, thread_policy};
+use crate::threads::{inbox, membership};
 use crate::users::blocks;
 use bytes::Bytes;
 use messenger_proto::account_kind::AccountKind;
@@ -41,8 +41,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::job::NewJob;
-use messenger_proto::model::{Participant, Role};
-use messenger_proto::thread_policy::PolicyUpdate;
+use messenger_proto::model::Role;
 use std::slice;
 
 fn missing<R>() -> Result<R, Stop> {
@@ -91,7 +90,7 @@ impl Rule for JoinChannel {
                 inbox::turn_to(step, thread, user)?;
             }
             if self.basis == JoinBasis::ServerAdmin {
-                appoint(step, thread, user)?;
+                threads::group_admin::change_role(step, thread, user, user, Role::Admin)?;
             }
         } else {
             let role = match self.basis {
@@ -122,16 +121,6 @@ impl Rule for JoinChannel {
     }
 }
 
-/// Makes a server admin who is already a member an admin of the channel.
-fn appoint(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
-    let member = engine::rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
-    if let Some(before) = roster::participant(user, &member).filter(|before| before.role != Role::Admin) {
-        membership::set_role(step, thread, user, Role::Admin)?;
-        thread_policy::announce(step, thread, user, PolicyUpdate::Role(Participant { role: Role::Admin, ..before }))?;
-    }
-    Ok(())
-}
-
 impl Rule for UpdateChannel {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (thread, change) = (self.thread, &self.change);
@@ -146,6 +135,9 @@ impl Rule for UpdateChannel {
         threads::change_channel(step, self, after)?;
         if after.archived != before.archived {
             webhooks::workspace::archived(step, after.archived, command)?;
+        }
+        if before.is_default && !after.is_default {
+            threads::succession::ensure(step, thread)?;
         }
         names::check_permit(step, thread, title.as_deref(), self.name_permit.as_deref())?;
         let entry = directory::entry(&step.rows, thread, &self.actor)?;

@@ -13,6 +13,7 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::membership::{is_arriving, members};
 use crate::threads::rows::member::{MemberKey, MemberRow};
+use crate::threads::succession;
 use crate::threads::view::View;
 use messenger_proto::channel::{LISTED_ADMINS_MAX, MemberPlace, MembersAnswer, MembersQuery};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
@@ -21,7 +22,7 @@ use messenger_proto::model::{Participant, Role};
 use std::collections::BTreeSet;
 
 /// The position of a current member.
-fn place(user: &UserId, member: &MemberRow) -> Option<MemberPlace> {
+pub(crate) fn place(user: &UserId, member: &MemberRow) -> Option<MemberPlace> {
     member.current().map(|span| MemberPlace { role: member.role, joined: span.joined_seq, user: user.clone() })
 }
 
@@ -75,9 +76,21 @@ pub(crate) fn listed_admins(tables: &dyn Tables, thread: ThreadId) -> Result<Vec
 }
 
 /// A current member as a participant.
-pub(crate) fn participant(user: &UserId, member: &MemberRow) -> Option<Participant> {
+pub(crate) fn participant(
+    tables: &dyn Tables,
+    thread: ThreadId,
+    user: &UserId,
+    member: &MemberRow,
+) -> Result<Option<Participant>, TableError> {
     let (role, requested) = (member.role, member.is_request());
-    member.current().map(|span| Participant { user: user.clone(), role, joined_at: span.joined_at, requested })
+    let deactivated = succession::is_deactivated(tables, thread, user, member)?;
+    Ok(member.current().map(|span| Participant {
+        user: user.clone(),
+        role,
+        joined_at: span.joined_at,
+        requested,
+        deactivated,
+    }))
 }
 
 impl Lookup for MembersQuery {
@@ -94,7 +107,8 @@ impl Lookup for MembersQuery {
         found.truncate(limit);
         let mut participants = Vec::with_capacity(found.len());
         for MemberPlace { user, .. } in &found {
-            participants.extend(participant(user, &rows::expect(tables, &MemberKey { thread, user: user.clone() })?));
+            let member = rows::expect(tables, &MemberKey { thread, user: user.clone() })?;
+            participants.extend(participant(tables, thread, user, &member)?);
         }
         Ok(MembersAnswer { participants, members: head.members, next: found.pop().filter(|_| has_more) })
     }

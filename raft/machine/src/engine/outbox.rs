@@ -12,9 +12,9 @@ use super::rule::Rule;
 use super::step::{Step, Stop};
 use super::tables::{Direction, TableError, Tables};
 use crate::devices::access;
-use crate::threads::member_snapshot;
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
+use crate::threads::{member_snapshot, succession};
 use messenger_proto::command::{Command, IndexMembership, OutboxBarrier, OutboxDelivered, OutboxKey, ThreadBarrier};
 use messenger_proto::ids::{CommandId, Seq, ThreadId, UserId};
 use std::collections::BTreeSet;
@@ -85,14 +85,17 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
     for new in &op.members {
         member_snapshot::enter(step, new, command)?;
     }
+    let mut joined: BTreeSet<ThreadId> = op.members.iter().map(|new| new.thread).collect();
     for OutboxKey { thread, seq, user } in &op.rows {
         let key = OutboxRowKey { thread: *thread, seq: *seq, user: user.clone() };
         let Some(row) = step.get(&key)? else { continue };
         step.delete(&key);
         if row.present {
             access::arrived(step, *thread, user)?;
+            joined.insert(*thread);
         }
     }
+    joined.into_iter().try_for_each(|thread| succession::ensure(step, thread))?;
     Ok(Outcome::done(None))
 }
 

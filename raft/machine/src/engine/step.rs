@@ -101,6 +101,7 @@ pub(crate) const FRESH: ShardRow = ShardRow {
     minted_bucket: None,
     last_bucket: 0,
     has_cold: false,
+    members_from: Bytes::new(),
 };
 
 impl<'a> Step<'a> {
@@ -119,6 +120,9 @@ impl<'a> Step<'a> {
         if batch.version.has(Feature::LookAlikeNames) && *stored == FRESH {
             // The shard has no accounts from an earlier version.
             shard.usernames_from = ALL_INDEXED;
+            if batch.version.has(Feature::Succession) {
+                shard.members_from = ALL_INDEXED;
+            }
         }
         Ok(Self {
             rows: Overlay::new(tables),

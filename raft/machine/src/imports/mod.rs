@@ -145,7 +145,13 @@ fn join(step: &mut Step<'_>, head: &mut HeadRow, created: &mut Thread, users: &B
         step.put(&MemberKey { thread, user: user.clone() }, &row);
         roster::insert(step, thread, user, &row);
         outbox::post(step, thread, created.last_seq, user, Word::Joined { requested: false });
-        created.participants.push(Participant { user: user.clone(), role, joined_at, requested: false });
+        created.participants.push(Participant {
+            user: user.clone(),
+            role,
+            joined_at,
+            requested: false,
+            deactivated: false,
+        });
         head.members += 1;
     }
 }
@@ -191,6 +197,7 @@ impl Rule for PublishImportedThread {
             step.put(&ThreadKey { thread }, &row);
         }
         step.put(&HeadKey { thread }, &head);
+        crate::threads::succession::ensure(step, thread)?;
         Ok(when_listed(thread, &head))
     }
 }

@@ -16,6 +16,7 @@ use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use messenger_proto::command::{Command, Reply, ReplyBody};
+use messenger_proto::envelope::EnvelopeKind;
 use messenger_proto::expiry::{DueMessage, ExpireMessages};
 use messenger_proto::ids::Millis;
 use messenger_proto::model::{DeletionReason, Message};
@@ -80,7 +81,7 @@ pub(crate) fn is_over(expires_at: Option<Millis>, now: Millis) -> bool {
 pub(crate) fn conceal(message: &mut Message, now: Millis) {
     if is_over(message.expires_at, now) {
         message.ciphertext = None;
-        message.enveloped = None;
+        message.enveloped.take_if(|enveloped| enveloped.kind != Some(EnvelopeKind::control()));
         message.attachments = Vec::new();
         message.reactions = Vec::new();
         if let Some(extras) = &mut message.extras {

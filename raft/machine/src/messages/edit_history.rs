@@ -56,7 +56,7 @@ pub(crate) fn keep(
         edited_at: row.edited_at,
         edit: row.last_edit.replace(next),
         ciphertext: row.ciphertext.clone(),
-        kind: row.shared_kind(),
+        kind: row.stored_kind(),
         enveloped: row.enveloped,
         card: row.card().map(str::to_owned),
     };

@@ -87,7 +87,8 @@ pub(crate) fn keep(
     if !step.has(Feature::PreservedMessages) || !preserves(step, key.thread)? {
         return Ok(());
     }
-    let message = row.clone().into_message(key);
+    let enveloped = row.enveloped.then(|| Enveloped { kind: row.stored_kind() });
+    let message = Message { enveloped, ..row.clone().into_message(key) };
     let mut next_written_at = row.edited_at;
     let history = of_message::<MessageVersionKey>(key);
     for (MessageVersionKey { number, .. }, earlier) in

@@ -1,26 +1,27 @@
-//! Telling threads of deletions and suspensions from before version 7.
+//! Backfills of what threads did not record about their members in earlier versions.
 //!
-//! Owns: finding them in a shard of users, and queueing the member snapshots of those users, a few rows per command.
-//! Must not know: who asks for the next command, or when; who carries member snapshots.
-//! Invariants: before version 7 nothing told threads which devices may not write. The search goes once through all rows of
-//! deletions and suspensions, and the shard's row says how far it is, so neither a restart nor another leader begins it anew.
-//! It begins when the log names version 7: what changes from then on is told by itself. Whoever is told of twice is told the
-//! same.
+//! Version 7 added deletions and suspensions, and version 11 the status of each account.
+//!
+//! Owns: finding the affected users of a shard and queueing their member snapshots, a few rows per command.
+//! Must not know: when the next command is proposed, or how member snapshots are delivered.
+//! Invariants: the shard's row stores the position of each pass, so it survives restarts and leader changes. A pass begins when its
+//! version is active, and later changes reach the threads without it. Sending a snapshot twice has no effect.
 
 use super::member_snapshot;
 use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
-use crate::engine::rows::shard::ShardKey;
+use crate::engine::rows::shard::{ALL_INDEXED, ShardKey};
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::moderation::rows::suspension::SuspensionKey;
+use crate::users::rows::user::UserKey;
 use bytes::Bytes;
 use messenger_proto::command::Command;
 use messenger_proto::feature::Feature;
-use messenger_proto::member_snapshot::TellAccess;
+use messenger_proto::member_snapshot::{RefreshMembers, TellAccess};
 use std::collections::BTreeSet;
 
 /// Rows that one command looks at. Logs rely on it: another number needs another version.
@@ -31,7 +32,7 @@ const ROWS: usize = 256;
 pub enum Backfill {
     /// There are rows to look at.
     Due,
-    /// There are none now, and may be: the log has not named version 7 yet.
+    /// There are none now, and may be: the log has not reached the version of the pass.
     Early,
     /// There are none, and whatever comes is told by itself.
     Done,
@@ -84,6 +85,39 @@ fn tell(step: &mut Step<'_>) -> Result<Outcome, Stop> {
         barrier = member_snapshot::changed(step, &user, member_snapshot::Change::Access)?.or(barrier);
     }
     Ok(Outcome::done(barrier))
+}
+
+/// Whether a shard has users whose threads may lack the status of their accounts.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn status_backfill(tables: &dyn Tables) -> Result<Backfill, TableError> {
+    // An empty shard must stay empty, so that a backup can be restored into it.
+    Ok(match rows::get(tables, &ShardKey)? {
+        None => Backfill::Early,
+        Some(shard) if shard.members_from == ALL_INDEXED => Backfill::Done,
+        Some(_) => Backfill::Due,
+    })
+}
+
+impl Rule for RefreshMembers {
+    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        step.require(Feature::Succession)?;
+        if step.shard.members_from == ALL_INDEXED {
+            return Ok(Outcome::done(None));
+        }
+        let range = rest::<UserKey>(&step.shard.members_from);
+        let users = rows::collect::<UserKey>(&step.rows, &range, Direction::Forward, ROWS)?;
+        let last = users.last().filter(|_| users.len() == ROWS);
+        step.shard.members_from = last.map_or(ALL_INDEXED, |(key, _)| range.after(key).from.into());
+        let shard = step.shard.clone();
+        step.put(&ShardKey, &shard);
+        let mut barrier = None;
+        for (key, _) in users.iter().filter(|(_, row)| row.snapshot_version > 0) {
+            barrier = member_snapshot::changed(step, &key.user, member_snapshot::Change::Access)?.or(barrier);
+        }
+        Ok(Outcome::done(barrier))
+    }
 }
 
 /// The rows of a family that are yet to be looked at.

@@ -7,7 +7,8 @@
 
 use super::rows::member::MemberKey;
 use super::rows::thread::ThreadKey;
-use super::{invites, membership, thread_policy};
+use super::{invites, membership, succession, thread_policy};
+use crate::channels::roster;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::dedupe::Reference;
@@ -58,6 +59,22 @@ fn replay(step: &Step<'_>, done: &Reference, actor: &UserId) -> Result<Replay, S
     }
 }
 
+/// Changes and announces the role of a current member, without checking the permissions of `by`.
+pub(crate) fn change_role(
+    step: &mut Step<'_>,
+    thread: ThreadId,
+    by: &UserId,
+    user: &UserId,
+    role: Role,
+) -> Result<(), Stop> {
+    let member = rows::expect(&step.rows, &MemberKey { thread, user: user.clone() })?;
+    if let Some(before) = roster::participant(&step.rows, thread, user, &member)?.filter(|before| before.role != role) {
+        membership::set_role(step, thread, user, role)?;
+        thread_policy::announce(step, thread, by, PolicyUpdate::Role(Participant { role, ..before }))?;
+    }
+    Ok(())
+}
+
 impl Rule for SetRole {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         let Self { thread, ref actor, ref user, role } = *self;
@@ -73,8 +90,12 @@ impl Rule for SetRole {
             membership::set_role(step, thread, user, role)?;
             invites::delete_unauthorized(step, thread)?;
             let (joined_at, requested) = (stay.joined_at, member.is_request());
-            let participant = Participant { user: user.clone(), role, joined_at, requested };
+            let deactivated = succession::is_deactivated(&step.rows, thread, user, member)?;
+            let participant = Participant { user: user.clone(), role, joined_at, requested, deactivated };
             thread_policy::announce(step, thread, actor, PolicyUpdate::Role(participant))?;
+            if role != Role::Admin {
+                succession::after_dismissal(step, thread, user)?;
+            }
         }
         answer(step, thread, actor)
     }

@@ -5,7 +5,7 @@
 //! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
 
 use super::view::View;
-use crate::cold::{self, Outlines};
+use crate::cold::Outlines;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
@@ -209,9 +209,7 @@ pub(crate) fn last_read(view: &View<'_>, viewer: &UserId) -> Result<Option<LastM
 }
 
 fn last_message(view: &View<'_>, viewer: &UserId, device: &DeviceId) -> Result<Option<Message>, TableError> {
-    let Some(last) = view.last_message()? else { return Ok(None) };
-    let key = MessageKey { thread: view.id, seq: last.seq };
-    let Some(row) = cold::optional(view.tables, rows::expect(view.tables, &key))? else { return Ok(None) };
+    let Some((key, row)) = view.preview()? else { return Ok(None) };
     let mut message = view.message(Some(device), key, row)?;
     receipts::count_own(view.tables, viewer, std::slice::from_mut(&mut message))?;
     Ok(Some(message))

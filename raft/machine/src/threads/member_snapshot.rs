@@ -7,13 +7,13 @@
 //! answered with the member snapshot of that moment, and a change is told to all that the index names at some moment
 //! after it: no order of the two leaves a thread behind. The answer to a change waits until it was told.
 
-use super::begun;
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow};
 use super::rows::member_snapshot_due::{MemberSnapshotDueKey, MemberSnapshotDueRow};
+use super::{begun, succession};
 use crate::devices::access;
 use crate::devices::keys;
-use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow};
+use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow, MemberStatus};
 use crate::engine::apply::Outcome;
 use crate::engine::outbox;
 use crate::engine::rows;
@@ -31,6 +31,7 @@ use crate::users::profiles;
 use crate::users::rows::user::UserKey;
 use messenger_proto::command::{Command, MemberSnapshotBarrier, OutboxBarrier};
 use messenger_proto::event::Event;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::keys::MemberDevices;
 use messenger_proto::member_snapshot::{
@@ -196,6 +197,9 @@ fn update(step: &mut Step<'_>, op: &UpdateMemberSnapshot, command: CommandId) ->
         if former.profile < op.snapshot.profile_version {
             tell_profile(step, *thread, op)?;
         }
+        if former.status != Some(MemberStatus::of(&op.snapshot)) || former.had_keys == op.snapshot.devices.is_empty() {
+            succession::ensure(step, *thread)?;
+        }
     }
     Ok(Outcome::done(None))
 }
@@ -211,10 +215,13 @@ fn tell_profile(step: &mut Step<'_>, thread: ThreadId, op: &UpdateMemberSnapshot
     Ok(())
 }
 
-/// The versions that a thread knew of a member.
+/// What a thread knew of a member before a snapshot.
+#[derive(Default)]
 struct Former {
     devices: u64,
     profile: u64,
+    status: Option<MemberStatus>,
+    had_keys: bool,
 }
 
 /// Takes the member snapshot that a new member's shard answered with.
@@ -258,9 +265,11 @@ fn take(
     if snapshot.version <= known.as_ref().map_or(0, |row| row.version) {
         return Ok(None);
     }
-    let former = known.as_ref().map_or(Former { devices: 0, profile: 0 }, |row| Former {
+    let former = known.as_ref().map_or_else(Former::default, |row| Former {
         devices: row.devices_version,
         profile: row.profile_version,
+        status: row.status,
+        had_keys: !row.devices.is_empty(),
     });
     let MemberSnapshot { version, devices_version, devices, profile_version, pushes, hides_reads, .. } =
         snapshot.clone();
@@ -284,6 +293,7 @@ fn take(
             hides_reads,
             default_level,
             keywords,
+            status: step.has(Feature::Succession).then(|| MemberStatus::of(snapshot)),
         },
     );
     if head.channel {

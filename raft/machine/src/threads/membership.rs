@@ -1,14 +1,14 @@
-//! Membership of threads: adding, removing, leaving, and the next admin.
+//! Membership of threads: adding, removing, and leaving.
 //!
-//! Owns: adding, removing, leaving, and who becomes admin when none is left.
+//! Owns: adding, removing and leaving. [`succession`] chooses the next admin.
 //! Must not know: the users' indexes, which the outbox tells.
-//! Invariants: every change of one member is one event and one outbox row; a group with members has an admin; a member
+//! Invariants: every change of one member is one event and one outbox row; a member
 //! row is never deleted, since visibility and recipients of old messages rest on it.
 
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow, Span, SpanEnd};
 use super::rows::thread::ThreadKey;
-use super::{inbox, member_snapshot};
+use super::{inbox, member_snapshot, succession};
 use crate::channels::{self, roster};
 use crate::devices::access;
 use crate::engine::apply::Outcome;
@@ -168,7 +168,7 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
         step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
         roster::insert(step, op.thread, user, &row);
         channels::reads::start(step, op.thread, &head, user);
-        let participant = Participant { user: user.clone(), role, joined_at: step.now, requested };
+        let participant = Participant { user: user.clone(), role, joined_at: step.now, requested, deactivated: false };
         let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None };
         let body = ThreadEventBody::ParticipantAdded(added);
         record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
@@ -240,7 +240,7 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     crate::integrations::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
     super::invites::member_left(step, op.thread, &op.user)?;
     blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
-    let promoted = if head.channel { promote_in_channel(step, op.thread)? } else { promote(step, op.thread)? };
+    let promoted = succession::after_removal(step, op.thread)?;
     head.members = head.members.saturating_sub(1);
     let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted };
     record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
@@ -249,34 +249,6 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
         threads::desert(step, op.thread)?;
     }
     done(seq)
-}
-
-/// Makes the longest-standing member admin when there is none.
-fn promote(step: &mut Step<'_>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
-    let mut left: Vec<(UserId, MemberRow)> = members(&step.rows, thread)?;
-    left.retain(|(_, row)| row.present());
-    if left.iter().any(|(_, row)| row.role == Role::Admin) {
-        return Ok(None);
-    }
-    // Rows are in order of name, and the first of the earliest is taken.
-    let joined = |row: &MemberRow| row.current().map_or(Seq(u64::MAX), |span| span.joined_seq);
-    let Some((user, mut row)) = left.into_iter().min_by_key(|(_, row)| joined(row)) else {
-        return Ok(None);
-    };
-    row.role = Role::Admin;
-    step.put(&MemberKey { thread, user: user.clone() }, &row);
-    Ok(Some(user))
-}
-
-/// [`promote`] for a channel. A default channel is left to the server admins, because its members did not choose each other.
-fn promote_in_channel(step: &mut Step<'_>, thread: ThreadId) -> Result<Option<UserId>, Stop> {
-    let first = roster::places(&step.rows, thread, None, None, 1)?.pop();
-    let Some(first) = first.filter(|place| place.role != Role::Admin) else { return Ok(None) };
-    if rows::expect(&step.rows, &ThreadKey { thread })?.channel.is_some_and(|channel| channel.is_default) {
-        return Ok(None);
-    }
-    set_role(step, thread, &first.user, Role::Admin)?;
-    Ok(Some(first.user))
 }
 
 fn record(

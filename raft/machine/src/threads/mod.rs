@@ -18,6 +18,7 @@ pub(crate) mod member_snapshot;
 pub(crate) mod membership;
 pub(crate) mod membership_log;
 pub(crate) mod rows;
+pub(crate) mod succession;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod thread_limits;
@@ -118,7 +119,9 @@ fn create(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
         };
         step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
         roster::insert(step, op.thread, user, &row);
-        participants.extend(roster::participant(user, &row).filter(|_| head.channel));
+        if head.channel {
+            participants.extend(roster::participant(&step.rows, op.thread, user, &row)?);
+        }
         outbox::post(step, op.thread, seq, user, word);
     }
     step.put(&ThreadKey { thread: op.thread }, &row);

@@ -6,24 +6,24 @@
 //! from them: a whole thread, messages, edits, reactions, titles, pictures.
 
 use crate::channels::roster;
-use crate::cold::Outlines;
+use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::{Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
-use crate::messages::rows::message::{self, MessageKey, MessageRow};
+use crate::messages::rows::message::{self, MessageKey, MessageMeta, MessageRow};
 use crate::threads::membership::is_arriving;
 use crate::threads::membership::members;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::users::blocks::visibility::Visibility;
-use crate::users::blocks::{hidden, titles};
+use crate::users::blocks::{hidden, titles, versions};
 use messenger_proto::channel::ChannelInfo;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
-use messenger_proto::model::{Encryption, Message, Participant, Thread};
+use messenger_proto::model::{Encryption, Message, Thread};
 use messenger_proto::pins::Pin;
 use messenger_proto::query::ThreadQuery;
 use std::ops::ControlFlow;
@@ -90,12 +90,34 @@ impl<'a> View<'a> {
 
     /// The newest message in sight up to an event; none if those before it are hidden by the thousand.
     pub(crate) fn last_message_up_to(&self, up_to: Seq) -> Result<Option<LastMessage>, TableError> {
+        self.newest_except(up_to, |_, _| Ok(false))
+    }
+
+    /// The message that represents the thread in a list: the newest visible one that is not a control message.
+    pub(crate) fn preview(&self) -> Result<Option<(MessageKey, MessageRow)>, TableError> {
+        let load = |last: Option<LastMessage>| -> Result<Option<(MessageKey, MessageRow)>, TableError> {
+            let Some(key) = last.map(|last| MessageKey { thread: self.id, seq: last.seq }) else { return Ok(None) };
+            Ok(cold::optional(self.tables, rows::expect(self.tables, &key))?.map(|row| (key, row)))
+        };
+        let is_control =
+            |key: MessageKey, meta: &MessageMeta| versions::is_control(self.tables, &self.visibility, key, meta);
+        match load(self.last_message()?)? {
+            Some((key, row)) if is_control(key, &row.meta)? => load(self.newest_except(key.seq, is_control)?),
+            last => Ok(last),
+        }
+    }
+
+    fn newest_except(
+        &self,
+        up_to: Seq,
+        is_skipped: impl Fn(MessageKey, &MessageMeta) -> Result<bool, TableError>,
+    ) -> Result<Option<LastMessage>, TableError> {
         let (mut found, mut hidden) = (None, 0);
         for range in self.member.visible(Seq(0), up_to).into_iter().rev() {
             let range = message::messages(self.id, range);
             rows::scan::<MessageKey>(&Outlines(self.tables), &range, Direction::Backward, |key, row| {
                 let meta = message::meta_of(row)?;
-                if self.visibility.hides(self.tables, &meta.sender, key.seq)? {
+                if is_skipped(key, &meta)? || self.visibility.hides(self.tables, &meta.sender, key.seq)? {
                     hidden += 1;
                     return Ok(if hidden < HIDDEN_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) });
                 }
@@ -140,7 +162,7 @@ impl<'a> View<'a> {
         let mut thread = whole(self.tables, self.id, &self.head, row, last.as_ref())?;
         let viewer = self.visibility.viewer();
         if self.head.channel && thread.participants.iter().all(|participant| participant.user != *viewer) {
-            thread.participants.extend(roster::participant(viewer, &self.member));
+            thread.participants.extend(roster::participant(self.tables, self.id, viewer, &self.member)?);
         }
         if !self.visibility.is_open() {
             thread.policy = crate::threads::thread_policy::seen_by(self)?;
@@ -161,9 +183,7 @@ pub(crate) fn whole(
     let mut present = Vec::new();
     for (user, member) in if head.channel { roster::listed_admins(tables, id)? } else { members(tables, id)? } {
         if let Some(span) = member.current() {
-            let (role, joined_at, requested) = (member.role, span.joined_at, member.is_request());
-            let participant = Participant { user, role, joined_at, requested };
-            present.push((span.joined_seq, participant));
+            present.extend(roster::participant(tables, id, &user, &member)?.map(|it| (span.joined_seq, it)));
         }
     }
     // Member rows are in order of name, and the sort is stable.

@@ -3271,7 +3271,7 @@ export interface paths {
         post?: never;
         /**
          * Remove a participant or leave a group
-         * @description Admins can remove other participants. Any participant can leave by passing their own user id (`me` is not accepted). When the last admin leaves, the longest-standing participant becomes admin. Removing a user who has already left also returns 204.
+         * @description Admins can remove other participants. Any participant can leave by passing their own user id (`me` is not accepted). When the last active admin leaves, another active participant becomes admin. Removing a user who has already left also returns 204.
          */
         delete: operations["removeParticipant"];
         options?: never;
@@ -3924,7 +3924,7 @@ export interface paths {
         post?: never;
         /**
          * Delete a device
-         * @description Deletes the keys of one of your devices, revokes its existing tokens (401 `device_revoked`) and closes its connections (4401). A token with a later `iat` restores the device; `iat` may include fractional seconds.
+         * @description Deletes the keys of one of your devices, revokes its existing tokens (401 `device_revoked`) and closes its connections (4401). A token with a later `iat` restores the device; `iat` may include fractional seconds. Deleting `~backup-device` revokes no token.
          */
         delete: operations["deleteDevice"];
         options?: never;
@@ -3943,7 +3943,7 @@ export interface paths {
         get: operations["countKeys"];
         /**
          * Publish prekeys
-         * @description Publishes the keys of the calling device. The identity key, signed prekey and last-resort keys replace the existing ones. One-time prekeys are added by `key_id`. A `key_id` that has already been claimed is always ignored. A request without `attestation` removes the stored one.
+         * @description Publishes the keys of the calling device. The identity key, signed prekey and last-resort keys replace the existing ones. One-time prekeys are added by `key_id`. A `key_id` that has already been claimed is always ignored. A request without `attestation` removes the stored one. From cluster version 11, your own devices can also publish the keys of `~backup-device`, without one-time prekeys.
          */
         put: operations["publishKeys"];
         post?: never;
@@ -5816,7 +5816,7 @@ export interface components {
         };
         /** @description One envelope for each device of every participant, except the sending device. With `device_list_version`, only for the devices that must not receive `ciphertext`. Up to 1 MiB in total after decoding, subject to the request body limit. */
         Envelopes: components["schemas"]["Envelope"][];
-        /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. */
+        /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. Devices without an envelope also receive that type. */
         EnvelopeType: unknown;
         /** @enum {string} */
         ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired";
@@ -7517,6 +7517,8 @@ export interface components {
         };
         /** @description A participant in a thread. */
         Participant: {
+            /** @description Present and `true` while the user is deactivated. Requires cluster version 11. */
+            deactivated?: boolean;
             joined_at: components["schemas"]["Time"];
             /** @enum {string} */
             role: "admin" | "member";
@@ -13189,7 +13191,10 @@ export interface operations {
     };
     getMessage: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Return the envelopes of your backup device instead of the calling device's. A cursor does not include this parameter. API keys and apps cannot use it. */
+                device_id?: "~backup-device";
+            };
             header?: never;
             path: {
                 /** @description The message id. */
@@ -14989,6 +14994,8 @@ export interface operations {
                 changed_since?: number;
                 /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
+                /** @description Return the envelopes of your backup device instead of the calling device's. A cursor does not include this parameter. API keys and apps cannot use it. */
+                device_id?: "~backup-device";
                 /** @description If true, return only messages that have attachments. */
                 media?: boolean;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */

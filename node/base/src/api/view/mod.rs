@@ -138,6 +138,7 @@ mod tests {
                 role: Role::Member,
                 joined_at: Millis(2),
                 requested: false,
+                deactivated: false,
             }],
             last_message: Some(last.id),
             last_seq: Seq(2),

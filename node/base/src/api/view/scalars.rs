@@ -131,7 +131,7 @@ impl JsonSchema for KindView<'_> {
             integer(0, ENVELOPE_KIND_MAX.into()),
             "A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, \
              except for `control`: a message whose envelopes all have that type is intended only for devices and does \
-             not count as unread.",
+             not count as unread. Devices without an envelope also receive that type.",
         )
     }
 }

@@ -43,13 +43,22 @@ pub struct ParticipantView<'a> {
     user_id: &'a UserId,
     role: Role,
     joined_at: Rfc3339,
+    /// Present and `true` while the user is deactivated. Requires cluster version 11.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool")]
+    deactivated: Option<bool>,
 }
 
 impl<'a> ParticipantView<'a> {
     /// The view of a member.
     #[must_use]
     pub fn of(participant: &'a Participant) -> Self {
-        Self { user_id: &participant.user, role: participant.role, joined_at: Rfc3339(participant.joined_at) }
+        Self {
+            user_id: &participant.user,
+            role: participant.role,
+            joined_at: Rfc3339(participant.joined_at),
+            deactivated: participant.deactivated.then_some(true),
+        }
     }
 }
 

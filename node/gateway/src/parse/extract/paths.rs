@@ -183,9 +183,9 @@ impl DevicePath {
         self.0.map_err(|error| ApiError::fields(vec![error]))
     }
 
-    /// Whether it is well-formed and names another device.
-    pub(crate) fn is_another(&self, device: &DeviceId) -> bool {
-        self.0.as_ref().is_ok_and(|named| named != device)
+    /// The id, if it is well-formed.
+    pub(crate) fn valid(&self) -> Option<&DeviceId> {
+        self.0.as_ref().ok()
     }
 
     /// The id; a bad one is noted with the fields of the body.

@@ -176,13 +176,25 @@ fn text<const MAX: usize>(text: Option<Bounded<MAX>>) -> Option<String> {
     text.and_then(|Bounded(text)| profiles::tidy(&text))
 }
 
+/// Rejects a device id that no sign-in may have.
+fn unreserved(id: Option<DeviceId>) -> Result<Option<DeviceId>, ApiError> {
+    if id.as_ref().is_some_and(DeviceId::is_backup) {
+        return Err(ApiError::field("device_id", "is reserved for the backup device"));
+    }
+    Ok(id)
+}
+
 fn device(
     id: Option<DeviceId>,
     device_type: Option<Bounded<WORD_MAX>>,
     platform: Option<Bounded<WORD_MAX>>,
 ) -> Result<NewDevice, ApiError> {
     let drawn = || DeviceId::new(&format!("d{:016x}", rand::random::<u64>())).map_err(ApiError::internal);
-    Ok(NewDevice { id: id.map_or_else(drawn, Ok)?, device_type: text(device_type), platform: text(platform) })
+    Ok(NewDevice {
+        id: unreserved(id)?.map_or_else(drawn, Ok)?,
+        device_type: text(device_type),
+        platform: text(platform),
+    })
 }
 
 /// One of them is there, as the body was read.

@@ -155,7 +155,7 @@ async fn finish(State(state): State<GatewayState>, request: Request) -> Result<R
     let SecondFactor { challenge: Bounded(challenge), code, passkey, name, device_id } =
         read_body(&state, request).await?;
     let (admitted, recovery_codes) =
-        context.finish_sign_in(&challenge, &answer(code, passkey)?, text(name), device_id).await?;
+        context.finish_sign_in(&challenge, &answer(code, passkey)?, text(name), super::unreserved(device_id)?).await?;
     // The challenge is used up, so the tokens must be returned even if the profile cannot be read.
     let profile = context.profile(&admitted.user).await.unwrap_or_default();
     let signed_in = SignedInView::of(&admitted, &profile);

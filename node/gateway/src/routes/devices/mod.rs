@@ -4,6 +4,7 @@
 //! Must not know: what is kept of a device, who is told of a change; the user's shard does.
 //! Invariants: after a deletion no node believes what it knew of the device.
 
+pub(crate) mod backup_device;
 pub(crate) mod device_list;
 pub(crate) mod prekey_batch;
 pub(crate) mod prekeys;
@@ -46,7 +47,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Delete a device",
         about: "Deletes the keys of one of your devices, revokes its existing tokens (401 `device_revoked`) and \
             closes its connections (4401). A token with a later `iat` restores the device; `iat` may include \
-            fractional seconds.",
+            fractional seconds. Deleting `~backup-device` revokes no token.",
         successes: DONE,
         ..WRITE
     },

@@ -54,7 +54,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Publish prekeys",
         about: "Publishes the keys of the calling device. The identity key, signed prekey and last-resort keys \
             replace the existing ones. One-time prekeys are added by `key_id`. A `key_id` that has already been \
-            claimed is always ignored. A request without `attestation` removes the stored one.",
+            claimed is always ignored. A request without `attestation` removes the stored one. From cluster \
+            version 11, your own devices can also publish the keys of `~backup-device`, without one-time prekeys.",
         body: body::<NewKeys>(|| {
             let key = |id: u64| json!({ "key_id": id, "public_key": "AAECAwQFBgc=" });
             json!({
@@ -123,7 +124,9 @@ pub(crate) async fn publish(
     path: DevicePath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    if path.is_another(&actor.device) {
+    // A malformed id is reported with the errors of the body.
+    let device = path.valid().unwrap_or(&actor.device).clone();
+    if !keys::may_publish(state.actor(&actor), &device) {
         return Err(ApiError::new(ErrorCode::Forbidden, "A device can publish only its own keys."));
     }
     let keys = read_with(&state, request, |object| {
@@ -131,7 +134,7 @@ pub(crate) async fn publish(
         NewKeys::take(object)
     })
     .await?;
-    let counts = keys::publish(state.actor(&actor), keys.into_published()).await?;
+    let counts = keys::publish(state.actor(&actor), device, keys.into_published()).await?;
     json_done(&state, StatusCode::OK, &CountsView::of(&counts), CountsView::SIZE)
 }
 

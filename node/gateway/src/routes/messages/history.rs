@@ -11,6 +11,7 @@ use crate::GatewayState;
 use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params, ThreadPath};
 use crate::parse::input::Complaint;
+use crate::routes::devices::backup_device;
 use crate::routes::operation::{
     CURSOR, Operation, PAGE_SIZE, PROGRAM_READ, Parameter, Shape, UNCHANGED, parameter, success,
 };
@@ -190,6 +191,7 @@ const OPERATION: Operation = Operation {
             shape: Shape::inline(|_| json_schema!({ "type": "integer", "format": "int64", "minimum": 0 })),
             is_required: false,
         },
+        backup_device::PARAMETER,
     ],
     successes: &[success::<Page>(200, "A page of messages."), UNCHANGED],
     errors: &[E::NotFound, E::NotAMember, E::InvalidCursor],
@@ -217,6 +219,7 @@ pub(crate) async fn history(
     let limit = params.page_size();
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     let bounds = take_bounds(&mut params, thread);
+    let viewer = backup_device::viewer(viewer, &mut params)?;
     let thread = params.finish_with(thread)?;
     let (messages, next_cursor) = read_page(&state, &viewer, thread, bounds, cursor, limit).await?;
     let size = 128 + messages.iter().map(MessageView::size_hint).sum::<usize>();

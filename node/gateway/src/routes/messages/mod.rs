@@ -19,6 +19,7 @@ pub(crate) mod reply_threads;
 pub(crate) mod unread;
 pub(crate) mod unread_messages;
 
+use super::devices::backup_device;
 use super::operation::{
     A_CIPHERTEXT, A_MESSAGE, DONE, Key, OF_MESSAGE, Operation, PROGRAM_READ, PROGRAM_WRITE, Verb, body, located,
     success,
@@ -29,13 +30,13 @@ use crate::middleware::audited::Gathered;
 use crate::middleware::limited::Authorized;
 use crate::parse::body::read_with;
 use crate::parse::envelopes::{MAY_DIFFER, allow_mismatch};
-use crate::parse::extract::{Caller, IDEMPOTENCY_KEY, MessagePath, ThreadPath, idempotency_key, json_body};
+use crate::parse::extract::{Caller, IDEMPOTENCY_KEY, MessagePath, Params, ThreadPath, idempotency_key, json_body};
 use crate::parse::input::Object;
 use crate::parse::read::{Members, request};
 use crate::parse::send::{NewMessage, SendRequest};
 use crate::routing::on;
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderValue, StatusCode, Uri, header};
 use axum::response::Response;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::{MessageView, RecipientView};
@@ -94,6 +95,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "getMessage",
         tag: "messages",
         summary: "Retrieve a message",
+        query: &[backup_device::PARAMETER],
         successes: &[success::<MessageView>(200, "The message.")],
         errors: OF_MESSAGE,
         ..PROGRAM_READ
@@ -205,8 +207,12 @@ pub(crate) async fn one(
     State(state): State<GatewayState>,
     Caller(viewer): Caller,
     path: MessagePath,
+    uri: Uri,
 ) -> Result<Response, ApiError> {
     let id = path.id()?;
+    let mut params = Params::of(&uri)?;
+    let viewer = backup_device::viewer(viewer, &mut params)?;
+    params.finish()?;
     let message = messages::one(state.actor(&viewer), id).await?;
     json(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
 }

@@ -57,7 +57,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "threads",
         summary: "Remove a participant or leave a group",
         about: "Admins can remove other participants. Any participant can leave by passing their own user id (`me` is \
-            not accepted). When the last admin leaves, the longest-standing participant becomes admin. Removing a \
+            not accepted). When the last active admin leaves, another active participant becomes admin. Removing a \
             user who has already left also returns 204.",
         successes: DONE,
         errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::NotAGroup],

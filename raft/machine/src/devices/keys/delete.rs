@@ -6,7 +6,7 @@
 //! last time. Deletions of a user are remembered up to a bound, the last ones.
 
 use super::publish::{give_up, retire};
-use super::{connected, devices, tell};
+use super::{backup_device, connected, devices, tell};
 use crate::accounts::rows::sign_in::SignInKey;
 use crate::accounts::standing;
 use crate::devices::rows::device::DeviceKey;
@@ -34,7 +34,9 @@ impl Rule for DeleteDevice {
     }
 
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        standing::session_revoked(step, (&self.user, &self.device), command.id)?;
+        if !backup_device::is(step, &self.device) {
+            standing::session_revoked(step, (&self.user, &self.device), command.id)?;
+        }
         delete(step, self)
     }
 }
@@ -57,6 +59,9 @@ fn is_known(tables: &dyn Tables, user: &UserId, device: &DeviceId) -> Result<boo
 /// Deletes a device.
 pub(crate) fn delete(step: &mut Step<'_>, op: &DeleteDevice) -> Result<Outcome, Stop> {
     let key = DeviceKey { user: op.user.clone(), device: op.device.clone() };
+    if backup_device::is(step, &op.device) {
+        return backup_device::delete(step, &key);
+    }
     let past_key = DevicePastKey { user: op.user.clone(), device: op.device.clone() };
     let past = step.get(&past_key)?;
     let known = step.get(&key)?;

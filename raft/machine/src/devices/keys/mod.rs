@@ -9,6 +9,7 @@
 //! Everything is bounded: devices of a user, keys of a device, remembered deletions and registrations
 //! ([`messenger_proto::limits`]). A command touches at most a device's keys.
 
+mod backup_device;
 mod connected;
 mod delete;
 mod pool;
@@ -30,10 +31,10 @@ use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::{DeviceEvent, KeyCounts};
 use messenger_proto::limits::USER_DEVICES_MAX;
 
-/// A user's devices that have keys published, in order of name.
+/// A user's devices that have keys published, in order of name. The backup device is one of them.
 pub(crate) fn devices(tables: &dyn Tables, user: &UserId) -> Result<Vec<(DeviceKey, DeviceRow)>, TableError> {
     let mut all = KeyWriter::of::<DeviceKey>();
-    rows::collect::<DeviceKey>(tables, &all.slotted_user(user).range(), Direction::Forward, USER_DEVICES_MAX)
+    rows::collect::<DeviceKey>(tables, &all.slotted_user(user).range(), Direction::Forward, USER_DEVICES_MAX + 1)
 }
 
 fn counts(row: &DeviceRow) -> KeyCounts {

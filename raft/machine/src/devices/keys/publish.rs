@@ -5,7 +5,7 @@
 //! Invariants: a publication is carried out whole or not at all; done again it changes nothing but its time.
 
 use super::query;
-use super::{connected, counts, pool, tell};
+use super::{backup_device, connected, counts, pool, tell};
 use crate::devices::rows::device::{DeviceKey, DeviceRow, Pool};
 use crate::devices::rows::device_past::{DevicePastKey, DevicePastRow};
 use crate::devices::rows::devices::DevicesKey;
@@ -20,9 +20,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::CommandId;
 use messenger_proto::ids::UserId;
 use messenger_proto::keys::{KeyCountsQuery, KeyKind, Prekey, PublishKeys, PublishedKeys};
-use messenger_proto::limits::{
-    ATTESTATION_MAX, CURVE_KEY_MAX, FORMER_REGISTRATIONS_MAX, PQ_KEY_MAX, PREKEYS_PER_PUT, USER_DEVICES_MAX,
-};
+use messenger_proto::limits::{ATTESTATION_MAX, CURVE_KEY_MAX, FORMER_REGISTRATIONS_MAX, PQ_KEY_MAX, PREKEYS_PER_PUT};
 
 impl Rule for PublishKeys {
     fn own_user(&self) -> Option<&UserId> {
@@ -47,8 +45,12 @@ impl Rule for PublishKeys {
 /// Takes a publication.
 fn publish(step: &mut Step<'_>, op: &PublishKeys, command: CommandId) -> Result<Outcome, Stop> {
     check_bounds(&op.keys)?;
+    let is_backup = backup_device::is(step, &op.device);
+    if is_backup {
+        backup_device::check(&op.keys)?;
+    }
     let past_key = DevicePastKey { user: op.user.clone(), device: op.device.clone() };
-    let past = step.get(&past_key)?;
+    let past = step.get(&past_key)?.filter(|_| !is_backup);
     if past.as_ref().and_then(|past| past.revoked_at).is_some_and(|at| op.issued_at <= at) {
         return refuse(ErrorCode::DeviceRevoked, "the device was deleted after its token was issued");
     }
@@ -57,7 +59,7 @@ fn publish(step: &mut Step<'_>, op: &PublishKeys, command: CommandId) -> Result<
     }
     let key = DeviceKey { user: op.user.clone(), device: op.device.clone() };
     let known = step.get(&key)?;
-    if known.as_ref().is_some_and(|row| row.given_up && row.registration == op.keys.registration) {
+    if !is_backup && known.as_ref().is_some_and(|row| row.given_up && row.registration == op.keys.registration) {
         return stale(
             "the cluster was restored from a backup and cannot determine which keys are unused; the device needs a new \
              registration_id",
@@ -77,9 +79,11 @@ fn publish(step: &mut Step<'_>, op: &PublishKeys, command: CommandId) -> Result<
         Some(row) if row.registration == op.keys.registration => Some(row),
         Some(row) => {
             give_up(step, &key, &row)?;
-            let mut past = past.unwrap_or_default();
-            retire(&mut past, &row);
-            step.put(&past_key, &past);
+            if !is_backup {
+                let mut past = past.unwrap_or_default();
+                retire(&mut past, &row);
+                step.put(&past_key, &past);
+            }
             None
         }
         None => None,
@@ -110,7 +114,7 @@ fn stale<R>(detail: &str) -> Result<R, Stop> {
 fn enter(step: &mut Step<'_>, op: &PublishKeys, has_past: bool) -> Result<(), Stop> {
     let key = DevicesKey { user: op.user.clone() };
     let mut row = step.get(&key)?.unwrap_or_default();
-    if row.devices as usize >= USER_DEVICES_MAX {
+    if row.devices as usize >= backup_device::device_limit(step, op)? {
         return refuse(ErrorCode::TooManyDevices, "a user can have at most 32 devices with keys");
     }
     row.devices = row.devices.saturating_add(1);

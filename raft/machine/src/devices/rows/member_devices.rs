@@ -8,7 +8,7 @@
 use crate::engine::rows::key::row_key;
 use messenger_proto::decision::Level;
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
-use messenger_proto::member_snapshot::SnapshotDevice;
+use messenger_proto::member_snapshot::{MemberSnapshot, SnapshotDevice};
 use messenger_proto::message_filter::Keyword;
 
 row_key! {
@@ -36,6 +36,35 @@ messenger_proto::wire_struct! {
         600 => default_level: Option<Level>,
         /// The member's keywords, if the thread is readable. Since version 9.
         601 => keywords: Vec<Keyword>,
+        /// `None` in an older row that [`crate::threads::backfill`] has not refreshed yet.
+        7 [Succession] => status: Option<MemberStatus>,
+    }
+}
+
+messenger_proto::wire_code! {
+    /// The state of a member's account, as far as it affects [`crate::threads::succession`].
+    pub enum MemberStatus {
+        1 => Person = "person",
+        2 => Bot = "bot",
+        3 => Guest = "guest",
+        4 => Deactivated = "deactivated",
+        5 => Deleted = "deleted",
+    }
+}
+
+impl MemberStatus {
+    pub(crate) fn of(snapshot: &MemberSnapshot) -> Self {
+        match &snapshot.profile {
+            // An operator can deactivate a user who has never made a request, and so has no profile to record it.
+            None if snapshot.access.as_ref().is_some_and(|it| it.suspended && it.revoked_at.is_some()) => {
+                Self::Deactivated
+            }
+            Some(profile) if profile.deleted => Self::Deleted,
+            Some(profile) if profile.deactivated_at.is_some() => Self::Deactivated,
+            Some(profile) if profile.is_guest => Self::Guest,
+            Some(profile) if profile.is_bot => Self::Bot,
+            _ => Self::Person,
+        }
     }
 }
 
@@ -58,6 +87,7 @@ mod tests {
             let keywords = Keyword::new("deploy").into_iter().filter(|_| hides_reads).collect();
             row_round_trips(&MemberDevicesRow {
                 version, devices_version, devices, profile_version, pushes, hides_reads, default_level, keywords,
+                status: hides_reads.then_some(MemberStatus::Guest),
             });
         }
     }

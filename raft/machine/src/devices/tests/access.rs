@@ -44,7 +44,7 @@ impl World {
     }
 
     /// Threads are told what is due.
-    fn tell(&mut self) {
+    pub(crate) fn tell(&mut self) {
         for (user, _) in member_snapshots_due(&self.users.tables, None, 99).unwrap() {
             let snapshot = member_snapshot_of(&self.users.tables, &user).unwrap();
             let (version, threads) = (snapshot.version, threads_told(&self.users.tables, &user).unwrap());

@@ -149,7 +149,8 @@ fn read_by(shard: &Shard, id: MessageId, name: &str, of: &str) -> Content {
     }
     let summaries = SummariesQuery { viewer: viewer.clone(), device: device.clone(), threads: vec![GROUP] };
     let Ok(Answer::Summaries(list)) = shard.ask(&Query::Summaries(summaries)) else { panic!("expected summaries") };
-    assert_eq!(list.summaries[0].last_message.as_ref(), Some(&one));
+    let is_control = one.enveloped.as_ref().is_some_and(|own| own.kind == Some(EnvelopeKind::control()));
+    assert_eq!(list.summaries[0].last_message.as_ref(), (!is_control).then_some(&one));
     let threads = vec![ResumeFrom { thread: GROUP, position: Some(Position::default()), unless_new: false }];
     let resumed = shard.resume(ResumeQuery { user: viewer, device, threads, last_seen: None, max_bytes: 1 << 30 });
     let replayed: BTreeSet<Content> = resumed[0].events.iter().filter_map(of_event).collect();

@@ -10,6 +10,7 @@ use crate::devices::rows::spent::SpentKey;
 use crate::engine::tests::properties::{family, run_batches};
 use crate::engine::tests::*;
 use crate::member_snapshot_of;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{KeyId, RegistrationId};
 use messenger_proto::keys::{
     Bundles, DeleteDevice, DeviceEvent, DeviceStatus, DeviceStatusQuery, DevicesQuery, KeyCounts, KeyCountsQuery,
@@ -18,6 +19,7 @@ use messenger_proto::keys::{
 use messenger_proto::limits::{
     CONNECTED_DEVICES_MAX, DELETED_DEVICES_MAX, PREKEYS_LOW, PREKEYS_PER_PUT, PREKEYS_STORED_MAX, USER_DEVICES_MAX,
 };
+use messenger_proto::private_data::BACKUP_DEVICE;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -124,6 +126,25 @@ fn device_events(shard: &Shard) -> Vec<(String, bool)> {
         _ => None,
     };
     shard.events.iter().filter_map(told).collect()
+}
+
+#[test]
+fn the_backup_device_is_outside_the_limit_and_authorized_by_its_bearer() {
+    let mut shard = Shard { version: Feature::BackupDevice.version(), ..Shard::new() };
+    for number in 0..USER_DEVICES_MAX {
+        shard.run(publish(&format!("d{number}"), 1, [])).unwrap();
+    }
+    shard.ask_for(publish(BACKUP_DEVICE, 1, []), "d0", 1).unwrap();
+    shard.run(delete_device("d0")).unwrap();
+    shard.run(publish("replacement", 1, [])).unwrap();
+    assert_eq!(listed(&shard).len(), USER_DEVICES_MAX + 1);
+    for op in [publish(BACKUP_DEVICE, 2, []), delete_device(BACKUP_DEVICE)] {
+        assert_eq!(shard.ask_for(op.clone(), "d0", 1), Err(ErrorCode::DeviceRevoked));
+        shard.ask_for(op, "d1", 1).unwrap();
+        assert_eq!(shard.refused(publish("extra", 1, [])), ErrorCode::TooManyDevices);
+    }
+    assert_eq!(shard.refused(publish(BACKUP_DEVICE, 1, [1])), ErrorCode::InvalidRequest);
+    shard.run(put_with(BACKUP_DEVICE, 1, publication(BACKUP_DEVICE, 1, []))).unwrap();
 }
 
 #[test]

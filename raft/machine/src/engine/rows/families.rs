@@ -97,7 +97,7 @@ families! {
     threads::user_thread::UserThreadKey => Prefix, // one per thread a user is in
     users::user::UserKey => Prefix, // one per user in a thread
     threads::departure::DepartureKey => Prefix, // one per thread a user left of late, 1,000 at most
-    devices::device::DeviceKey => Prefix, // one per device that has keys published, 32 at most
+    devices::device::DeviceKey => Prefix, // one per device that has keys published, 33 at most
     devices::prekey::PrekeyKey => Prefix, // one per one-time key in store, 1,000 of a kind at most
     devices::bundles::BundlesKey => Copied, // one per remembered command that took keys
     devices::device_past::DevicePastKey => Prefix, // one per device that was deleted or was reset, 1,032 at most

@@ -13,7 +13,7 @@ use messenger_proto::ids::{BackupId, CommandId, Millis};
 use messenger_proto::split::Extent;
 use messenger_proto::version::Version;
 
-/// The value of [`ShardRow::usernames_from`] when no account is left. It sorts after the key of every account.
+/// The value of [`ShardRow::usernames_from`] or [`ShardRow::members_from`] when no user is left. It sorts after every key.
 pub(crate) const ALL_INDEXED: Bytes = Bytes::from_static(&[0xff]);
 
 row_key! {
@@ -59,6 +59,8 @@ messenger_proto::wire_struct! {
         1102 [ExpiryBuckets] => last_bucket: u64,
         /// The shard has a record of a segment. Without one, no request reads a row about [cold history](crate::cold).
         1880 [ColdHistory] => has_cold: bool,
+        /// The key of the first user whose threads may lack the status of the account. See [`crate::threads::backfill`].
+        11 [Succession] => members_from: Bytes,
         /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
         /// this one was restored from.
         95 => ahead: u64,
@@ -121,7 +123,7 @@ mod tests {
             let bucket = rows.map(|number| OpenBucket { expires: last, number, commands: CommandIds::of(CommandId([7; 16])) });
             row_round_trips(&ShardRow {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
-                usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
+                members_from: usernames_from.clone(), usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
                 keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead, has_cold: ahead > 9,
             });
         }

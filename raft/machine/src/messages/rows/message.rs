@@ -258,11 +258,16 @@ pub fn messages(thread: ThreadId, range: SeqRange) -> KeyRange {
 }
 
 impl MessageRow {
-    /// The envelope type that accompanies the shared ciphertext, so that devices also recognize a control message without
-    /// having an envelope.
+    /// The envelope type for devices without an envelope, so that every device recognizes a control message, even a deleted one.
     #[must_use]
     pub fn shared_kind(&self) -> Option<EnvelopeKind> {
-        (self.meta.control && self.enveloped && self.ciphertext.is_some()).then(EnvelopeKind::control)
+        (self.meta.control && (self.enveloped || self.meta.deleted)).then(EnvelopeKind::control)
+    }
+
+    /// The type of the shared ciphertext, for a stored copy of this version. Replicas of all releases must store the same value.
+    #[must_use]
+    pub fn stored_kind(&self) -> Option<EnvelopeKind> {
+        self.shared_kind().filter(|_| self.enveloped && self.ciphertext.is_some())
     }
 
     /// The JSON of the card.
@@ -355,7 +360,7 @@ impl MessageRow {
             deleted: self.meta.deleted,
             receipts: None,
             reactions: self.reactions,
-            enveloped: self.enveloped.then_some(Enveloped { kind }),
+            enveloped: (self.enveloped || kind.is_some()).then_some(Enveloped { kind }),
             readable: self.readable,
         }
     }

@@ -14,7 +14,7 @@ use crate::engine::rows;
 use crate::engine::rows::of_message::of_message;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
-use crate::messages::rows::message::{MessageKey, MessageRow};
+use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
 use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::MemberKey;
 use crate::users::rows::earlier_text::{EarlierTextKey, EarlierTextRow};
@@ -96,6 +96,23 @@ pub(super) fn seen_by(
     Ok(Some((seen, text)))
 }
 
+/// Whether the version that the viewer sees is a control message. An edit that a block hides does not change that.
+pub(crate) fn is_control(
+    tables: &dyn Tables,
+    visibility: &Visibility,
+    MessageKey { thread, seq }: MessageKey,
+    meta: &MessageMeta,
+) -> Result<bool, TableError> {
+    if visibility.is_open() || meta.changed.0 == 0 {
+        return Ok(meta.control);
+    }
+    let seen = rows::get(tables, &SeenVersionKey { thread, seq, user: visibility.viewer().clone() });
+    Ok(match crate::cold::optional(tables, seen)?.flatten() {
+        Some(seen) if visibility.hides_change(tables, &meta.sender, seen.hidden)? => seen.shared_kind.is_some(),
+        _ => meta.control,
+    })
+}
+
 fn seen_versions(tables: &dyn Tables, key: MessageKey) -> Result<BTreeMap<UserId, SeenVersionRow>, TableError> {
     let range = of_message::<SeenVersionKey>(key);
     let rows = rows::collect::<SeenVersionKey>(tables, &range, Direction::Forward, usize::MAX)?;
@@ -132,7 +149,7 @@ fn current(
         edited_at: row.edited_at,
         envelopes,
         has_shared: row.enveloped && row.ciphertext.is_some(),
-        shared_kind: row.shared_kind(),
+        shared_kind: row.stored_kind(),
     })
 }
 
