@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 /// A committed message.
+#[derive(Clone)]
 pub(super) struct Stored {
     pub(super) from: DeviceRef,
     pub(super) body: Value,
@@ -22,7 +23,7 @@ pub(super) struct Stored {
     edits: u32,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct State {
     pub(super) is_direct: bool,
     pub(super) members: BTreeSet<String>,
@@ -44,7 +45,7 @@ pub(super) struct State {
     pub(super) watched: Option<(Disk, Vec<Vec<u8>>)>,
 }
 
-fn refuse(status: u16, code: &str) -> ClientError {
+pub(super) fn refuse(status: u16, code: &str) -> ClientError {
     let body = json!({ "status": status, "code": code }).to_string();
     ClientError::Refused(Box::new(Problem::from_answer(status, None, &body.into())))
 }
@@ -62,7 +63,7 @@ impl State {
         self.keys.iter().filter(|((owner, _), _)| owner == of).map(listed).collect()
     }
 
-    fn list(&self, viewer: &str) -> Value {
+    pub(super) fn list(&self, viewer: &str) -> Value {
         let blocks = |one: &str, other: &str| self.blocks.contains(&(one.to_owned(), other.to_owned()));
         let member = |name: &String| {
             let devices = json!(self.devices(name));
@@ -80,7 +81,7 @@ impl State {
             self.keys.iter_mut().filter(|((owner, device), _)| owner == of && is_other(device) && is_wanted(device));
         let bundle = |((_, device), keys): (&(String, String), &mut Value)| {
             let one_time =
-                keys["one_time_prekeys"].as_array_mut().unwrap().pop().unwrap_or(keys["last_resort"].clone());
+                keys["one_time_prekeys"].as_array_mut().and_then(Vec::pop).unwrap_or(keys["last_resort"].clone());
             json!({ "device_id": device, "registration_id": keys["registration_id"], "identity_key": keys["identity_key"],
                 "signed_prekey": keys["signed_prekey"], "one_time_prekey": one_time })
         };
@@ -120,7 +121,7 @@ impl State {
         self.log.len() - 1
     }
 
-    fn answer(&mut self, from: &DeviceRef, call: &Call) -> Result<Value, ClientError> {
+    pub(super) fn answer(&mut self, from: &DeviceRef, call: &Call) -> Result<Value, ClientError> {
         let mut body: Value = serde_json::from_slice(&call.body).unwrap_or_default();
         let (path, query) = call.target.split_once('?').unwrap_or((&call.target, ""));
         let (me, path) = (from.user_id.to_string(), path.split('/').skip(2).collect::<Vec<_>>());
@@ -169,6 +170,9 @@ impl State {
                 let keys = self.keys.get(&name).ok_or_else(|| refuse(404, "not_found"))?;
                 // Reporting almost a full stock makes a device generate few keys, which keeps the tests fast.
                 json!({ "one_time": 47, "has_attestation": keys["attestation"].is_string() })
+            }
+            ("DELETE", ["users", "me", "devices", device]) => {
+                self.keys.remove(&(me, (*device).to_owned())).ok_or_else(|| refuse(404, "not_found"))?
             }
             ("GET", ["users", "me", "data"]) => {
                 let prefix = query.split_once("prefix=").unwrap().1;

@@ -8,6 +8,7 @@ mod crash;
 mod files;
 mod group;
 mod group_schedules;
+mod model;
 mod readable;
 mod recovery;
 mod released;
