@@ -7,7 +7,7 @@
 use crate::call::{Answer, Call, Caller, IDEMPOTENCY_KEY, from_json, json_text, key_value, to_json};
 use crate::devices::{Bundles, DeviceList, ListedDevice, PublishKeys};
 use crate::error::ClientError;
-use crate::model::{Content, ControlDraft, Draft, HistoryQuery, Message, Readers, encode_query, naming};
+use crate::model::{Content, ControlDraft, Draft, HistoryQuery, Message, MessagePage, Readers, encode_query, naming};
 use crate::text::{base64_bytes, base64_option, shown, shown_option};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,6 +15,7 @@ use bytes::Bytes;
 use http::Method;
 use messenger_proto::asset::AssetId;
 use messenger_proto::ids::{DeviceId, MessageId, ThreadId, UserId};
+use messenger_proto::private_data::BACKUP_DEVICE;
 use serde::{Deserialize, Serialize};
 
 /// Asks for a thread.
@@ -29,13 +30,25 @@ pub(crate) struct Members {
     pub(crate) id: ThreadId,
     #[serde(rename = "type")]
     pub(crate) kind: String,
-    participants: Vec<Member>,
+    pub(crate) participants: Vec<Member>,
+    #[serde(default)]
+    pub(crate) title: Option<String>,
 }
 
 #[derive(Deserialize)]
-struct Member {
+pub(crate) struct Member {
     #[serde(with = "shown")]
-    user_id: UserId,
+    pub(crate) user_id: UserId,
+    #[serde(default)]
+    pub(crate) role: String,
+    #[serde(default)]
+    pub(crate) deactivated: bool,
+}
+
+impl Member {
+    pub(crate) fn is_admin(&self) -> bool {
+        self.role == "admin"
+    }
 }
 
 impl Members {
@@ -59,17 +72,15 @@ pub(crate) struct ReadMark {
     pub(crate) id: ThreadId,
     #[serde(default, with = "shown_option")]
     pub(crate) last_read_msg_id: Option<MessageId>,
-    #[cfg(feature = "os")]
     #[serde(default)]
-    encryption: crate::readable::Encryption,
+    encryption: String,
 }
 
 impl ReadMark {
     /// The newest message that need not be requested again.
     pub(crate) fn settled(&self) -> Option<MessageId> {
         // A program that passes readable messages to the key store without their text has them as absent. None can be resent.
-        #[cfg(feature = "os")]
-        if self.encryption == crate::readable::Encryption::Server {
+        if self.encryption == "server" {
             return Some(MessageId(u128::MAX));
         }
         self.last_read_msg_id
@@ -86,6 +97,47 @@ pub(crate) struct ReadMarks {
 
 pub(crate) async fn read_marks(caller: &impl Caller, cursor: Option<&str>) -> Result<ReadMarks, ClientError> {
     from_json(&caller.call(thread_page(Some(100), cursor)).await?)
+}
+
+/// Returns all of the user's encrypted threads, including message requests.
+pub(crate) async fn encrypted_threads(caller: &impl Caller) -> Result<Vec<ThreadId>, ClientError> {
+    let mut threads = Vec::new();
+    // Requests come first, so that one that is accepted meanwhile is not missed.
+    for state in ["&state=requested", ""] {
+        let mut cursor = None;
+        loop {
+            let mut call = thread_page(Some(100), cursor.as_deref());
+            call.target.push_str(state);
+            let page: ReadMarks = from_json(&caller.call(call).await?)?;
+            threads.extend(page.threads.iter().filter(|thread| thread.encryption != "server").map(|thread| thread.id));
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                break;
+            }
+        }
+    }
+    Ok(threads)
+}
+
+/// Returns a page of a thread as the backup device receives it, oldest change first.
+pub(crate) async fn backup_messages(
+    caller: &impl Caller,
+    thread: ThreadId,
+    cursor: Option<&str>,
+) -> Result<MessagePage, ClientError> {
+    let changed_since = cursor.is_none().then_some(0);
+    let query = HistoryQuery {
+        page_size: Some(100),
+        changed_since,
+        cursor: cursor.map(str::to_owned),
+        ..HistoryQuery::default()
+    };
+    let target = format!("/v1/threads/{thread}/messages{}&device_id={BACKUP_DEVICE}", query.to_query());
+    from_json(&caller.call(Call::new(Method::GET, target)).await?)
+}
+
+pub(crate) async fn backup_message(caller: &impl Caller, id: MessageId) -> Result<Message, ClientError> {
+    from_json(&caller.call(Call::new(Method::GET, format!("/v1/messages/{id}?device_id={BACKUP_DEVICE}"))).await?)
 }
 
 /// Asks for a page of the thread list.

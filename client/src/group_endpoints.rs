@@ -6,7 +6,8 @@
 
 use crate::call::{Call, Caller, IDEMPOTENCY_KEY, from_json, json_text, key_value, to_json};
 use crate::devices::{Bundle, Device, Envelope, ListedDevice};
-use crate::endpoints::with_reason;
+use crate::e2e::SignedEntry;
+use crate::endpoints::{Members, with_reason};
 use crate::error::ClientError;
 use crate::model::{Message, Readers, naming};
 use crate::text::{base64_bytes, shown};
@@ -83,6 +84,36 @@ pub(crate) async fn append_membership(
     let body = format!(r#"{{"position":{position},"entry":"{}"}}"#, STANDARD.encode(entry));
     let call = Call::new(Method::POST, format!("/v1/threads/{thread}/membership-log")).body(body);
     caller.call(call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?)).await.map(drop)
+}
+
+pub(crate) async fn promote(caller: &impl Caller, thread: ThreadId, user: &UserId) -> Result<(), ClientError> {
+    let call = Call::new(Method::PATCH, format!("/v1/threads/{thread}/participants/{user}"));
+    caller.call(call.body(r#"{"role":"admin"}"#)).await.map(drop)
+}
+
+/// Creates a signed group that continues `previous`, and returns the id in the response. A repeated call returns the same group.
+pub(crate) async fn create_continuation(
+    caller: &impl Caller,
+    previous: &Members,
+    users: &[UserId],
+    first: &SignedEntry,
+) -> Result<ThreadId, ClientError> {
+    let users = json_text(&users.iter().map(UserId::as_str).collect::<Vec<_>>())?;
+    let title = previous
+        .title
+        .as_ref()
+        .map(json_text)
+        .transpose()?
+        .map(|title| format!(r#","title":{title}"#))
+        .unwrap_or_default();
+    let (id, entry) = (previous.id, &first.entry);
+    let body = format!(
+        r#"{{"type":"GROUP","participants":{users},"metadata":{{"continues":"{id}"}},"membership_entry":"{entry}"{title}}}"#
+    );
+    let call = Call::new(Method::POST, "/v1/threads")
+        .body(body)
+        .header(IDEMPOTENCY_KEY, key_value(&first.thread_id.to_string())?);
+    from_json::<Members>(&caller.call(call).await?).map(|created| created.id)
 }
 
 /// The prekeys to claim for one user.

@@ -10,6 +10,7 @@ use super::inbox::Arrival;
 use super::key_store::{KeyStore, News, Notice};
 use super::outbox::{self, SealError, Target};
 use super::rows::{OutgoingRow, RECIPIENTS, RecipientsRow, message_key};
+use super::trust::KEYS_CHANGED;
 use crate::call::{Caller, Sender};
 use crate::devices::Mismatch;
 use crate::error::ClientError;
@@ -76,10 +77,22 @@ impl E2eError {
     #[must_use]
     pub fn passes(&self) -> bool {
         match self {
-            Self::Client(error) => error.retryable() || matches!(error, ClientError::Closed(_)),
+            Self::Client(error) => {
+                error.retryable() || error.code() == KEYS_CHANGED || matches!(error, ClientError::Closed(_))
+            }
             Self::Nobody | Self::Changing => true,
             Self::Seal(_) | Self::BackupExists | Self::WrongRecoveryKey => false,
         }
+    }
+}
+
+/// Returns `None` if the server rejected a request permanently, for work that the caller can do without.
+pub(super) fn unless_rejected<T>(result: Result<T, impl Into<E2eError>>) -> Result<Option<T>, E2eError> {
+    match result.map_err(Into::into) {
+        Err(E2eError::Client(ClientError::Refused(problem))) if !problem.retryable() && problem.status != 401 => {
+            Ok(None)
+        }
+        result => result.map(Some),
     }
 }
 
@@ -152,7 +165,7 @@ impl<C: Caller> E2e<C> {
             let Some(mut row) = self.key_store.outgoing_row(number)? else { return Ok(None) };
             // A sealed message may be committed already, so it is sent unchanged until the cluster rejects it.
             if row.key.is_empty() || mismatch.is_some() {
-                let roster = self.roster(thread, &members, mismatch.is_some()).await?;
+                let roster = self.recipients(thread, &members, mismatch.is_some()).await?;
                 members.clone_from(&roster.members);
                 match self.seal(number, &row, &roster, mismatch.as_ref()).await {
                     Ok(Some(sealed)) => row = sealed,
@@ -180,6 +193,14 @@ impl<C: Caller> E2e<C> {
             }
         }
         Err(E2eError::Changing)
+    }
+
+    /// [`E2e::roster`], unless messages to one of the members are held.
+    async fn recipients(&self, thread: ThreadId, shown: &[UserId], is_stale: bool) -> Result<Arc<Roster>, E2eError> {
+        let roster = self.roster(thread, shown, is_stale).await?;
+        // The next attempt must notice if the device has been linked or removed.
+        self.key_store.check_holds(&roster.members).inspect_err(|_| self.forget_thread(thread))?;
+        Ok(roster)
     }
 
     /// Drops the outdated devices and returns the mismatch, if an error means that the recipients changed. Returns any other error.
@@ -314,7 +335,7 @@ impl<C: Caller> E2e<C> {
     ) -> Result<(), E2eError> {
         let mut is_stale = false;
         for _ in 0..SEALS_MAX {
-            let roster = self.roster(thread, &members, is_stale).await?;
+            let roster = self.recipients(thread, &members, is_stale).await?;
             members.clone_from(&roster.members);
             match self.send_edit(thread, message, text, &roster, reason).await {
                 Ok(edited) => {

@@ -20,8 +20,9 @@ impl KeyStore {
         if *user == self.user {
             return Ok(is_trusted(peer, &own_account_key(tx)?));
         }
-        let UserRow { compared, account_keys, .. } = user_row(tx, user)?;
-        let is_covered = compared.contains(&peer.account_key) && account_keys.contains(&peer.account_key);
+        let row = user_row(tx, user)?;
+        let compared = &row.compared;
+        let is_covered = compared.contains(&peer.account_key) && row.is_pinned(&peer.account_key);
         Ok(compared.is_empty() || compared.contains(&peer.identity) || is_covered)
     }
 
@@ -62,7 +63,7 @@ impl KeyStore {
         self.store.write(|tx| {
             let mut row = UserRow { compared, ..user_row(tx, user)? };
             // A key that the number did not cover may have been planted at the first contact.
-            row.account_keys.retain(|key| row.compared.contains(key));
+            row.retire_others(&row.compared.clone());
             put_user(tx, user, &row)
         })
     }

@@ -134,13 +134,17 @@ impl<C: Caller> E2e<C> {
         directory.rosters.retain(|(_, roster)| roster.version.is_none() || !roster.members.contains(user));
     }
 
-    /// Returns whether a current device of a user has caused a warning and has not been signed since. If that user's devices
+    /// Returns whether a current device of a user has caused a warning and was not signed or accepted since. If that user's devices
     /// change, pass the user to [`E2e::devices_of`] to find out whether the warning still applies.
     ///
     /// # Errors
     /// [`StoreError`].
     pub fn has_warning(&self, user: &UserId) -> Result<bool, StoreError> {
-        Ok(self.key_store.peers(user)?.iter().any(|(_, peer)| peer.is_suspect && !peer.gone))
+        let peers = self.key_store.peers(user)?;
+        // A warning from the backup can concern a device that this one has not fetched yet.
+        let is_unfetched = |device: &DeviceId| peers.iter().all(|(known, _)| known != device);
+        Ok(peers.iter().any(|(_, peer)| peer.is_suspect && !peer.gone)
+            || self.key_store.user_row(user)?.warnings.iter().any(|warning| is_unfetched(&warning.device)))
     }
 
     /// Drops the cached recipients of a thread, because its members changed.
@@ -301,7 +305,7 @@ impl<C: Caller> E2e<C> {
             is_direct = fetched.kind == DIRECT;
             members = fetched.users();
         }
-        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, is_fetched)).await?;
+        let unverified = Box::pin(self.exclude_unverified(thread, &mut members)).await?;
         let is_direct = self.check_members(thread, (&members, is_direct), shown, &unverified)?;
         let pairwise = self.devices_of(&members).await?;
         Ok(Roster { is_direct, members, unverified, pairwise, ..Roster::default() })
@@ -314,7 +318,7 @@ impl<C: Caller> E2e<C> {
         shown: &[UserId],
     ) -> Result<Roster, E2eError> {
         let mut members: Vec<UserId> = list.members.iter().map(|member| member.user_id.clone()).collect();
-        let unverified = Box::pin(self.exclude_unverified(thread, &mut members, true)).await?;
+        let unverified = Box::pin(self.exclude_unverified(thread, &mut members)).await?;
         list.members.retain(|member| !unverified.contains(&member.user_id));
         let is_direct = self.check_members(thread, (&members, list.kind == DIRECT), shown, &unverified)?;
         let mut news = Vec::new();

@@ -7,16 +7,18 @@
 
 use super::backup::put_record;
 use super::client::{E2e, E2eError};
-use super::decrypt::Place;
+use super::decrypt::{Decrypted, Place};
 use super::group_outbox::KEY_MESSAGES_MAX;
 use super::history::keep_beside;
 use super::inbox::{Arrival, hash_of};
-use super::key_store::{KeyStore, News, now};
+use super::key_store::{KeyStore, now};
+use super::missing::unread_record;
 use super::payload::GroupMessage;
 use super::reading::Read;
 use super::rows::{
     AtRow, CONTROL, GROUP_KEYS, HISTORY, KEYLESS, Record, RecordKind, message_key, message_of, peers_of,
 };
+use super::trust::Author;
 use crate::call::Caller;
 use crate::devices::DeviceRef;
 use crate::endpoints;
@@ -44,6 +46,7 @@ messenger_proto::wire_struct! {
         3 => received_at: Millis,
         /// The device's identity when it delivered the key.
         4 => identity: Bytes,
+        5 => account_key: Bytes,
     }
 }
 
@@ -74,7 +77,7 @@ fn import(exported: &[u8]) -> Option<InboundGroupSession> {
 pub(super) fn store_key(
     tx: &mut Tx<'_>,
     thread: ThreadId,
-    (from, identity): (&DeviceRef, Bytes),
+    Author { whose: from, identity, account_key }: &Author,
     exported: &Bytes,
 ) -> Result<Option<Vec<u8>>, StoreError> {
     let Some(session) = import(exported) else { return Ok(None) };
@@ -93,20 +96,24 @@ pub(super) fn store_key(
     tx.put(
         GROUP_KEYS,
         &key,
-        &GroupKeyRow { exported: exported.clone(), device: from.device_id.clone(), received_at: now(), identity },
+        &GroupKeyRow {
+            exported: exported.clone(),
+            device: from.device_id.clone(),
+            received_at: now(),
+            identity: identity.clone(),
+            account_key: account_key.clone(),
+        },
     )?;
     Ok(Some(key))
 }
 
-/// Returns the plaintext of a group message, the device that encrypted it and any warning, or the state to record for the message.
-#[allow(clippy::type_complexity, reason = "it has one caller")]
+/// Decrypts a group message, or returns the state to record for it.
 pub(super) fn decrypt(
-    key_store: &KeyStore,
     tx: &mut Tx<'_>,
     ciphertext: &Bytes,
     message: &GroupMessage,
     place: &Place<'_>,
-) -> Result<Result<(Vec<u8>, DeviceRef, Vec<News>), Read>, StoreError> {
+) -> Result<Result<Decrypted, Read>, StoreError> {
     let body = MegolmMessage::from_bytes(&message.body).ok().filter(|_| message.key_id.len() == KEY_ID_LENGTH);
     let Some(body) = body else { return Ok(Err(Read::unreadable("the message is malformed", Vec::new()))) };
     let key = key_of(place.thread, place.sender, &message.key_id);
@@ -120,8 +127,8 @@ pub(super) fn decrypt(
             }
             Ok(read) => {
                 let whose = DeviceRef { user_id: place.sender.clone(), device_id: row.device };
-                let news = key_store.former_device(tx, &whose, &row.identity)?;
-                Ok((read.plaintext, whose, news.into_iter().collect()))
+                let author = Author { whose, identity: row.identity, account_key: row.account_key };
+                Ok(Decrypted { plaintext: read.plaintext, author, recipient: None, news: Vec::new() })
             }
             Err(_) => Err(Read::unreadable("the message's signature is invalid", Vec::new())),
         });
@@ -131,12 +138,12 @@ pub(super) fn decrypt(
         let seen = message_key(place.thread, *id);
         if tx.get::<AtRow>(CONTROL, &seen)?.is_none() {
             // A key message that was read is not in the history.
-            let record: Option<Record> = tx.get(HISTORY, &seen)?;
+            let record = unread_record(tx, &seen)?;
             is_lost |= record.is_some();
             unseen.extend(record.is_none_or(|record| record.waits()).then_some(*id));
         }
     }
-    if !unseen.is_empty() {
+    if !unseen.is_empty() && place.backup.is_empty() {
         let (ciphertext, edited, original) = (ciphertext.clone(), place.edited, place.original);
         let row = KeylessRow { ciphertext, edited, original, key_messages: unseen, since: now() };
         tx.put(KEYLESS, &[key, message_key(place.thread, place.id)].concat(), &row)?;
@@ -193,11 +200,19 @@ impl KeyStore {
 impl<C: Caller> E2e<C> {
     /// Fetches the key messages that stored messages are waiting for, as after a `gap`. Returns the sender of each and the
     /// result; messages that became readable are in [`ControlReceived::restored`](super::ControlReceived::restored). Call it before
-    /// [`E2e::recover`].
+    /// [`E2e::recover`]. It also looks for unreadable messages in the backup.
     ///
     /// # Errors
     /// [`E2eError`], if nothing was fetched. The next call fetches the rest.
     pub async fn fetch_keys(&self) -> Result<Vec<(DeviceRef, Arrival)>, E2eError> {
+        let mut arrivals = self.fetch_key_messages().await?;
+        match Box::pin(self.look_up_missing(&mut arrivals)).await {
+            Err(error) if arrivals.is_empty() => Err(error),
+            _ => Ok(arrivals),
+        }
+    }
+
+    async fn fetch_key_messages(&self) -> Result<Vec<(DeviceRef, Arrival)>, E2eError> {
         let store = &self.key_store.store;
         let (mut arrivals, mut tried) = (Vec::new(), BTreeSet::new());
         for (key, row) in store.read(|view| view.with_prefix::<KeylessRow>(KEYLESS, b""))? {

@@ -11,7 +11,8 @@ use super::group_inbox::store_key;
 use super::key_store::{KeyStore, now};
 use super::outbox::{SealError, next_number};
 use super::payload::{Control, GroupMessage, Payload, for_others};
-use super::rows::{KEY_HOLDERS, OWN_KEYS, peer_key};
+use super::rows::{KEY_HOLDERS, OWN_KEYS, PeerRow, peer_key};
+use super::trust::Author;
 use crate::devices::{Device, DeviceRef, Envelope};
 use crate::group_endpoints::Shared;
 use crate::model::Readers;
@@ -119,7 +120,7 @@ impl KeyStore {
         let mut key = OwnKey { session, row, holders };
         key.save(tx, thread)?;
         // The cluster returns this device's own edits in their encrypted form.
-        store_key(tx, thread, (&self.whose(), Bytes::new()), &key.export())?;
+        store_key(tx, thread, &Author::of(self.whose(), &PeerRow::default()), &key.export())?;
         Ok(key)
     }
 

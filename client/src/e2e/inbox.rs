@@ -5,16 +5,17 @@
 //! Invariants: a text and the ratchet that gave it are one write; what is known already is not opened again; an
 //! unencrypted edit changes only a message that was sent unencrypted.
 
-use super::backup::put_record;
+use super::backup::{look_up_later, put_record};
 use super::decrypt::Place;
 use super::history::keep_beside;
 use super::key_store::{KeyStore, News, now};
+use super::missing::await_edit;
 use super::payload::{Control, is_encrypted};
 use super::reading::Read;
 use super::recovery::ControlReceived;
 use super::rows::{
-    AtRow, CONTROL, FILES, HISTORY, OUTBOX, OutgoingRow, RECIPIENTS, RecipientsRow, Record, RecordKind, RecordReaction,
-    message_key, outgoing_key,
+    AtRow, CONTROL, FILES, HISTORY, LOST_CONTROL, NUMBERS, NumberRow, OUTBOX, OutgoingRow, RECIPIENTS, RecipientsRow,
+    Record, RecordKind, RecordReaction, message_key, outgoing_key,
 };
 use super::thread_kinds::{is_readable, pin_encrypted};
 use super::versions::{keep_version, trim_versions};
@@ -74,9 +75,13 @@ impl KeyStore {
             }
             let key = message_key(message.thread_id, message.id);
             if let Some(record) = tx.get::<Record>(HISTORY, &key)? {
+                // An earlier release stored a placeholder for it.
+                if is_control(message) && !record.has_text() && !record.waits() {
+                    return self.hide_control(tx, &record).map(|()| Arrival::Control(ControlReceived::default()));
+                }
                 return self.seen_again(tx, record, message).map(Arrival::Message);
             }
-            if tx.get::<AtRow>(CONTROL, &key)?.is_some() {
+            if tx.get::<AtRow>(CONTROL, &key)?.is_some() || tx.get::<Record>(LOST_CONTROL, &key)?.is_some() {
                 return Ok(Arrival::Control(ControlReceived::default()));
             }
             #[cfg(feature = "os")]
@@ -147,6 +152,7 @@ impl KeyStore {
             number,
             edited: message.edited_at.is_some(),
             original: true,
+            backup: &[],
         };
         let own = message.sender_id == self.user && message.sender_device_id == self.device;
         let sent = if own && !message.deleted { sent_here(tx, &place)? } else { None };
@@ -161,24 +167,39 @@ impl KeyStore {
             tx.delete(OUTBOX, &outgoing_key(number))?;
         }
         // The server exempts control messages from a group's rule on posting, so their text is never shown.
-        let is_control = message.content_type == messenger_proto::envelope::CONTROL;
-        if is_control && matches!(read.kind, RecordKind::Plain | RecordKind::Encrypted) {
+        if is_control(message) && read.kind != RecordKind::Unreadable {
             read.control.get_or_insert_default();
         }
-        let (control, news) = (read.control.take(), std::mem::take(&mut read.news));
+        let (control, author, news) = (read.control.take(), read.author.take(), std::mem::take(&mut read.news));
         if read.kind == RecordKind::Plain {
             read.files = within_bounds(files);
         }
         let (reply_to, files) = (read.reply_to, std::mem::take(&mut read.files));
         let record = record_of(message, read);
         if let Some(control) = control {
-            return self.take_control(tx, &record, control, news).map(Arrival::Control);
+            return self.take_control(tx, &record, (control, author), news).map(Arrival::Control);
+        }
+        if is_control(message) {
+            self.hide_control(tx, &record)?;
+            if !record.waits() {
+                return Ok(Arrival::Control(ControlReceived { news, ..ControlReceived::default() }));
+            }
+        }
+        if record.kind == RecordKind::Encrypted {
+            // This also covers a message that was sent from here or first seen in an edited version.
+            tx.put(NUMBERS, &record.number_key(), &NumberRow { id: record.id, is_copy: false })?;
         }
         let key = message_key(record.thread, record.id);
         put_record(tx, &record)?;
         keep_beside(tx, &key, reply_to, files)?;
         self.note_missing(tx, &record)?;
         Ok(Arrival::Message(Received { record, is_new: true, news }))
+    }
+
+    /// Whether a message is still in this device's outbox. Only the response to its send may then store it.
+    pub(super) fn is_queued(&self, tx: &Tx<'_>, record: &Record) -> Result<bool, StoreError> {
+        let is_own = record.sender == self.user && record.sender_device == self.device;
+        Ok(is_own && tx.get::<OutgoingRow>(OUTBOX, &outgoing_key(record.number))?.is_some())
     }
 
     /// Takes an edit; `None` when the message is not known here.
@@ -200,16 +221,21 @@ impl KeyStore {
         edited_at: &str,
     ) -> Result<Received, StoreError> {
         let hash = hash_of(ciphertext);
-        let is_gone = matches!(record.kind, RecordKind::Deleted | RecordKind::Expired);
+        let key = message_key(record.thread, record.id);
         // Any intermediary, including the cluster, can write an unencrypted edit.
         let is_forgeable = record.kind != RecordKind::Plain && ciphertext.is_some_and(|bytes| !is_encrypted(bytes));
         let is_applied = record.hash == hash && record.edited_at == edited_at;
-        if is_gone || is_forgeable || is_applied || is_readable(tx, record.thread)? {
+        // A restore can provide a later version than the replay has reached.
+        let is_earlier = edited_at < record.edited_at.as_str();
+        if record.is_gone() || is_forgeable || is_applied || is_earlier || is_readable(tx, record.thread)? {
             return Ok(Received { record, is_new: false, news: Vec::new() });
         }
         let own = record.sender == self.user && record.sender_device == self.device;
         let read = match ciphertext {
-            // This device edited it itself, and kept what it says.
+            // This device made the edit. If it has lost the text since, the backup device has it.
+            None if own && record.has_text() && look_up_later(tx, &key, edited_at)? => {
+                return Ok(Received { record, is_new: false, news: Vec::new() });
+            }
             None if own => Read::of(record.kind, &record.text),
             None => Read::of(RecordKind::Absent, ""),
             Some(_) if record.hash == hash => Read::of(record.kind, &record.text),
@@ -223,6 +249,16 @@ impl KeyStore {
                 if read.waits() { Read::of(record.kind, &record.text) } else { read }
             }
         };
+        if record.kind == RecordKind::Encrypted && read.kind != RecordKind::Encrypted {
+            // An edit from before this device existed must not erase a text that it obtained from the backup or by a resend.
+            let is_current = record.edited_at == edited_at;
+            if is_current || tx.get::<NumberRow>(NUMBERS, &record.number_key())?.is_none_or(|row| row.is_copy) {
+                if !is_current {
+                    await_edit(tx, &key, edited_at)?;
+                }
+                return Ok(Received { record, is_new: false, news: read.news });
+            }
+        }
         // The files of an unencrypted message must not become part of an encrypted one.
         if record.kind == RecordKind::Plain && read.kind != RecordKind::Plain {
             tx.delete(FILES, &message_key(record.thread, record.id))?;
@@ -253,14 +289,14 @@ impl KeyStore {
             let key = message_key(thread, id);
             let Some(mut record) = tx.get::<Record>(HISTORY, &key)? else { return Ok(None) };
             // The answer may come after news of what happened since; times are written alike, and so compare as text.
-            let is_gone = matches!(record.kind, RecordKind::Deleted | RecordKind::Expired);
-            if is_gone || record.edited_at.as_str() > edited_at {
+            if record.is_gone() || record.edited_at.as_str() > edited_at {
                 return Ok(Some(record));
             }
             keep_version(tx, &record, edited_at)?;
             (record.kind, record.text) = (RecordKind::Encrypted, text.to_owned());
             (record.hash, record.edited_at) = (hash_of(None), edited_at.to_owned());
             put_record(tx, &record)?;
+            self.note_missing(tx, &record)?;
             Ok(Some(record))
         })
     }
@@ -311,6 +347,10 @@ impl KeyStore {
             put(tx, record, Vec::new()).map(Some)
         })
     }
+}
+
+fn is_control(message: &Message) -> bool {
+    message.content_type == messenger_proto::envelope::CONTROL
 }
 
 fn reactions_of(message: &Message) -> Vec<RecordReaction> {

@@ -66,6 +66,7 @@ pub struct KeyStore {
     pub(super) device: DeviceId,
     /// What comes is what was missed.
     pub(super) in_replay: AtomicBool,
+    pub(super) holds_for_verified: AtomicBool,
 }
 
 impl KeyStore {
@@ -94,12 +95,19 @@ impl KeyStore {
 
     /// A key store in an open database.
     pub(crate) fn over(store: impl Into<Arc<Store>>, user: UserId, device: DeviceId) -> Result<Self, StoreError> {
-        let key_store = Self { store: store.into(), user, device, in_replay: AtomicBool::new(true) };
+        let key_store = Self {
+            store: store.into(),
+            user,
+            device,
+            in_replay: AtomicBool::new(true),
+            holds_for_verified: AtomicBool::new(false),
+        };
         key_store.store.write(|tx| match tx.get::<AccountRow>(ACCOUNT, ONLY)? {
-            Some(row) if !row.identity.is_empty() => Ok(()),
+            Some(row) if row.stores_warnings && !row.identity.is_empty() => Ok(()),
             Some(row) => {
                 let identity = identity_of(&sessions::restore_account(&row.pickle)?);
-                tx.put(ACCOUNT, ONLY, &AccountRow { identity, ..row })
+                key_store.migrate_pins(tx)?;
+                tx.put(ACCOUNT, ONLY, &AccountRow { identity, stores_warnings: true, ..row })
             }
             None => tx.put(ACCOUNT, ONLY, &new_account()?),
         })?;
@@ -121,7 +129,7 @@ impl KeyStore {
         self.in_replay.store(false, Ordering::Relaxed);
         self.store.write(|tx| {
             for (key, mut peer) in tx.with_prefix::<PeerRow>(PEERS, &[])? {
-                let mut has_changed = false;
+                let mut has_changed = peer.forget_ended_sessions();
                 for session in &mut peer.sessions {
                     has_changed |= session.before.take().is_some() | session.begun_with.take().is_some();
                 }
@@ -203,20 +211,8 @@ impl KeyStore {
             }
             row.pickle = sessions::keep_account(&own)?;
             tx.put(ACCOUNT, ONLY, &row)?;
-            Ok(self.shown(&row, &own))
+            Ok(public_keys(&self.whose(), &row, &own))
         })
-    }
-
-    fn shown(&self, row: &AccountRow, account: &Account) -> PublishKeys {
-        let owner = Owner { user: &self.user, device: &self.device, registration: row.registration };
-        let signed = |key_use, key: &KeyRow| -> Prekey { publish(account, owner, key_use, key.id, &key.key) };
-        PublishKeys {
-            registration_id: row.registration,
-            identity_key: Bytes::copy_from_slice(Identity::of(account).as_bytes()),
-            signed_prekey: signed(KeyUse::Signed, &row.fallback),
-            one_time_prekeys: row.unpublished.iter().map(|key| signed(KeyUse::OneTime, key)).collect(),
-            last_resort: Some(signed(KeyUse::LastResort, &row.fallback)),
-        }
     }
 
     /// A publication arrived.
@@ -243,6 +239,7 @@ impl KeyStore {
             let row = AccountRow { last_number: old.last_number, ..new_account()? };
             for (key, mut peer) in tx.with_prefix::<PeerRow>(PEERS, b"")? {
                 peer.sessions.clear();
+                peer.former.clear();
                 tx.put(PEERS, &key, &peer)?;
             }
             tx.put(ACCOUNT, ONLY, &row)
@@ -297,11 +294,24 @@ fn identity_of(account: &Account) -> Bytes {
     Bytes::copy_from_slice(Identity::of(account).as_bytes())
 }
 
-fn fresh_registration() -> u64 {
+/// The signed public keys of a device.
+pub(super) fn public_keys(whose: &DeviceRef, row: &AccountRow, account: &Account) -> PublishKeys {
+    let owner = Owner { user: &whose.user_id, device: &whose.device_id, registration: row.registration };
+    let signed = |key_use, key: &KeyRow| -> Prekey { publish(account, owner, key_use, key.id, &key.key) };
+    PublishKeys {
+        registration_id: row.registration,
+        identity_key: identity_of(account),
+        signed_prekey: signed(KeyUse::Signed, &row.fallback),
+        one_time_prekeys: row.unpublished.iter().map(|key| signed(KeyUse::OneTime, key)).collect(),
+        last_resort: Some(signed(KeyUse::LastResort, &row.fallback)),
+    }
+}
+
+pub(super) fn fresh_registration() -> u64 {
     rand::random_range(1..=REGISTRATION_MAX)
 }
 
-fn new_account() -> Result<AccountRow, StoreError> {
+pub(super) fn new_account() -> Result<AccountRow, StoreError> {
     let mut account = Account::new();
     let mut row = AccountRow {
         pickle: Bytes::new(),
@@ -314,6 +324,7 @@ fn new_account() -> Result<AccountRow, StoreError> {
         published: false,
         identity: identity_of(&account),
         attestation: Bytes::new(),
+        stores_warnings: true,
     };
     replace_fallback(&mut row, &mut account)?;
     row.pickle = sessions::keep_account(&account)?;

@@ -54,6 +54,7 @@ pub struct Asking {
     /// A key from an unauthenticated responder. It is not stored or used until the user confirms.
     offered: Option<RecoveryKey>,
     received: Option<RecoveryKey>,
+    is_revealed: bool,
 }
 
 impl Asking {
@@ -158,7 +159,16 @@ impl<C: Caller> E2e<C> {
             info: String::new(),
             offered: None,
             received: None,
+            is_revealed: false,
         })
+    }
+
+    async fn reveal(&self, asking: &mut Asking) -> Result<(), E2eError> {
+        if !asking.is_revealed {
+            self.write_step(SHOWS, self.key_store.device(), Bytes::copy_from_slice(asking.public.as_bytes())).await?;
+            asking.is_revealed = true;
+        }
+        Ok(())
     }
 
     /// How far a request is.
@@ -171,6 +181,9 @@ impl<C: Caller> E2e<C> {
             self.clear_steps(device).await?;
             return Ok(Asked::Received(key));
         }
+        if asking.secret.is_some() {
+            self.reveal(asking).await?;
+        }
         let Some(secret) = &asking.secret else {
             let offer = self.written(OFFERS, device).await?.map(Offer::decode_from).transpose().map_err(broken)?;
             let Some(offer) = offer.filter(|offer| offer.commitment == asking.commitment && !asking.is_declined())
@@ -178,12 +191,13 @@ impl<C: Caller> E2e<C> {
                 return Ok(Asked::Waiting);
             };
             let theirs = Curve25519PublicKey::from_slice(&offer.public).map_err(broken)?;
+            // The offer is fixed from here on, even if revealing the public key fails and has to be repeated.
             let sas = asking.sas.take().ok_or(()).map_err(broken)?;
             let secret = sas.diffie_hellman(theirs).map_err(broken)?;
             asking.info = info(self.key_store.user().as_str(), device, &asking.public, &theirs);
             let code = code(&secret, &asking.info)?;
             asking.secret = Some(secret);
-            self.write_step(SHOWS, device, Bytes::copy_from_slice(asking.public.as_bytes())).await?;
+            self.reveal(asking).await?;
             return Ok(Asked::Code(code));
         };
         if asking.offered.is_none()
@@ -319,7 +333,8 @@ impl<C: Caller> E2e<C> {
         let secret = offering.secret.as_ref().ok_or(()).map_err(broken)?;
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();
         if digits(entered) != digits(&code(secret, &offering.info)?) {
-            self.clear_steps(&offering.device).await?;
+            // A failed request must not conceal that the codes differed.
+            self.clear_steps(&offering.device).await.ok();
             return Ok(false);
         }
         let key = self.begin_backup().await?;

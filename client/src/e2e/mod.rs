@@ -13,6 +13,7 @@ mod decrypt;
 #[cfg(feature = "os")]
 mod deleted_for_me;
 mod directory;
+mod envelopes;
 #[cfg(feature = "os")]
 mod event_log;
 mod group_inbox;
@@ -26,6 +27,7 @@ mod link;
 pub(crate) mod link_receipt;
 mod members;
 mod membership;
+mod missing;
 mod outbox;
 mod payload;
 mod peers;
@@ -38,6 +40,7 @@ mod rows;
 mod sends;
 mod sessions;
 mod thread_kinds;
+mod trust;
 mod versions;
 mod waiting;
 
@@ -62,11 +65,12 @@ pub use keys::identity::{BadBundle, Identity};
 pub use keys::recovery_key::{InvalidRecoveryKey, RecoveryKey};
 pub use keys::safety::{Compared, safety_number};
 pub use link::{Asked, Asking, Offering};
-pub use membership::{MembershipAction, SignedEntry, SignedMember};
+pub use membership::{GroupStatus, MembershipAction, SignedEntry, SignedMember};
 pub use outbox::{Outgoing, SealError};
 pub use payload::{TEXT_MAX, is_encrypted};
 pub use recovery::ControlReceived;
 pub use rows::{Record, RecordKind, RecordReaction};
+pub use trust::KeyWarning;
 pub use waiting::{Opened, WaitingReader};
 #[cfg(feature = "os")]
 pub(crate) use {

@@ -7,15 +7,12 @@
 //! with the ratchet that made it before anyone sees it.
 
 use super::directory::Roster;
+use super::envelopes::{Recipient, control_for};
 use super::group_outbox;
 use super::history::beside;
 use super::key_store::{KeyStore, now};
-use super::payload::{Control, Payload, TEXT_MAX, VERSION, envelope, for_others};
-use super::rows::{
-    ACCOUNT, AccountRow, ControlRow, EnvelopeRow, ONLY, OUTBOX, OutgoingRow, PEERS, PeerRow, message_key, outgoing_key,
-    peer_key,
-};
-use super::sessions;
+use super::payload::{Payload, TEXT_MAX, VERSION, for_others};
+use super::rows::{ACCOUNT, AccountRow, ONLY, OUTBOX, OutgoingRow, message_key, outgoing_key};
 use super::thread_kinds::pin_encrypted;
 use crate::devices::{Device, Envelope};
 use crate::files::{Files, MessageFile, length};
@@ -25,11 +22,6 @@ use crate::store::{StoreError, Tx};
 use bytes::Bytes;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use std::collections::BTreeSet;
-
-/// The maximum size of a message's envelopes in a request, which leaves space for a shared ciphertext within 1 MiB.
-const ENVELOPES_MAX: usize = 936 * 1024;
-/// The size of an envelope's JSON without its ids and ciphertext.
-const ENVELOPE_JSON: usize = 96;
 
 /// A message that waits.
 #[derive(Debug, Clone)]
@@ -120,23 +112,6 @@ pub(super) fn read(number: ClientSeq, row: OutgoingRow) -> Outgoing {
         ..Draft::of_envelopes(number, row.envelopes.iter().map(Envelope::from).collect())
     });
     Outgoing { number, thread: row.thread, text: row.text, draft }
-}
-
-/// A device's part of a control message; empty if that part is for other keys than the device has now.
-fn control_for(rows: &[ControlRow], to: &Recipient<'_>) -> Control {
-    let is_for = |row: &&ControlRow| {
-        row.user == *to.user
-            && row.device == to.device.device_id
-            && (row.identity.is_empty() || row.identity == *to.identity)
-    };
-    rows.iter().find(is_for).map_or_else(Control::default, |row| row.content.clone())
-}
-
-/// The device that an envelope is for.
-pub(super) struct Recipient<'a> {
-    user: &'a UserId,
-    device: &'a Device,
-    identity: &'a Bytes,
 }
 
 /// Numbers must differ within thread and device, also when the store was lost: the clock gives them, in microseconds.
@@ -395,55 +370,5 @@ impl KeyStore {
             files: Vec::new(),
             attestation: Bytes::new(),
         }
-    }
-
-    /// Encrypts a payload for each of these devices except this one. An envelope in `kept` is reused if it is for the same keys.
-    pub(super) fn envelopes(
-        &self,
-        tx: &mut Tx<'_>,
-        devices: &[(UserId, Device)],
-        kept: &[EnvelopeRow],
-        payload_for: &dyn Fn(&Recipient<'_>) -> Payload,
-    ) -> Result<Vec<EnvelopeRow>, SealError> {
-        let own: AccountRow = tx.get(ACCOUNT, ONLY)?.ok_or(StoreError::Damaged("the keys are missing"))?;
-        let (mut made, mut size) = (Vec::with_capacity(devices.len()), 0);
-        for (user, device) in devices {
-            if *user == self.user && device.device_id == self.device {
-                continue;
-            }
-            let key = peer_key(user, &device.device_id);
-            let missing = || SealError::NoSession(user.to_string(), device.device_id.to_string());
-            let peer = tx.get::<PeerRow>(PEERS, &key)?.filter(|peer| peer.registration == device.registration_id);
-            let mut peer = peer.ok_or_else(missing)?;
-            let same = |row: &&EnvelopeRow| {
-                row.user == *user && row.device == device.device_id && row.registration == device.registration_id
-            };
-            let ciphertext = if let Some(row) = kept.iter().find(same) {
-                row.ciphertext.clone()
-            } else {
-                let plaintext = |is_unanswered: bool| {
-                    let payload = Payload {
-                        recipient: user.clone(),
-                        recipient_device: device.device_id.clone(),
-                        sender_identity: own.identity.clone(),
-                        sender_registration: own.registration,
-                        recipient_identity: peer.identity.clone(),
-                        attestation: if is_unanswered { own.attestation.clone() } else { Bytes::new() },
-                        ..payload_for(&Recipient { user, device, identity: &peer.identity })
-                    };
-                    payload.seal().map_err(|_| SealError::TooLong(1))
-                };
-                let message = sessions::encrypt(&mut peer.sessions, plaintext)?.ok_or_else(missing)?;
-                tx.put(PEERS, &key, &peer)?;
-                envelope(&message)
-            };
-            size += ENVELOPE_JSON + key.len() + ciphertext.len().div_ceil(3) * 4;
-            if size > ENVELOPES_MAX {
-                return Err(SealError::TooLong(devices.len()));
-            }
-            let (user, device, registration) = (user.clone(), device.device_id.clone(), device.registration_id);
-            made.push(EnvelopeRow { user, device, registration, ciphertext });
-        }
-        Ok(made)
     }
 }

@@ -1,21 +1,27 @@
 //! Other devices, as this device knows them.
 //!
-//! Owns: comparing device lists with the known devices, starting sessions, and deciding which change causes a warning.
-//! Must not know: the network, or how a warning is shown.
-//! Invariants: the devices and account keys of a user are trusted on first use. After that, a device causes a warning unless a
-//! known account key has signed it.
+//! Owns: comparing device lists with the known devices, and starting sessions.
+//! Must not know: the network, or which keys are trusted.
+//! Invariants: every change of a device's keys is [reviewed](KeyStore::review) in the write that stores it.
 
-use super::key_store::{KeyStore, News, account};
-use super::rows::{PEERS, PeerRow, USERS, UserRow, peer_key, peer_of, peers_of};
+use super::backup::knowledge;
+use super::key_store::{KeyStore, News, account, now};
+use super::keys::pins::fingerprint;
+use super::rows::{PEERS, PeerRow, SessionRow, USERS, UserRow, peer_key, peer_of, peers_of};
 use super::sessions;
 use crate::devices::{Bundle, Device, DeviceRef, ListedDevice};
-use crate::e2e::keys::account_key::own_account_key;
+
 use crate::e2e::keys::attestation;
 use crate::e2e::keys::identity::{BadBundle, Identity, believe};
 use crate::store::{StoreError, Tx};
 use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, UserId};
 use vodozemac::olm::Account;
+
+/// How long the sessions of a removed or replaced device can decrypt its late messages.
+const ENDED_KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
+/// The number of earlier identities that are kept for a device id.
+const FORMER_MAX: usize = 3;
 
 /// What a device list or a bundle revealed.
 #[derive(Debug, Default)]
@@ -39,6 +45,13 @@ pub(super) fn user_row(tx: &Tx<'_>, user: &UserId) -> Result<UserRow, StoreError
 }
 
 pub(super) fn put_user(tx: &mut Tx<'_>, user: &UserId, row: &UserRow) -> Result<(), StoreError> {
+    let known = user_row(tx, user)?;
+    if known == *row {
+        return Ok(());
+    }
+    if (UserRow { devices_version: row.devices_version, ..known }) != *row {
+        knowledge::mark_contact(tx, user)?;
+    }
     tx.put(USERS, user.as_str().as_bytes(), row)
 }
 
@@ -46,6 +59,17 @@ impl PeerRow {
     /// Whether this device can encrypt for the given registration of the peer.
     pub(super) fn has_session(&self, registration: u64) -> bool {
         self.registration == registration && !self.sessions.is_empty() && !self.gone
+    }
+
+    /// Deletes the sessions that were kept for late messages, once they are old. Returns whether there were any.
+    pub(super) fn forget_ended_sessions(&mut self) -> bool {
+        let has_any = !self.former.is_empty() || (self.gone && !self.sessions.is_empty());
+        let is_due = has_any && now().0.saturating_sub(self.ended_at.0) > ENDED_KEPT_MS;
+        if is_due {
+            self.former.clear();
+            self.sessions.retain(|_| !self.gone);
+        }
+        is_due
     }
 
     /// Applies an attestation, and returns whether the device's account key changed. A device never becomes unsigned again,
@@ -102,9 +126,10 @@ impl KeyStore {
                     needed.retain(|needed| *needed != whose.device_id);
                 }
             } else if !peer.gone || (peer.has_returned && is_thread_list) {
-                news.extend((!peer.gone).then_some(News::Gone(whose)));
+                news.extend((!peer.gone && !whose.device_id.is_backup()).then_some(News::Gone(whose)));
                 (peer.gone, peer.has_returned) = (true, peer.has_returned && !is_thread_list);
-                peer.sessions.clear();
+                peer.ended_at = now();
+                retire_device(tx, user, &peer)?;
                 tx.put(PEERS, &key, &peer)?;
             }
         }
@@ -141,7 +166,7 @@ impl KeyStore {
     pub fn learn(&self, user: &UserId, bundle: &Bundle) -> Result<Vec<News>, StoreError> {
         self.store.write(|tx| {
             let (_, own) = account(tx)?;
-            Ok(self.begin_session(tx, &own, user, bundle, &[])?.into_iter().collect())
+            self.begin_session(tx, &own, user, bundle, &[])
         })
     }
 
@@ -153,102 +178,76 @@ impl KeyStore {
         user: &UserId,
         bundle: &Bundle,
         listed: &[ListedDevice],
-    ) -> Result<Option<News>, StoreError> {
+    ) -> Result<Vec<News>, StoreError> {
         let whose = DeviceRef { user_id: user.clone(), device_id: bundle.device_id.clone() };
         let believed = match believe(user, bundle) {
             Ok(believed) => believed,
-            Err(why) => return Ok(Some(News::NotBelieved(whose, why))),
+            Err(why) => return Ok(vec![News::NotBelieved(whose, why)]),
         };
         let Some(session) = sessions::begin(own, &believed)? else {
-            return Ok(Some(News::NotBelieved(whose, BadBundle::Form)));
+            return Ok(vec![News::NotBelieved(whose, BadBundle::Form)]);
         };
-        let key = peer_key(user, &bundle.device_id);
         let listed = listed.iter().find(|listed| listed.device_id == bundle.device_id);
         let attestation = &listed.and_then(|listed| listed.attestation.clone()).unwrap_or_default();
         let (identity, registration) = (&believed.identity, bundle.registration_id);
-        let (mut peer, news) = self.meet(tx, &Presented { whose: &whose, identity, registration, attestation })?;
-        peer.renew = false;
-        sessions::add(&mut peer.sessions, session);
-        tx.put(PEERS, &key, &peer)?;
-        Ok(news)
+        self.meet(tx, &Presented { whose: &whose, identity, registration, attestation }, session, true)
     }
 
-    /// Returns the row of a device that presents these keys, and the warning that this causes.
-    pub(super) fn meet(&self, tx: &mut Tx<'_>, device: &Presented<'_>) -> Result<(PeerRow, Option<News>), StoreError> {
-        let Presented { whose, identity, registration, attestation } = *device;
-        let known: Option<PeerRow> = tx.get(PEERS, &peer_key(&whose.user_id, &whose.device_id))?;
-        let news = match known {
-            // The cluster may have hidden the device while safety numbers were compared, so it is judged like a new one.
-            Some(known) if known.identity == identity.as_bytes() && known.gone => {
-                let is_suspect = !self.is_known_key(tx, &whose.user_id, &known.account_key)?;
-                let peer =
-                    PeerRow { gone: false, registration, is_suspect, is_approved: false, has_returned: true, ..known };
-                return Ok((peer, is_suspect.then(|| News::NewDevice(whose.clone()))));
-            }
-            // The registration differs if the cluster was restored and the device has published its keys again.
-            Some(known) if known.identity == identity.as_bytes() => {
-                return Ok((PeerRow { registration, ..known }, None));
-            }
-            Some(_) => Some(News::NewKeys(whose.clone())),
-            None => user_row(tx, &whose.user_id)?.met.then(|| News::NewDevice(whose.clone())),
-        };
-        let identity = Bytes::copy_from_slice(identity.as_bytes());
-        let mut peer = PeerRow { identity, registration, ..PeerRow::default() };
-        peer.restate(whose, attestation);
-        peer.is_suspect = !self.accept_account_key(tx, &whose.user_id, &peer, news.is_some())? && news.is_some();
-        let news = news.filter(|_| peer.is_suspect);
-        Ok((peer, news))
-    }
-
-    /// Whether an account key vouches for a user's devices. For this device's own user, only the key that it holds does.
-    pub(super) fn is_known_key(&self, tx: &Tx<'_>, user: &UserId, key: &Bytes) -> Result<bool, StoreError> {
-        let own = if *user == self.user { own_account_key(tx)? } else { Bytes::new() };
-        Ok(if own.is_empty() { user_row(tx, user)?.account_keys.contains(key) } else { own == key })
-    }
-
-    /// Returns whether a device's account key was already known, and remembers it otherwise. A key that causes a warning is not
-    /// remembered for this device's own user, who can link the device instead.
-    fn accept_account_key(
+    /// Stores a new session with a device that presents these keys, and returns the warnings that this causes.
+    pub(super) fn meet(
         &self,
         tx: &mut Tx<'_>,
-        user: &UserId,
-        peer: &PeerRow,
-        warns: bool,
-    ) -> Result<bool, StoreError> {
-        if peer.account_key.is_empty() {
-            return Ok(false);
-        }
-        if self.is_known_key(tx, user, &peer.account_key)? {
-            return Ok(true);
-        }
-        let mut row = user_row(tx, user)?;
-        let is_remembered = *user != self.user || !warns;
-        if is_remembered && !row.account_keys.contains(&peer.account_key) {
-            // The safety number that was shown covered the device that introduces the user's first account key.
-            if !warns && row.compared.contains(&peer.identity) {
-                row.compared.push(peer.account_key.clone());
+        device: &Presented<'_>,
+        session: SessionRow,
+        is_from_bundle: bool,
+    ) -> Result<Vec<News>, StoreError> {
+        let Presented { whose, identity, registration, attestation } = *device;
+        let (key, identity) = (peer_key(&whose.user_id, &whose.device_id), Bytes::copy_from_slice(identity.as_bytes()));
+        let (mut peer, is_new) = match tx.get::<PeerRow>(PEERS, &key)? {
+            // The cluster may have hidden the device while safety numbers were compared, so it is judged like a new one.
+            Some(known) if known.identity == identity && known.gone => {
+                (PeerRow { gone: false, is_approved: false, has_returned: true, ..known }, Some(true))
             }
-            row.account_keys.push(peer.account_key.clone());
-            put_user(tx, user, &row)?;
-        }
-        Ok(false)
-    }
-
-    /// Returns a warning if a device writes with a group key although its keys were replaced, or although it is gone and no known
-    /// account key signed it. Such a message is usually just late, so it is still read.
-    pub(super) fn former_device(
-        &self,
-        tx: &Tx<'_>,
-        whose: &DeviceRef,
-        identity: &Bytes,
-    ) -> Result<Option<News>, StoreError> {
-        Ok(match tx.get::<PeerRow>(PEERS, &peer_key(&whose.user_id, &whose.device_id))? {
-            Some(peer) if peer.identity != identity => Some(News::NewKeys(whose.clone())),
-            Some(peer) if peer.gone && !self.is_known_key(tx, &whose.user_id, &peer.account_key)? => {
-                Some(News::NewDevice(whose.clone()))
+            Some(known) if known.identity == identity => (known, None),
+            known => {
+                let is_new = known.is_none();
+                let mut peer = PeerRow { identity, ..PeerRow::default() };
+                if let Some(mut known) = known {
+                    retire_device(tx, &whose.user_id, &known)?;
+                    let mut former = std::mem::take(&mut known.former);
+                    if let Some(at) = former.iter().position(|earlier| earlier.identity == peer.identity) {
+                        peer.sessions = former.remove(at).sessions;
+                    }
+                    former.insert(0, known);
+                    former.truncate(FORMER_MAX);
+                    (peer.former, peer.ended_at) = (former, now());
+                }
+                peer.restate(whose, attestation);
+                (peer, Some(is_new))
             }
-            _ => None,
-        })
+        };
+        // The registration also changes if the cluster was restored and the device has published its keys again.
+        peer.registration = registration;
+        if is_from_bundle {
+            peer.renew = false;
+        } else {
+            peer.asked = 0;
+        }
+        sessions::add(&mut peer.sessions, session);
+        tx.put(PEERS, &key, &peer)?;
+        let Some(is_new) = is_new else { return Ok(Vec::new()) };
+        let news = self.review(tx, &whose.user_id, &[(whose.device_id.clone(), is_new)])?.news;
+        if !is_from_bundle {
+            // An account key vouches for the user's other devices, so they need not be listed first. The message's attestation
+            // may be outdated, so the next send fetches the current ones.
+            let row = user_row(tx, &whose.user_id)?;
+            put_user(
+                tx,
+                &whose.user_id,
+                &UserRow { met: row.met || !peer.account_key.is_empty(), devices_version: 0, ..row },
+            )?;
+        }
+        Ok(news)
     }
 
     /// Applies the attestations in a user's device list to the devices that are already known.
@@ -259,6 +258,7 @@ impl KeyStore {
         listed: &[ListedDevice],
         found: &mut Findings,
     ) -> Result<(), StoreError> {
+        let mut changed = Vec::new();
         for device in listed {
             let whose = DeviceRef { user_id: user.clone(), device_id: device.device_id.clone() };
             let (key, attestation) =
@@ -268,19 +268,13 @@ impl KeyStore {
             };
             let Some(mut peer) = tx.get(PEERS, &key)?.filter(differs) else { continue };
             if peer.restate(&whose, &attestation) {
-                // A trusted device may introduce its user's first account key.
-                let warns = peer.is_suspect || !user_row(tx, user)?.account_keys.is_empty();
-                let is_known = self.accept_account_key(tx, user, &peer, warns)?;
-                if is_known && peer.is_suspect {
-                    self.release_requests(tx, &whose, &peer)?;
-                    found.signed.push(whose);
-                } else if !is_known && warns {
-                    found.news.push(News::NewKeys(whose));
-                }
-                peer.is_suspect = !is_known && warns;
+                changed.push((whose.device_id, false));
             }
             tx.put(PEERS, &key, &peer)?;
         }
+        let mut reviewed = self.review(tx, user, &changed)?;
+        found.news.append(&mut reviewed.news);
+        found.signed.append(&mut reviewed.signed);
         Ok(())
     }
 
@@ -303,13 +297,25 @@ impl KeyStore {
 /// device is signed, because a recovery key can bring them back.
 pub(super) fn met(tx: &mut Tx<'_>, user: &UserId, devices_version: Option<u64>) -> Result<(), StoreError> {
     let mut row = user_row(tx, user)?;
-    if row.account_keys.len() > 1 {
-        let peers = tx.with_prefix::<PeerRow>(PEERS, &peers_of(user))?;
-        let is_used = |key: &Bytes| peers.iter().any(|(_, peer)| !peer.gone && peer.account_key == *key);
-        if row.account_keys.iter().any(is_used) {
-            row.account_keys.retain(is_used);
-        }
+    let peers = tx.with_prefix::<PeerRow>(PEERS, &peers_of(user))?.into_iter();
+    let used: Vec<_> = peers
+        .filter(|(_, peer)| !peer.gone && !peer.account_key.is_empty())
+        .map(|(_, peer)| peer.account_key)
+        .collect();
+    if !used.is_empty() {
+        row.retire_others(&used);
     }
     (row.met, row.devices_version) = (true, devices_version.unwrap_or(row.devices_version));
+    put_user(tx, user, &row)
+}
+
+/// Ends the trust in an unsigned device, so that it causes a warning if it returns.
+fn retire_device(tx: &mut Tx<'_>, user: &UserId, peer: &PeerRow) -> Result<(), StoreError> {
+    let mut row = user_row(tx, user)?;
+    if peer.account_key.is_empty() && !peer.is_suspect {
+        row.retire(&fingerprint(&peer.identity, &[]));
+    }
+    // Whatever takes its place is not a first contact.
+    row.met = true;
     put_user(tx, user, &row)
 }

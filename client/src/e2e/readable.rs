@@ -36,10 +36,6 @@ fn rejected(status: u16, code: &str, title: &str) -> E2eError {
     ClientError::Refused(Box::new(Problem::local(status, code, title))).into()
 }
 
-fn is_gone(record: &Record) -> bool {
-    matches!(record.kind, RecordKind::Deleted | RecordKind::Expired)
-}
-
 fn encrypted_thread() -> E2eError {
     rejected(409, "encrypted_thread", "This device does not send plain text to an encrypted conversation")
 }
@@ -133,15 +129,15 @@ impl KeyStore {
             let is_new = known.is_none();
             let extras: Extras = tx.get(EXTRAS, &key)?.unwrap_or_default();
             match known {
-                Some(known) if is_gone(&known) => {
+                Some(known) if known.is_gone() => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
-                Some(known) if is_gone(&record) => return self.put_gone(tx, known, RecordKind::Deleted).map(Some),
+                Some(known) if record.is_gone() => return self.put_gone(tx, known, RecordKind::Deleted).map(Some),
                 // History is read while frames arrive, so either can be the older one.
                 Some(known) if known.edited_at > record.edited_at || readable.extras.precedes(&extras) => {
                     return Ok(Some(Received { record: known, is_new, news: Vec::new() }));
                 }
-                None if !is_gone(&record) => keep_beside(tx, &key, message.reply_to_msg_id, readable.files.clone())?,
+                None if !record.is_gone() => keep_beside(tx, &key, message.reply_to_msg_id, readable.files.clone())?,
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;

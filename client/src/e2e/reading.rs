@@ -4,18 +4,20 @@
 //! Must not know: how the result is stored or shown.
 //! Invariants: a payload counts only in its own thread, from its own sender and under its own number, and only once.
 
-use super::decrypt::{Place, decrypt};
+use super::decrypt::{Decrypted, Place, decrypt, decrypt_for_backup};
 use super::group_inbox;
-use super::key_store::{KeyStore, News, own_identity};
+use super::key_store::{KeyStore, News};
+use super::keys::pins::fingerprint;
 use super::members::is_outsider;
 use super::payload::{Control, Opened, Payload, open};
-use super::rows::{EDITS, EditRow, NUMBERS, NumberRow, PEERS, PeerRow, RecordKind, message_key, number_key, peer_key};
+use super::rows::{EDITS, EditRow, NUMBERS, NumberRow, RecordKind, message_key, number_key};
+use super::trust::Author;
 use super::waiting::{must_wait, wait};
-use crate::devices::DeviceRef;
 use crate::files::{MessageFile, within_bounds};
 use crate::store::{StoreError, Tx};
 use bytes::Bytes;
-use messenger_proto::ids::MessageId;
+use messenger_proto::ids::{ClientSeq, MessageId};
+use messenger_proto::private_data::BACKUP_DEVICE;
 
 /// The result of reading a ciphertext.
 pub(super) struct Read {
@@ -23,6 +25,8 @@ pub(super) struct Read {
     pub(super) text: String,
     pub(super) news: Vec<News>,
     pub(super) control: Option<Control>,
+    /// The device that encrypted it, if it was decrypted.
+    pub(super) author: Option<Author>,
     pub(super) reply_to: Option<MessageId>,
     pub(super) files: Vec<MessageFile>,
     /// It is an edit that was applied before, or is older than one that was. The stored message must not change.
@@ -36,7 +40,16 @@ impl Read {
 
     pub(super) fn of(kind: RecordKind, text: impl Into<String>) -> Self {
         let text = text.into();
-        Self { kind, text, news: Vec::new(), control: None, reply_to: None, files: Vec::new(), is_outdated: false }
+        Self {
+            kind,
+            text,
+            news: Vec::new(),
+            control: None,
+            author: None,
+            reply_to: None,
+            files: Vec::new(),
+            is_outdated: false,
+        }
     }
 }
 
@@ -52,7 +65,7 @@ impl KeyStore {
             return Ok(Read::unreadable("the sender is not part of this direct conversation", Vec::new()));
         }
         let opened = open(ciphertext);
-        let (plaintext, whose, news) = match &opened {
+        let Decrypted { plaintext, mut author, recipient, mut news } = match &opened {
             Opened::Plain => {
                 let text = std::str::from_utf8(ciphertext)
                     .map_or_else(|_| format!("({} bytes of binary data)", ciphertext.len()), str::to_owned);
@@ -65,11 +78,18 @@ impl KeyStore {
             Opened::Olm(message) if in_replay && must_wait(tx, message, place)? => {
                 return wait(tx, ciphertext, message, place);
             }
-            Opened::Olm(message) => match decrypt(self, tx, message, place, in_replay)? {
-                Ok(decrypted) => decrypted,
-                Err(why) => return Ok(Read::unreadable(why, Vec::new())),
-            },
-            Opened::Group(message) => match group_inbox::decrypt(self, tx, ciphertext, message, place)? {
+            Opened::Olm(message) => {
+                let outcome = if place.backup.is_empty() {
+                    decrypt(self, tx, message, place, in_replay)
+                } else {
+                    decrypt_for_backup(message, place)
+                };
+                match outcome? {
+                    Ok(decrypted) => decrypted,
+                    Err(why) => return Ok(Read::unreadable(why, Vec::new())),
+                }
+            }
+            Opened::Group(message) => match group_inbox::decrypt(tx, ciphertext, message, place)? {
                 Ok(decrypted) => decrypted,
                 Err(read) => return Ok(read),
             },
@@ -78,26 +98,33 @@ impl KeyStore {
             Ok(payload) => payload,
             Err(why) => return Ok(Read::unreadable(&why.to_string(), news)),
         };
-        let is_pairwise = matches!(opened, Opened::Olm(_));
-        if let Some(why) = self.objection(tx, &payload, (&whose, is_pairwise), place)? {
+        if let Some(why) = self.objection(tx, &payload, (&author, recipient.as_ref()), place)? {
             return Ok(Read::unreadable(why, news));
         }
-        if payload.edits.is_some() {
-            let key = [&message_key(place.thread, place.id), whose.device_id.as_str().as_bytes()].concat();
-            if tx.get::<EditRow>(EDITS, &key)?.is_some_and(|last| payload.client_seq <= last.number) {
-                return Ok(Read {
-                    is_outdated: true,
-                    ..Read::unreadable("the edit is a replay of an earlier one", news)
-                });
-            }
-            tx.put(EDITS, &key, &EditRow { number: payload.client_seq })?;
+        if payload.edits.is_some() && !record_edit(tx, &author, place, payload.client_seq)? {
+            return Ok(Read { is_outdated: true, ..Read::unreadable("the edit is a replay of an earlier one", news) });
+        }
+        // Neither an edit nor a group message can be a control message.
+        let control = payload.control.filter(|_| payload.edits.is_none() && recipient.is_some());
+        if let Some(control) = control.as_ref().filter(|_| !place.backup.is_empty()) {
+            // The same message may have an envelope for this device, so its number stays unused.
+            group_inbox::store_key(tx, place.thread, &author, &control.group_key)?;
+            return Ok(Read::of(RecordKind::Absent, ""));
+        }
+        if control.is_none() {
+            news.extend(self.review_author(tx, &mut author)?);
         }
         let key = number_key(payload.thread, &payload.sender, &payload.sender_device, payload.client_seq);
-        tx.put(NUMBERS, &key, &NumberRow { id: place.id })?;
-        // Neither an edit nor a group message can be a control message.
-        let control = payload.control.filter(|_| payload.edits.is_none() && is_pairwise);
+        tx.put(NUMBERS, &key, &NumberRow { id: place.id, is_copy: false })?;
         let (reply_to, files) = (payload.reply_to, within_bounds(payload.files));
-        Ok(Read { news, control, reply_to, files, ..Read::of(RecordKind::Encrypted, payload.text) })
+        Ok(Read {
+            news,
+            control,
+            author: Some(author),
+            reply_to,
+            files,
+            ..Read::of(RecordKind::Encrypted, payload.text)
+        })
     }
 
     /// Returns why a payload must be rejected, if it must. A group message has no single recipient, and the identity of its sender
@@ -106,10 +133,11 @@ impl KeyStore {
         &self,
         tx: &Tx<'_>,
         payload: &Payload,
-        (whose, is_pairwise): (&DeviceRef, bool),
+        (Author { whose, identity, .. }, recipient): (&Author, Option<&Bytes>),
         place: &Place<'_>,
     ) -> Result<Option<&'static str>, StoreError> {
-        let peer = || tx.get::<PeerRow>(PEERS, &peer_key(&whose.user_id, &whose.device_id));
+        let device = if place.backup.is_empty() { self.device.as_str() } else { BACKUP_DEVICE };
+        let is_repeatable = payload.control.is_some() && !place.backup.is_empty();
         let edit_fits = place.edited && payload.edits == Some(place.id);
         let message_fits = place.original
             && payload.edits.is_none()
@@ -121,15 +149,15 @@ impl KeyStore {
             Some("the message was encrypted for another conversation")
         } else if payload.sender != *place.sender || payload.sender_device != whose.device_id {
             Some("the sender does not match")
-        } else if is_pairwise && peer()?.is_none_or(|peer| peer.identity != payload.sender_identity) {
+        } else if recipient.is_some() && *identity != payload.sender_identity {
             Some("the sender's identity does not match the session")
-        } else if is_pairwise
-            && (payload.recipient != self.user
-                || payload.recipient_device != self.device
-                || payload.recipient_identity != own_identity(tx)?.as_bytes())
-        {
+        } else if recipient.is_some_and(|own| {
+            payload.recipient != self.user
+                || payload.recipient_device.as_str() != device
+                || payload.recipient_identity != *own
+        }) {
             Some("the message was encrypted for another device")
-        } else if before.is_some_and(|row| row.id != place.id || !edit_fits) {
+        } else if before.is_some_and(|row| row.id != place.id || !(edit_fits || is_repeatable)) {
             Some("the message is a replay of an earlier one")
         } else if edit_fits || message_fits {
             None
@@ -137,4 +165,17 @@ impl KeyStore {
             Some("the payload belongs to another message")
         })
     }
+}
+
+/// Records the number of an edit. Returns `false` unless it is higher than that of the author's previous edit of the message.
+fn record_edit(tx: &mut Tx<'_>, author: &Author, place: &Place<'_>, number: ClientSeq) -> Result<bool, StoreError> {
+    // Earlier releases counted by device id, but a device that has lost its store may continue with lower numbers.
+    let released = [&message_key(place.thread, place.id), author.whose.device_id.as_str().as_bytes()].concat();
+    let key = [&released[..], &[0], &fingerprint(&author.identity, &[])].concat();
+    for key in [&released, &key] {
+        if tx.get::<EditRow>(EDITS, key)?.is_some_and(|last| number <= last.number) {
+            return Ok(false);
+        }
+    }
+    tx.put(EDITS, &key, &EditRow { number }).map(|()| true)
 }

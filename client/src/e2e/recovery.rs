@@ -1,6 +1,6 @@
 //! Recovery of unreadable messages: requests a resend, and answers the requests of others.
 //!
-//! Owns: what this device misses, what others ask of it, and who is sent a message again.
+//! Owns: the requests of this device, what others ask of it, and who is sent a message again.
 //! Must not know: connections, and how anything looks.
 //! Invariants: a message is sent again only to a device of a user it was for, only to the keys that requested it, and only with
 //! the user's consent ([`super::consent`]). A missing message is accepted only from the device that wrote it, and only if it was
@@ -13,13 +13,16 @@ use super::group_inbox::store_key;
 use super::group_outbox::serve_again;
 use super::history::{beside, keep_beside};
 use super::key_store::{KeyStore, News, now};
+use super::missing::{ASKED_AGAIN_AFTER, GIVEN_UP_AFTER, is_within, pause_before_asking, unread_record};
 use super::outbox::next_number;
 use super::payload::{Control, Resend, TEXT_MAX};
 use super::rows::{
-    AtRow, CONTROL, ControlRow, HISTORY, MISSING, MissingRow, OUTBOX, OutgoingRow, PEERS, PeerRow, RECIPIENTS,
-    REQUESTS, RecipientsRow, Record, RecordKind, RequestRow, THREADS, ThreadRow, message_key, message_of, outgoing_key,
-    peer_key, request_key, requester_of, requests_of,
+    AtRow, CONTROL, ControlRow, HISTORY, LOST_CONTROL, MISSING, MissingRow, NUMBERS, NumberRow, OUTBOX, OutgoingRow,
+    PEERS, PeerRow, RECIPIENTS, REQUESTS, RecipientsRow, Record, RecordKind, RequestRow, THREADS, ThreadRow,
+    message_key, message_of, outgoing_key, peer_key, request_key, requester_of, requests_of,
 };
+use super::trust::Author;
+use super::versions::keep_version;
 use crate::devices::DeviceRef;
 use crate::endpoints::Members;
 use crate::files::{length, within_bounds};
@@ -34,18 +37,12 @@ use std::time::Duration;
 const ASKED_MAX: usize = 100;
 /// Requests of one device that are kept while they wait for the person.
 const REQUESTS_MAX: usize = 1_000;
-/// A message that was asked for and did not come is asked for again after this.
-const ASKED_AGAIN_AFTER: Duration = Duration::from_hours(24);
 /// The request time of a message that was requested and is due to be requested again.
 const LONG_AGO: Millis = Millis(1);
-/// A missing message is given up after this.
-const GIVEN_UP_AFTER: Duration = Duration::from_hours(7 * 24);
 /// Own messages are sent again for so long.
 const RESENT_WITHIN: Duration = Duration::from_hours(30 * 24);
 /// A message is sent again this often, or once for each of its recipients if they are more.
 const RESENT_MAX: usize = 16;
-/// The shortest and the longest pause between requests to a device from which nothing can be read.
-const PAUSE: (Duration, Duration) = (Duration::from_mins(1), Duration::from_hours(24));
 /// What programs show that know nothing of such messages.
 const ASKS: &str = "(this device could not read a message, and asks for it again)";
 const ANSWERS: &str = "(a message is sent again to a device that could not read it)";
@@ -63,23 +60,6 @@ pub struct ControlReceived {
     pub news: Vec<News>,
 }
 
-/// How much is left of a time that began then.
-fn left(since: Millis, time: Duration) -> Duration {
-    time.saturating_sub(Duration::from_millis(now().0.saturating_sub(since.0)))
-}
-
-fn is_within(since: Millis, time: Duration) -> bool {
-    !left(since, time).is_zero()
-}
-
-/// How long until a device may be asked again, after so many requests since it was understood last.
-fn pause_before_asking(peer: &PeerRow) -> Duration {
-    match peer.asked {
-        0 => Duration::ZERO,
-        asked => left(peer.asked_at, PAUSE.0.saturating_mul(4u32.saturating_pow(asked - 1)).min(PAUSE.1)),
-    }
-}
-
 /// What each device is to be told, by thread.
 type Planned = BTreeMap<ThreadId, BTreeMap<DeviceRef, ControlRow>>;
 
@@ -93,108 +73,6 @@ fn planned<'p>(planned: &'p mut Planned, thread: ThreadId, whose: &DeviceRef) ->
 }
 
 impl KeyStore {
-    /// Notes that a message misses here, or does no more.
-    pub(super) fn note_missing(&self, tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
-        let key = message_key(record.thread, record.id);
-        let (is_missing, perhaps_read) = match record.kind {
-            RecordKind::Unreadable => (!record.waits(), false),
-            RecordKind::Absent => (record.sender != self.user, true),
-            _ => (false, false),
-        };
-        match tx.get::<MissingRow>(MISSING, &key)? {
-            None if is_missing => {
-                tx.put(MISSING, &key, &MissingRow { since: now(), asked_at: Millis(0), perhaps_read })
-            }
-            Some(_) if !is_missing => tx.delete(MISSING, &key),
-            _ => Ok(()),
-        }
-    }
-
-    /// How far a thread was read by somebody who was shown everything this device could read of it up to a message: no
-    /// further than to before the first of others' that it still may get.
-    ///
-    /// # Errors
-    /// [`StoreError`].
-    pub fn read_up_to(&self, thread: ThreadId, shown_to: MessageId) -> Result<Option<MessageId>, StoreError> {
-        self.store.read(|view| {
-            for (key, _) in view.with_prefix::<MissingRow>(MISSING, &thread.0)? {
-                if key > message_key(thread, shown_to) {
-                    break;
-                }
-                // One's own messages are not among those that one reads.
-                if view.get::<Record>(HISTORY, &key)?.is_some_and(|record| record.sender != self.user) {
-                    let before = view.last_before::<Record>(HISTORY, &thread.0, &key)?;
-                    return Ok(before.map(|(_, record)| record.id));
-                }
-            }
-            Ok(Some(shown_to))
-        })
-    }
-
-    /// Messages of a thread that this device could not read and may still get.
-    ///
-    /// # Errors
-    /// [`StoreError`].
-    pub fn awaited(&self, thread: ThreadId) -> Result<BTreeSet<MessageId>, StoreError> {
-        let rows = self.store.read(|view| view.with_prefix::<MissingRow>(MISSING, &thread.0))?;
-        let awaited = rows.iter().filter(|(_, row)| is_within(row.since, GIVEN_UP_AFTER));
-        Ok(awaited.filter_map(|(key, _)| message_of(key).map(|(_, id)| id)).collect())
-    }
-
-    /// How long until a device may be asked for what this one misses of it; `None` when nothing is to be asked for.
-    ///
-    /// # Errors
-    /// [`StoreError`].
-    pub fn next_request(&self) -> Result<Option<Duration>, StoreError> {
-        self.store.read(|view| {
-            let mut next = None;
-            for (key, row) in view.with_prefix::<MissingRow>(MISSING, b"")? {
-                let record: Option<Record> = view.get(HISTORY, &key)?;
-                let Some(record) = record.filter(|_| !row.perhaps_read && is_within(row.since, GIVEN_UP_AFTER)) else {
-                    continue;
-                };
-                let peer: Option<PeerRow> = view.get(PEERS, &peer_key(&record.sender, &record.sender_device))?;
-                if peer.as_ref().is_some_and(|peer| peer.gone) {
-                    continue;
-                }
-                let pause = peer.as_ref().map_or(Duration::ZERO, pause_before_asking);
-                let wait = pause.max(left(row.asked_at, ASKED_AGAIN_AFTER));
-                next = Some(next.map_or(wait, |next: Duration| next.min(wait)));
-            }
-            Ok(next)
-        })
-    }
-
-    /// Threads with messages that were never for this device, which its user may have read on another.
-    ///
-    /// # Errors
-    /// [`StoreError`].
-    pub fn perhaps_read_elsewhere(&self) -> Result<BTreeSet<ThreadId>, StoreError> {
-        let rows = self.store.read(|view| view.with_prefix::<MissingRow>(MISSING, b""))?;
-        let unclear = rows.iter().filter(|(_, row)| row.perhaps_read);
-        Ok(unclear.filter_map(|(key, _)| message_of(key).map(|(thread, _)| thread)).collect())
-    }
-
-    /// The user has read a thread up to here, on whatever device. What was never for this one is not asked for then, and the
-    /// rest is.
-    ///
-    /// # Errors
-    /// [`StoreError`].
-    pub fn read_elsewhere(&self, thread: ThreadId, up_to: Option<MessageId>) -> Result<(), StoreError> {
-        self.store.write(|tx| {
-            for (key, row) in tx.with_prefix::<MissingRow>(MISSING, &thread.0)? {
-                match message_of(&key) {
-                    _ if !row.perhaps_read => {}
-                    Some((_, id)) if up_to < Some(id) => {
-                        tx.put(MISSING, &key, &MissingRow { perhaps_read: false, ..row })?;
-                    }
-                    _ => tx.delete(MISSING, &key)?,
-                }
-            }
-            Ok(())
-        })
-    }
-
     /// Queues what this device asks for and what it sends again, and answers all of that which is not sent yet.
     ///
     /// # Errors
@@ -295,20 +173,22 @@ impl KeyStore {
         &self,
         tx: &mut Tx<'_>,
         message: &Record,
-        control: Control,
+        (control, author): (Control, Option<Author>),
         news: Vec<News>,
     ) -> Result<ControlReceived, StoreError> {
         tx.put(CONTROL, &message_key(message.thread, message.id), &AtRow { at: now() })?;
         let mut received = ControlReceived { news, ..ControlReceived::default() };
         let thread = message.thread;
-        let from = &DeviceRef { user_id: message.sender.clone(), device_id: message.sender_device.clone() };
-        let Some(peer) = tx.get::<PeerRow>(PEERS, &peer_key(&from.user_id, &from.device_id))? else {
-            return Ok(received);
-        };
-        if let Some(key) = store_key(tx, thread, (from, peer.identity.clone()), &control.group_key)? {
+        let Some(mut author) = author else { return Ok(received) };
+        if !control.resends.is_empty() {
+            received.news.extend(self.review_author(tx, &mut author)?);
+        }
+        let from = &author.whose;
+        let peer: PeerRow = tx.get(PEERS, &peer_key(&from.user_id, &from.device_id))?.unwrap_or_default();
+        if let Some(key) = store_key(tx, thread, &author, &control.group_key)? {
             received.restored = self.read_keyless(tx, &key)?;
         }
-        if !control.retries.is_empty() {
+        if !control.retries.is_empty() && peer.identity == author.identity && !peer.gone {
             serve_again(tx, thread, from)?;
             let known = tx.with_prefix::<RequestRow>(REQUESTS, &requests_of(from))?.len();
             let is_agreed = self.is_agreed(tx, &from.user_id, &peer)?;
@@ -341,16 +221,20 @@ fn take_resends(
     let mut restored = Vec::new();
     for resend in resends {
         let key = message_key(thread, resend.id);
-        let was_asked = tx.get::<MissingRow>(MISSING, &key)?.is_some_and(|row| row.asked_at > Millis(0));
-        let before: Option<Record> = tx.get(HISTORY, &key)?;
+        let Some(asked) = tx.get::<MissingRow>(MISSING, &key)?.filter(|row| row.asked_at > Millis(0)) else { continue };
+        let before = unread_record(tx, &key)?;
         let by_it = |record: &Record| record.sender == from.user_id && record.sender_device == from.device_id;
-        let Some(before) = before.filter(|record| was_asked && by_it(record)) else { continue };
+        let Some(before) = before.filter(by_it) else { continue };
         tx.delete(MISSING, &key)?;
-        if resend.control {
+        if resend.control || tx.get::<Record>(LOST_CONTROL, &key)?.is_some() {
+            tx.delete(LOST_CONTROL, &key)?;
             delete_record(tx, &key)?;
             tx.put(CONTROL, &key, &AtRow { at: now() })?;
         } else if !resend.lost {
-            let after = Record { kind: RecordKind::Encrypted, text: resend.text, ..before.clone() };
+            let edited_at = asked.edited_at.max(before.edited_at.clone());
+            keep_version(tx, &before, &edited_at)?;
+            let after = Record { kind: RecordKind::Encrypted, text: resend.text, edited_at, ..before.clone() };
+            tx.put(NUMBERS, &after.number_key(), &NumberRow { id: after.id, is_copy: false })?;
             put_record(tx, &after)?;
             keep_beside(tx, &key, resend.reply_to, within_bounds(resend.files))?;
             #[cfg(feature = "os")]
@@ -366,8 +250,8 @@ fn plan_requests(tx: &mut Tx<'_>, all: &mut Planned) -> Result<(), StoreError> {
     let mut asked: BTreeMap<DeviceRef, Option<PeerRow>> = BTreeMap::new();
     // The newest first: they are the ones that the person waits for.
     for (key, row) in tx.with_prefix::<MissingRow>(MISSING, b"")?.into_iter().rev() {
-        let record: Option<Record> = tx.get(HISTORY, &key)?;
-        let Some(record) = record.filter(|_| is_within(row.since, GIVEN_UP_AFTER)) else {
+        let Some(record) = unread_record(tx, &key)?.filter(|_| is_within(row.since, GIVEN_UP_AFTER)) else {
+            tx.delete(LOST_CONTROL, &key)?;
             tx.delete(MISSING, &key)?;
             continue;
         };
@@ -401,8 +285,7 @@ fn plan_requests(tx: &mut Tx<'_>, all: &mut Planned) -> Result<(), StoreError> {
 /// Has everything that a device wrote in a thread asked for anew.
 fn ask_again(tx: &mut Tx<'_>, thread: ThreadId, whom: &DeviceRef) -> Result<(), StoreError> {
     for (key, row) in tx.with_prefix::<MissingRow>(MISSING, &thread.0)? {
-        let record: Option<Record> = tx.get(HISTORY, &key)?;
-        if record.is_some_and(|r| r.sender == whom.user_id && r.sender_device == whom.device_id) {
+        if unread_record(tx, &key)?.is_some_and(|r| r.sender == whom.user_id && r.sender_device == whom.device_id) {
             // A requested message must not return to 0 ("never requested"): `take_resends` would discard the response to the
             // earlier request, which may be in the same control message.
             tx.put(MISSING, &key, &MissingRow { asked_at: row.asked_at.min(LONG_AGO), ..row })?;

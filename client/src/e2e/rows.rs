@@ -4,6 +4,7 @@
 //! Must not know: how rows come about.
 //! Invariants: tags are pinned; keys of a thread or a user lie together, a thread's messages in its order.
 
+use super::keys::pins::{Decision, WarningRow};
 use super::payload::Control;
 use crate::devices::{DeviceRef, Envelope};
 use crate::files::MessageFile;
@@ -66,8 +67,18 @@ pub(super) const READABLE_OUTBOX: Table = Table::new("readable_outbox");
 /// By thread, message and time of the edit: earlier texts of encrypted messages.
 pub(super) const VERSIONS: Table = Table::new("versions");
 /// By thread: what this device has verified of a signed group.
+pub(super) const SIGNED_GROUPS: Table = Table::new("signed_groups");
+/// By entry name: the contacts and groups that have changed since they were backed up.
+pub(super) const KNOWLEDGE_DUE: Table = Table::new("knowledge_due");
+/// By thread and message: unreadable messages that have not been looked up in the backup yet.
+pub(super) const LOOKUPS: Table = Table::new("lookups");
+/// By thread: the newest message that a restore has read as the backup device.
+pub(super) const COLLECTED: Table = Table::new("collected");
+/// By thread and message: control messages that could not be decrypted. They are requested again, but never shown.
+pub(super) const LOST_CONTROL: Table = Table::new("lost_control");
+/// By thread: what release 0.4.0 verified of a signed group.
 pub(super) const SIGNED_MEMBERS: Table = Table::new("signed_members");
-pub(crate) const ALL: [Table; 28] = [
+pub(crate) const ALL: [Table; 33] = [
     ACCOUNT,
     PEERS,
     USERS,
@@ -96,6 +107,11 @@ pub(crate) const ALL: [Table; 28] = [
     READABLE_OUTBOX,
     VERSIONS,
     SIGNED_MEMBERS,
+    SIGNED_GROUPS,
+    KNOWLEDGE_DUE,
+    LOOKUPS,
+    COLLECTED,
+    LOST_CONTROL,
 ];
 
 /// The key of the only row of a table.
@@ -120,6 +136,8 @@ messenger_proto::wire_struct! {
         9 => identity: Bytes,
         /// The attestation that the cluster stores. Empty if it stores none.
         10 => attestation: Bytes,
+        /// False in a store of release 0.4.0 or earlier, whose pins have to be migrated.
+        11 => stores_warnings: bool,
     }
 }
 
@@ -150,12 +168,16 @@ messenger_proto::wire_struct! {
         9 => features: u32,
         /// The account key that signed the device. Empty if none did.
         10 => account_key: Bytes,
-        /// The device caused a warning, and no known account key has signed it since.
+        /// The device has a warning that the user has not accepted.
         11 => is_suspect: bool,
         /// The user confirmed that this is one of their own devices.
         12 => is_approved: bool,
         /// The cluster listed the device again after it was gone, and so may be hiding it from the user's own list.
         13 => has_returned: bool,
+        /// Earlier identities under the same device id, newest first. Their sessions only decrypt late messages.
+        14 => former: Vec<PeerRow>,
+        /// When the device was last removed or replaced.
+        15 => ended_at: Millis,
     }
 }
 
@@ -191,10 +213,18 @@ messenger_proto::wire_struct! {
         1 => met: bool,
         /// The identities and account keys of its devices when the safety number was last shown.
         2 => compared: Vec<Bytes>,
-        /// The account keys whose new devices cause no warning.
+        /// The first account key that was seen. It has a second one if the user's devices disagree.
         3 => account_keys: Vec<Bytes>,
         /// The `devices_version` of a thread's device list for which the attestations were last fetched.
         4 => devices_version: u64,
+        /// The fingerprints of the devices at the first contact, without their account keys.
+        5 => first_devices: Vec<Bytes>,
+        6 => decisions: Vec<Decision>,
+        7 => warnings: Vec<WarningRow>,
+        /// The safety number that the user verified; empty if there is none.
+        8 => verified: String,
+        /// Increases with each change of `verified`.
+        9 => verified_version: u32,
     }
 }
 
@@ -206,6 +236,8 @@ messenger_proto::wire_struct! {
         2 => asked_at: Millis,
         /// It was never for this device; its user may have read it on another, and then it is not missing.
         3 => perhaps_read: bool,
+        /// If the record still has an earlier text, the time of the edit that is missing.
+        4 => edited_at: String,
     }
 }
 
@@ -242,17 +274,28 @@ messenger_proto::wire_struct! {
 
 messenger_proto::wire_struct! {
     /// Which message has a number.
-    pub(super) struct NumberRow { 1 => id: MessageId }
+    pub(super) struct NumberRow {
+        1 => id: MessageId,
+        /// The message came from the backup.
+        2 => is_copy: bool,
+    }
 }
 
 messenger_proto::wire_struct! {
     /// See [`BACKUP`].
+    #[derive(Default)]
     pub(super) struct BackupRow {
         1 => key: Bytes,
         /// The cluster has it, and all that was here before is noted.
         2 => begun: bool,
         /// Its messages are being read: with the next start that goes on.
         3 => restoring: bool,
+        /// The identity of the backup device when it was last checked; empty if there was none.
+        4 => device: Bytes,
+        /// A restore has yet to collect the backup device's messages.
+        5 => is_collecting: bool,
+        /// The identity of the backup device that this restore publishes.
+        6 => replacement: Bytes,
     }
 }
 
@@ -368,6 +411,21 @@ messenger_proto::wire_struct! {
         11 => reactions: Vec<RecordReaction>,
         /// SHA-256 of the ciphertext that the text came from: the same one is not opened twice.
         12 => hash: Bytes,
+    }
+}
+
+impl Record {
+    pub(super) fn has_text(&self) -> bool {
+        matches!(self.kind, RecordKind::Encrypted | RecordKind::Plain)
+    }
+
+    pub(super) fn is_gone(&self) -> bool {
+        matches!(self.kind, RecordKind::Deleted | RecordKind::Expired)
+    }
+
+    /// Its key in [`NUMBERS`].
+    pub(super) fn number_key(&self) -> Vec<u8> {
+        number_key(self.thread, &self.sender, &self.sender_device, self.number)
     }
 }
 

@@ -14,8 +14,9 @@ use super::history::keep_beside;
 use super::inbox::{Arrival, Received, hash_of};
 use super::key_store::KeyStore;
 use super::reading::Read;
+use super::recovery::ControlReceived;
 use super::rows::{
-    HISTORY, PEERS, PeerRow, Record, RecordKind, WAITING, WaitingRow, message_key, message_of, peer_key,
+    HISTORY, LOST_CONTROL, PEERS, PeerRow, Record, RecordKind, WAITING, WaitingRow, message_key, message_of, peer_key,
 };
 use super::sessions;
 use crate::store::{StoreError, Tx};
@@ -119,9 +120,16 @@ impl KeyStore {
             let now = Arrival::Message(Received { record: before.clone(), is_new: false, news: read.news });
             return Ok(Some(Opened { before, now }));
         }
+        let is_control = tx.get::<Record>(LOST_CONTROL, &message_key(thread, id))?.is_some();
+        tx.delete(LOST_CONTROL, &message_key(thread, id))?;
+        if is_control && read.control.is_none() {
+            self.hide_control(tx, &Record { kind: read.kind, text: String::new(), ..before.clone() })?;
+            let now = Arrival::Control(ControlReceived { news: read.news, ..ControlReceived::default() });
+            return Ok(Some(Opened { before, now }));
+        }
         if let Some(control) = read.control {
             delete_record(tx, &message_key(thread, id))?;
-            let now = Arrival::Control(self.take_control(tx, &before, control, read.news)?);
+            let now = Arrival::Control(self.take_control(tx, &before, (control, read.author), read.news)?);
             return Ok(Some(Opened { before, now }));
         }
         #[cfg(feature = "os")]

@@ -79,6 +79,12 @@ impl Inner {
             Some(Arrival::Control(control)) => {
                 let (user_id, device_id) = (message.sender_id.clone(), message.sender_device_id.clone());
                 self.take_control(DeviceRef { user_id, device_id }, control)?;
+                if before.is_some() {
+                    self.events.emit(Event::Removed { thread_id, id });
+                }
+                if self.key_store.is_missing(thread_id, id)? {
+                    self.cannot_read(&message.sender_id);
+                }
                 self.report(Activity::Control { thread_id, id });
                 Ok(None)
             }
@@ -93,8 +99,10 @@ impl Inner {
     /// Reports what storing a message or a change has caused.
     fn received(&self, before: Option<Message>, Received { record, news, .. }: Received) -> Result<Record> {
         self.emit_news(news);
-        if is_missing(&record) && before.as_ref().is_none_or(|before| before.kind != record.kind) {
-            self.cannot_read(&record);
+        let lacks_edit =
+            before.is_some() && has_text(&record) && self.key_store.is_missing(record.thread, record.id)?;
+        if lacks_edit || (is_missing(&record) && before.as_ref().is_none_or(|before| before.kind != record.kind)) {
+            self.cannot_read(&record.sender);
         }
         let now =
             if before.is_some() && record.kind == MessageKind::Plain { Some(self.load(record.clone())?) } else { None };
@@ -122,9 +130,9 @@ impl Inner {
         Ok(())
     }
 
-    fn cannot_read(&self, record: &Record) {
+    fn cannot_read(&self, sender: &UserId) {
         // The next message to that device starts a new session.
-        self.e2e.forget(&record.sender);
+        self.e2e.forget(sender);
         self.upkeep.recover();
     }
 
@@ -235,7 +243,7 @@ impl Inner {
             Arrival::Message(received) if before.waits() => {
                 self.emit_news(received.news);
                 if is_missing(&received.record) {
-                    self.cannot_read(&received.record);
+                    self.cannot_read(&received.record.sender);
                 }
                 if self.key_store.is_announced(thread_id, id)? {
                     return Ok(());

@@ -7,7 +7,7 @@
 use crate::arguments::{Arguments, id};
 use crate::folding::fold;
 use crate::host::{Disk, Host};
-use crate::shown::{Failure, Shown, ShownNews};
+use crate::shown::{Failure, Shown, ShownNews, ShownStatus};
 use crate::taking::{Taken, Taking, tell};
 use messenger_client::e2e::{Asked, Asking, BackupState, E2e, E2eError, KeyStore, MembershipAction, Offering};
 use messenger_client::files::MessageFile;
@@ -250,6 +250,16 @@ impl Device {
             "wasEncrypted" => json(&store.was_encrypted(arguments.id()?)?),
             "pinMembers" => json(&store.pin_members(arguments.id()?, &arguments.ids()?, arguments.value()?)?),
             "signedMembers" => json(&self.e2e.signed_members(arguments.id()?, arguments.value()?).await?),
+            "groupStatus" => json(&self.e2e.group_status(arguments.id()?).await?.map(ShownStatus::from)),
+            "continueGroup" => json(&self.e2e.continue_group(arguments.id()?).await?.to_string()),
+            "keyWarnings" => json(&store.key_warnings()?),
+            "acceptKeys" => json(&store.accept_keys(&arguments.id()?, &arguments.value::<Vec<String>>()?)?),
+            "setVerified" => json(&store.set_verified(&arguments.id()?, arguments.optional_text()?.as_deref())?),
+            "verifiedNumber" => json(&store.verified_number(&arguments.id()?)?),
+            "holdForVerified" => {
+                store.hold_for_verified(arguments.value()?);
+                json(&())
+            }
             "signNewGroup" => json(&store.sign_new_group(&arguments.text()?, &arguments.ids()?)?),
             "signJoin" => json(&store.sign_join(&arguments.text()?)?),
             "signMembership" => {

@@ -5,7 +5,7 @@
 
 use messenger_client::ClientError;
 use messenger_client::DeviceRef;
-use messenger_client::e2e::{E2eError, KeyStore, News, Notice, Record, SealError, StoreError};
+use messenger_client::e2e::{E2eError, GroupStatus, KeyStore, News, Notice, Record, SealError, StoreError};
 use messenger_client::files::MessageFile;
 use messenger_proto::ids::MessageId;
 use serde::Serialize;
@@ -65,6 +65,25 @@ impl Shown {
 
     pub(crate) fn all(key_store: &KeyStore, records: Vec<Record>) -> Result<Vec<Self>, StoreError> {
         records.into_iter().map(|record| Self::of(key_store, record)).collect()
+    }
+}
+
+/// `GroupStatus`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ShownStatus {
+    is_stuck: bool,
+    continues: Option<String>,
+    absent: Vec<String>,
+}
+
+impl From<GroupStatus> for ShownStatus {
+    fn from(GroupStatus { is_stuck, continues, absent, .. }: GroupStatus) -> Self {
+        Self {
+            is_stuck,
+            continues: continues.map(|id| id.to_string()),
+            absent: absent.iter().map(ToString::to_string).collect(),
+        }
     }
 }
 

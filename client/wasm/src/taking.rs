@@ -8,9 +8,9 @@ use crate::arguments::{id, read};
 use crate::files::{attachments_of, has_content};
 use crate::host::Host;
 use crate::shown::{Failure, Shown, ShownNews};
-use messenger_client::e2e::{Arrival, ControlReceived, E2e, KeyStore, News, Opened, Received, Record, RecordKind};
+use messenger_client::e2e::{Arrival, ControlReceived, E2e, KeyStore, News, Opened, Received, Record};
 use messenger_client::{DeleteFrame, DeviceRef, EditFrame, Message};
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 
@@ -91,6 +91,8 @@ impl Taking<'_> {
         match self.key_store.receive_naming(&message, attachments_of(json))? {
             Arrival::Message(received) => self.changed(before.as_ref(), Some(received)),
             Arrival::Control(control) => {
+                self.taken.removed.extend(before.map(|placeholder| placeholder.id.to_string()));
+                self.recover_if_missing(message.thread_id, message.id, &message.sender_id)?;
                 let from =
                     DeviceRef { user_id: message.sender_id.clone(), device_id: message.sender_device_id.clone() };
                 self.control(&from, control)
@@ -134,16 +136,20 @@ impl Taking<'_> {
     fn changed(&mut self, before: Option<&Record>, received: Option<Received>) -> Result<(), Failure> {
         let Some(Received { record, news, .. }) = received else { return Ok(()) };
         self.told(&news);
+        self.recover_if_missing(record.thread, record.id, &record.sender)?;
         if before == Some(&record) {
             return Ok(());
         }
-        let cannot_read = matches!(record.kind, RecordKind::Unreadable | RecordKind::Absent) && !record.waits();
-        if cannot_read {
-            // What is written to that device next begins a new session.
-            self.e2e.forget(&record.sender);
+        self.taken.messages.push(Shown::of(self.key_store, record)?);
+        Ok(())
+    }
+
+    fn recover_if_missing(&mut self, thread: ThreadId, id: MessageId, sender: &UserId) -> Result<(), Failure> {
+        if self.key_store.is_missing(thread, id)? {
+            // The next message to that device starts a new session.
+            self.e2e.forget(sender);
             self.taken.recover = true;
         }
-        self.taken.messages.push(Shown::of(self.key_store, record)?);
         Ok(())
     }
 

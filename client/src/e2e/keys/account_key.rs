@@ -11,11 +11,10 @@ use super::recovery_key::RecoveryKey;
 use crate::call::Caller;
 use crate::devices::{DeviceRef, ListedDevice};
 use crate::e2e::backup::{ACCOUNT_KEY_ENTRY, HEAD, opens_head};
-use crate::e2e::client::{E2e, E2eError};
+use crate::e2e::client::{E2e, E2eError, unless_rejected};
 use crate::e2e::key_store::{KeyStore, account, now};
 use crate::e2e::rows::{ACCOUNT_KEY, ONLY, PEERS, PeerRow, peer_key};
 use crate::endpoints::{self, DataChange};
-use crate::error::ClientError;
 use crate::store::{StoreError, Tx};
 use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, Millis};
@@ -32,7 +31,40 @@ messenger_proto::wire_struct! {
         4 => is_reset: bool,
         /// The secret of the key that it replaced, which transfers the user's rights in signed groups to this one.
         5 => replaced: Bytes,
+        /// The secrets of all keys that it supersedes, newest first. Release 0.4.0 knows only `replaced`.
+        6 => earlier: Vec<Bytes>,
     }
+}
+
+/// The number of superseded keys that are kept.
+const EARLIER_MAX: usize = 64;
+
+impl AccountKeyRow {
+    fn superseded(&self) -> impl Iterator<Item = &Bytes> {
+        std::iter::once(&self.replaced).chain(&self.earlier)
+    }
+
+    fn supersedes(&self, other: &Self) -> bool {
+        self.superseded().any(|secret| *secret == other.secret)
+    }
+
+    /// Takes over the secrets of another key, with which a signed group may still know this user.
+    fn succeeding(mut self, other: Option<&Self>) -> Self {
+        for secret in other.into_iter().flat_map(|other| std::iter::once(&other.secret).chain(other.superseded())) {
+            if !secret.is_empty()
+                && *secret != self.secret
+                && !self.earlier.contains(secret)
+                && self.earlier.len() < EARLIER_MAX
+            {
+                self.earlier.push(secret.clone());
+            }
+        }
+        self
+    }
+}
+
+fn secret_key(secret: &Bytes) -> Option<Ed25519SecretKey> {
+    secret[..].try_into().ok().map(Ed25519SecretKey::from_slice)
 }
 
 /// Which key a device keeps if the backup holds another one than the device.
@@ -72,10 +104,16 @@ impl KeyStore {
         Ok(self.account_key_row()?.is_some())
     }
 
-    /// The secret account key, or with `is_replaced` the one before the last reset.
-    pub(crate) fn signing_key(&self, is_replaced: bool) -> Result<Option<Ed25519SecretKey>, StoreError> {
-        let secret = self.account_key_row()?.map(|row| if is_replaced { row.replaced } else { row.secret });
-        Ok(secret.and_then(|secret| secret[..].try_into().ok().map(Ed25519SecretKey::from_slice)))
+    /// The secret account key.
+    pub(crate) fn signing_key(&self) -> Result<Option<Ed25519SecretKey>, StoreError> {
+        Ok(self.account_key_row()?.and_then(|row| secret_key(&row.secret)))
+    }
+
+    /// The secret of an account key that the current one supersedes.
+    pub(crate) fn superseded_key(&self, public: &[u8]) -> Result<Option<Ed25519SecretKey>, StoreError> {
+        let row = self.account_key_row()?.filter(|row| !public.is_empty() && row.public != public);
+        Ok(row
+            .and_then(|row| row.superseded().filter_map(secret_key).find(|key| key.public_key().as_bytes() == public)))
     }
 
     fn create_account_key(&self, is_reset: bool) -> Result<(), StoreError> {
@@ -91,13 +129,15 @@ impl KeyStore {
             created_at,
             is_reset,
             replaced,
-        };
+            earlier: Vec::new(),
+        }
+        .succeeding(self.account_key_row()?.as_ref());
         self.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &row))
     }
 
     /// The attestation that this device should have published.
     pub(crate) fn attestation(&self) -> Result<Bytes, StoreError> {
-        let key = self.signing_key(false)?;
+        let key = self.signing_key()?;
         self.store.write(|tx| Ok(attest(&account(tx)?.1, &self.whose(), key.as_ref())))
     }
 
@@ -153,22 +193,25 @@ impl<C: Caller> E2e<C> {
 
     /// Obtains the account key from the backup, or creates it if nothing else holds one, and publishes this device's signature.
     pub(crate) async fn update_account_key(&self) -> Result<(), E2eError> {
-        let recovery_key = self.key_store.recovery_key()?;
+        let mut recovery_key = self.key_store.recovery_key()?;
         // The second round saves a key that the first has created.
         for _ in 0..2 {
-            if let Some(key) = recovery_key {
-                match self.exchange_account_key(key, Prefer::Newer).await {
-                    // A rejected write, as with a full data quota, must not keep the attestation from being published.
-                    Err(E2eError::Client(ClientError::Refused(problem))) if !problem.retryable() => {}
-                    exchanged => exchanged?,
-                }
+            // A rejected write, as with a full data quota, must not keep the attestation from being published.
+            if let Some(key) = recovery_key
+                && unless_rejected(self.exchange_account_key(key, Prefer::Newer).await)? == Some(false)
+            {
+                recovery_key = None;
             }
             if self.key_store.has_account_key()? || self.is_key_elsewhere().await? {
                 break;
             }
             self.key_store.create_account_key(false)?;
         }
-        self.publish_attestation().await
+        self.publish_attestation().await?;
+        match recovery_key {
+            Some(key) => Box::pin(self.maintain_backup_device(key)).await,
+            None => Box::pin(self.delete_orphaned_backup_device()).await,
+        }
     }
 
     /// Whether another device or the backup holds an account key.
@@ -177,7 +220,11 @@ impl<C: Caller> E2e<C> {
         let is_signed = |device: &ListedDevice| {
             let whose = DeviceRef { device_id: device.device_id.clone(), ..me.clone() };
             let identity = Identity::from_slice(device.identity_key.as_ref()?)?;
-            Some(whose != me && !verify(&whose, &identity, device.attestation.as_ref()?)?.account_key.is_empty())
+            Some(
+                whose != me
+                    && !whose.device_id.is_backup()
+                    && !verify(&whose, &identity, device.attestation.as_ref()?)?.account_key.is_empty(),
+            )
         };
         if endpoints::devices(&self.caller, &me.user_id).await?.iter().any(|device| is_signed(device) == Some(true)) {
             return Ok(true);
@@ -192,28 +239,34 @@ impl<C: Caller> E2e<C> {
         }
     }
 
-    /// Makes this device and the backup hold the same account key, if either has one and the recovery key opens the backup.
-    pub(crate) async fn exchange_account_key(&self, key: RecoveryKey, prefer: Prefer) -> Result<(), E2eError> {
+    /// Makes this device and the backup hold the same account key, if either has one. Returns whether the recovery key opens
+    /// the backup.
+    pub(crate) async fn exchange_account_key(&self, key: RecoveryKey, prefer: Prefer) -> Result<bool, E2eError> {
         let page = endpoints::data(&self.caller, HEAD, None).await?;
         if !opens_head(key, &page) {
-            return Ok(());
+            return Ok(false);
         }
         let entry = page.entries.iter().find(|entry| entry.name == ACCOUNT_KEY_ENTRY);
         let saved = entry.and_then(|entry| AccountKeyRow::decode_from(key.open(ACCOUNT_KEY_ENTRY, &entry.value)?).ok());
         let own = self.key_store.account_key_row()?;
         let is_better = |saved: &AccountKeyRow| {
-            own.as_ref()
-                .is_none_or(|own| own.created_at <= saved.created_at || (prefer == Prefer::Backup && !own.is_reset))
+            own.as_ref().is_none_or(|own| match (saved.supersedes(own), own.supersedes(saved)) {
+                (true, false) => true,
+                (false, true) => false,
+                // Clocks decide only between keys that were created independently.
+                _ => own.created_at <= saved.created_at || (prefer == Prefer::Backup && !own.is_reset),
+            })
         };
-        if let Some(saved) = saved.filter(is_better) {
-            if own.as_ref() != Some(&saved) {
-                self.key_store.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &saved))?;
-            }
-        } else if let Some(own) = own {
-            let value = Some(key.seal(ACCOUNT_KEY_ENTRY, &own.to_wire()));
+        let (winner, loser) = if saved.as_ref().is_some_and(is_better) { (&saved, &own) } else { (&own, &saved) };
+        let Some(kept) = winner.clone().map(|winner| winner.succeeding(loser.as_ref())) else { return Ok(true) };
+        if own.as_ref() != Some(&kept) {
+            self.key_store.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &kept))?;
+        }
+        if saved.as_ref() != Some(&kept) {
+            let value = Some(key.seal(ACCOUNT_KEY_ENTRY, &kept.to_wire()));
             endpoints::change_data(&self.caller, vec![DataChange { name: ACCOUNT_KEY_ENTRY.into(), value }], false)
                 .await?;
         }
-        Ok(())
+        Ok(true)
     }
 }

@@ -6,6 +6,7 @@
 pub(crate) mod account_key;
 pub(crate) mod attestation;
 pub(crate) mod identity;
+pub(crate) mod pins;
 pub(crate) mod publishing;
 pub(crate) mod recovery_key;
 pub(crate) mod safety;

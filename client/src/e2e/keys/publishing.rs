@@ -76,6 +76,8 @@ impl<C: Caller> E2e<C> {
                 }
                 // It has the device, which was not deleted, and yet not its registration: it was restored.
                 Err(ClientError::Refused(problem)) if is_known && problem.code == "stale_registration" => {
+                    // The restore also took back the latest uploads to the backup.
+                    self.key_store.mark_all(&std::collections::BTreeSet::new())?;
                     self.key_store.register_anew()?;
                 }
                 Err(ClientError::Refused(problem))

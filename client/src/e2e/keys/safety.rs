@@ -65,7 +65,7 @@ impl KeyStore {
     }
 
     /// The safety number with another user. A signed device is represented by its account key, so linking one changes nothing.
-    fn number_with(&self, user: &UserId) -> Result<String, StoreError> {
+    pub(in crate::e2e) fn number_with(&self, user: &UserId) -> Result<String, StoreError> {
         let (own, theirs) = (self.covered(&self.user)?, self.covered(user)?);
         // A device of an earlier release supports only the per-device safety number, and all devices must show the same one.
         let by_account = own.iter().chain(&theirs).all(|device| device.features != 0);
@@ -85,7 +85,7 @@ impl KeyStore {
 pub struct Compared {
     /// With whom.
     pub user: UserId,
-    /// How many devices of theirs are part of it.
+    /// The number of their devices that it covers, without the backup device.
     pub devices: usize,
     /// See [`safety_number`]; `None` while they have no device.
     pub number: Option<String>,
@@ -104,8 +104,12 @@ impl<C: Caller> E2e<C> {
         self.devices_of(&[&others[..], std::slice::from_ref(&me)].concat()).await?;
         let mut all = Vec::new();
         for user in others {
-            let devices = self.key_store.covered(&user)?.len();
-            let number = (devices > 0).then(|| self.key_store.number_with(&user)).transpose()?;
+            let covered = self.key_store.covered(&user)?.len();
+            let is_backup = |(id, peer): &(messenger_proto::ids::DeviceId, PeerRow)| {
+                id.is_backup() && !peer.gone && !peer.is_suspect
+            };
+            let devices = covered.saturating_sub(usize::from(self.key_store.peers(&user)?.iter().any(is_backup)));
+            let number = (covered > 0).then(|| self.key_store.number_with(&user)).transpose()?;
             self.key_store.compared(&user)?;
             all.push(Compared { user, devices, number });
         }

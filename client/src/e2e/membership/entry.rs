@@ -50,7 +50,8 @@ messenger_proto::wire_struct! {
     pub(super) struct Change {
         1 => action: MembershipAction,
         2 => subject: String,
-        /// The author's time in milliseconds, raised above the version of the subject's previous change.
+        /// The author's time in milliseconds, raised above the version of the subject's previous change. Only release 0.4.0
+        /// orders changes by it.
         3 => version: u64,
         /// The public key of the member or the link. Empty if it is unknown or not needed.
         4 => key: Bytes,
@@ -58,22 +59,26 @@ messenger_proto::wire_struct! {
         5 => expires_at: u64,
         /// How many users a link admits; 0 for any number.
         6 => max_uses: u32,
+        /// The link expires, and its creator's devices confirm the joins that they see in time.
+        7 => confirms_joins: bool,
     }
 }
 
 impl Change {
     pub(super) fn new(action: MembershipAction, subject: &str, version: u64, key: Bytes) -> Self {
-        Self { action, subject: subject.to_owned(), version, key, expires_at: 0, max_uses: 0 }
+        Self { action, subject: subject.to_owned(), version, key, expires_at: 0, max_uses: 0, confirms_joins: false }
     }
 }
 
 messenger_proto::wire_struct! {
     /// The content of an entry, which its Ed25519 signature follows.
     pub(super) struct Body {
-        /// The hash of the log before the entry. It is a nonce in the first entry, and empty in a join.
+        /// The hash of the log before the entry. It is a nonce in the first entry and in a join.
         1 => previous: Bytes,
         2 => signer: Bytes,
         3 => changes: Vec<Change>,
+        /// In a first entry, the group that this one continues.
+        4 => continues: Option<ThreadId>,
     }
 }
 
@@ -91,7 +96,11 @@ pub(super) fn sign(
     previous: Bytes,
     changes: Vec<Change>,
 ) -> MembershipEntry {
-    let mut content = Body { previous, signer: public_key(key), changes }.to_wire();
+    sign_body(thread, (author, key), &Body { previous, signer: public_key(key), changes, continues: None })
+}
+
+pub(super) fn sign_body(thread: ThreadId, (author, key): (&UserId, &Ed25519SecretKey), body: &Body) -> MembershipEntry {
+    let mut content = body.to_wire();
     let signature = key.sign(&signed_bytes(thread, author, &content));
     content.extend_from_slice(&signature.to_bytes());
     MembershipEntry { author: author.clone(), content: content.into() }

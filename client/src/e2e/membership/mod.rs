@@ -5,32 +5,44 @@
 //! Invariants: the thread id alone decides whether a group is signed. Without a valid first entry, nothing is sent to such a group.
 //!
 //! When Ann adds Eve, `signing` appends an `entry` to the log, and the application then sends the ordinary request. The server
-//! rejects Ben's next message because the device list has changed. His device reads the new entry, `state` finds that Ann's key
+//! rejects Ben's next message because the device list has changed. His device reads the new entry, `group` finds that Ann's key
 //! belongs to an admin, and Eve becomes a recipient.
 
 mod entry;
+mod group;
+mod memory;
+mod released;
 mod signing;
 mod state;
+mod succession;
 #[cfg(test)]
 mod tests;
 
 pub use entry::MembershipAction;
+pub(super) use memory::Memory;
 pub use signing::SignedEntry;
+pub use succession::GroupStatus;
 
-use super::client::{E2e, E2eError};
+use super::backup::knowledge;
+use super::client::{E2e, E2eError, unless_rejected};
 use super::key_store::{KeyStore, Notice, now};
 use super::keys::attestation::SIGNED_GROUPS;
-use super::rows::SIGNED_MEMBERS;
+use super::rows::{self, SIGNED_MEMBERS};
 use crate::call::Caller;
+use crate::endpoints::{self, Members};
 use crate::error::{ClientError, Problem};
 use crate::group_endpoints;
-use crate::store::StoreError;
+use crate::store::{StoreError, Tx};
+use group::{Group, Reader};
 use messenger_proto::ids::{ThreadId, UserId};
+use released::ReleasedGroup;
 use serde::Serialize;
-use state::Group;
+use state::Authority;
 
-/// The number of requests for one reading of a log. A full log has fewer than half as many pages.
-const PAGES_MAX: usize = 256;
+/// The number of requests for one reading of a log. It allows four passes over a full log.
+const PAGES_MAX: usize = 512;
+/// The number of times that the log is compared with the participants while either keeps changing.
+const COMPARISONS_MAX: usize = 4;
 
 /// A member of a signed group whose addition this device has verified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -54,20 +66,38 @@ fn invalid_membership(title: &str) -> E2eError {
 
 impl KeyStore {
     fn group(&self, thread: ThreadId) -> Result<Group, StoreError> {
-        Ok(self.store.read(|view| view.get(SIGNED_MEMBERS, &thread.0))?.unwrap_or_default())
+        Ok(self.store.read(|view| view.get(rows::SIGNED_GROUPS, &thread.0))?.unwrap_or_default())
     }
+
+    fn released_group(&self, thread: ThreadId) -> Result<Option<ReleasedGroup>, StoreError> {
+        self.store.read(|view| view.get(SIGNED_MEMBERS, &thread.0))
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The field that a group's row has in every release.
+    struct Position { 1 => length: u32 }
+}
+
+/// The signed groups that this device has read. A group can be listed twice.
+pub(super) fn stored_groups(tx: &Tx<'_>) -> Result<Vec<ThreadId>, StoreError> {
+    let rows = [tx.with_prefix::<Position>(rows::SIGNED_GROUPS, b"")?, tx.with_prefix(SIGNED_MEMBERS, b"")?].concat();
+    Ok(rows.iter().filter_map(|(key, _)| Some(ThreadId(*key.first_chunk()?))).collect())
 }
 
 impl<C: Caller> E2e<C> {
     /// Changes what is stored of a group in one write, and returns the result.
     fn update_group(&self, thread: ThreadId, change: &mut dyn FnMut(&mut Group)) -> Result<Group, StoreError> {
         let (group, has_changed) = self.key_store.store.write(|tx| {
-            let before: Group = tx.get(SIGNED_MEMBERS, &thread.0)?.unwrap_or_default();
+            let before: Group = tx.get(rows::SIGNED_GROUPS, &thread.0)?.unwrap_or_default();
             let mut group = before.clone();
             change(&mut group);
             let has_changed = group != before;
             if has_changed {
-                tx.put(SIGNED_MEMBERS, &thread.0, &group)?;
+                tx.put(rows::SIGNED_GROUPS, &thread.0, &group)?;
+            }
+            if group.memory != before.memory {
+                knowledge::mark_group(tx, thread)?;
             }
             Ok::<_, StoreError>((group, has_changed))
         })?;
@@ -77,13 +107,26 @@ impl<C: Caller> E2e<C> {
         Ok(group)
     }
 
+    pub(super) fn merge_group(&self, thread: ThreadId, saved: &Memory, is_restore: bool) -> Result<(), StoreError> {
+        self.update_group(thread, &mut |group| group.merge(saved, is_restore)).map(drop)
+    }
+
+    /// The memory of a group, for the backup. The state of release 0.4.0 is converted first.
+    pub(super) async fn group_memory(&self, thread: ThreadId) -> Result<Memory, E2eError> {
+        if self.key_store.released_group(thread)?.is_some() && !self.key_store.group(thread)?.has_inherited {
+            unless_rejected(self.read_log(thread).await)?;
+        }
+        Ok(self.key_store.group(thread)?.memory)
+    }
+
     /// Fetches and verifies the entries that this device has not read.
     async fn read_log(&self, thread: ThreadId) -> Result<Group, E2eError> {
-        let (own_key, started_at) = (self.key_store.account_key()?, now().0);
+        let (account_key, released) = (&self.key_store.account_key()?, self.key_store.released_group(thread)?);
         for _ in 0..PAGES_MAX {
             let Group { length, head, .. } = self.key_store.group(thread)?;
             // The last known entry is fetched again, to detect a log that was restored from a backup.
             let page = group_endpoints::membership_log(&self.caller, thread, length.saturating_sub(1)).await?;
+            let reader = Reader { user: self.key_store.user(), account_key, now: now().0 };
             let (mut is_valid, mut is_complete) = (true, false);
             let group = self.update_group(thread, &mut |group| {
                 // A concurrent call has read further.
@@ -92,14 +135,24 @@ impl<C: Caller> E2e<C> {
                 }
                 let mut entries = page.entries.iter();
                 if length > 0 && entries.next().is_none_or(|last| last.hash(&group.previous_head)[..] != head[..]) {
+                    (group.was_rewound, group.is_full) = (true, false);
                     return group.rewind();
                 }
-                is_valid =
-                    entries.all(|it| group.read(thread, it, (self.key_store.user(), &own_key))) && group.length > 0;
-                is_complete = group.length >= page.length;
-                if is_complete {
-                    group.is_rereading = false;
-                    group.end_links(started_at);
+                for entry in entries {
+                    is_valid = is_valid && group.read(thread, entry, reader);
+                    if let Some(released) = released.as_ref().filter(|released| is_valid && released.head == group.head)
+                    {
+                        group.inherit(released);
+                    }
+                }
+                is_valid &= group.length > 0;
+                if is_valid && group.length >= page.length {
+                    if let Some(released) =
+                        released.as_ref().filter(|released| !group.has_inherited && !released.members.is_empty())
+                    {
+                        group.inherit(released);
+                    }
+                    is_complete = group.complete(reader.now);
                 }
             })?;
             if !is_valid {
@@ -112,22 +165,52 @@ impl<C: Caller> E2e<C> {
         Err(invalid_membership("The server did not provide this group's signed list of members"))
     }
 
-    /// Removes the unverified users from the members that the server lists, and reports and returns them. `is_current` means that
-    /// the list was just fetched.
+    /// Reads the log, ends the rights that the server does not list, and signs what is overdue if this device can. Returns the
+    /// result, and the group as the server lists it.
+    async fn reconcile(&self, thread: ThreadId) -> Result<(Group, Members), E2eError> {
+        let mut comparisons = 0;
+        loop {
+            comparisons += 1;
+            // The participants are fetched after the log, so that they include everyone whose join was read.
+            let read = Box::pin(self.current_group(thread)).await?;
+            let listed = endpoints::members(&self.caller, thread).await?;
+            let reader =
+                Reader { user: self.key_store.user(), account_key: &self.key_store.account_key()?, now: now().0 };
+            let mut is_current = false;
+            let group = self.update_group(thread, &mut |group| {
+                // A concurrent call may have seen later participants.
+                is_current = group.head == read.head && group.view == read.view;
+                if is_current {
+                    group.view.compare(&listed.participants, reader.now, &mut group.memory);
+                }
+            })?;
+            let overdue = if group.is_full { Vec::new() } else { group.overdue(reader) };
+            if is_current && (overdue.is_empty() || comparisons == COMPARISONS_MAX) {
+                return Ok((group, listed));
+            }
+            if comparisons == COMPARISONS_MAX {
+                return Err(E2eError::Changing);
+            }
+            if is_current {
+                // After a conflict, the changes are determined again, because the other entry may have added the same member.
+                unless_rejected(
+                    Box::pin(self.append_after(thread, &group, self.key_store.signing_key()?.as_ref(), overdue)).await,
+                )?;
+            }
+        }
+    }
+
+    /// Removes the unverified users from the members that the server lists, and reports and returns them.
     pub(super) async fn exclude_unverified(
         &self,
         thread: ThreadId,
         members: &mut Vec<UserId>,
-        is_current: bool,
     ) -> Result<Vec<UserId>, E2eError> {
         let mut unverified = Vec::new();
         if !thread.is_signed_group() {
             return Ok(unverified);
         }
-        let mut group = self.current_group(thread).await?;
-        if is_current {
-            group = self.update_group(thread, &mut |group| group.compare(members))?;
-        }
+        let (group, _) = self.reconcile(thread).await?;
         for user in std::mem::take(members) {
             let is_verified = group.member(user.as_str()).is_some();
             if !is_verified {
@@ -153,6 +236,9 @@ impl<C: Caller> E2e<C> {
     /// Returns the verified members of a signed group, or `None` for any other thread. A participant who is not among them receives
     /// no keys from this device. With `fetches_devices`, the members' devices are fetched first, as for a send.
     ///
+    /// An admin's device also signs removals that were unsigned, and confirms joins by links that expire. Call it whenever the
+    /// group's members change.
+    ///
     /// # Errors
     /// [`E2eError`]. The code `invalid_membership` means that the server withholds or has replaced the log.
     pub async fn signed_members(
@@ -167,13 +253,16 @@ impl<C: Caller> E2e<C> {
             self.meet_members(thread).await?;
         }
         let mut found = Vec::new();
-        let Group { members, is_open, .. } = self.current_group(thread).await?;
-        for member in members {
-            let Some(user_id) = UserId::new(&member.user).ok().filter(|_| member.is_present) else { continue };
+        let (group, _) = self.reconcile(thread).await?;
+        for member in group.view.members.iter().filter(|member| group.memory.holds(&member.membership.grants)) {
+            let Ok(user_id) = UserId::new(&member.user) else { continue };
             let key = self.key_store.account_key_of(&user_id, true)?;
-            let is_unknown = key.is_empty() && user_id != *self.key_store.user();
-            let has_key = !member.key.is_empty() && (is_unknown || key == member.key);
-            let (is_admin, can_add) = (has_key && member.is_admin, has_key && (member.is_admin || is_open));
+            let authority = if user_id == *self.key_store.user() {
+                group.authority(&member.user, &key)
+            } else {
+                group.view.authority(&member.user, if key.is_empty() { &member.key } else { &key }, &group.memory)
+            };
+            let (is_admin, can_add) = (authority == Authority::Admin, authority >= Authority::Inviter);
             let peers = self.key_store.peers(&user_id)?;
             let is_outdated = peers.iter().any(|(_, peer)| !peer.gone && peer.features & SIGNED_GROUPS == 0);
             found.push(SignedMember { user_id, is_admin, can_add, is_outdated });

@@ -6,12 +6,13 @@
 //! neither stored nor sent. A restriction applies on this device even if the server rejects its entry.
 
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
+use super::group::{Group, Reader};
 use super::invalid_membership;
-use super::state::{Authority, Group};
+use super::state::Authority;
 use crate::call::Caller;
-use crate::e2e::client::{E2e, E2eError};
+use crate::e2e::client::{E2e, E2eError, unless_rejected};
 use crate::e2e::key_store::{KeyStore, now};
-use crate::error::ClientError;
+use crate::error::{ClientError, Problem};
 use crate::group_endpoints;
 use crate::store::StoreError;
 use base64::Engine;
@@ -43,10 +44,6 @@ fn group_of(code: &str) -> Option<ThreadId> {
     Some(ThreadId(*bytes.first_chunk()?)).filter(|thread| thread.is_signed_group())
 }
 
-fn next_change(group: &Group, action: Action, subject: &str, key: Bytes) -> Change {
-    Change::new(action, subject, now().0.max(group.version_of(action, subject).saturating_add(1)), key)
-}
-
 impl KeyStore {
     /// The account key of a user's current devices; empty if none is known or they differ. A key that caused a warning is returned
     /// only with `accepts_suspect`.
@@ -57,8 +54,7 @@ impl KeyStore {
         let peers = self.peers(user)?;
         let mut current = peers.iter().map(|(_, peer)| peer).filter(|peer| !peer.gone && !peer.account_key.is_empty());
         let key = current.next().map(|peer| peer.account_key.clone()).unwrap_or_default();
-        // Only the first device with a new key causes a warning, and the server may have removed that device since.
-        let is_suspect = peers.iter().any(|(_, peer)| peer.is_suspect && peer.account_key == key);
+        let is_suspect = !self.user_row(user)?.is_pinned(&key);
         let is_usable = current.all(|peer| peer.account_key == key) && (accepts_suspect || !is_suspect);
         Ok(if is_usable { key } else { Bytes::new() })
     }
@@ -69,7 +65,16 @@ impl KeyStore {
     /// # Errors
     /// [`StoreError`].
     pub fn sign_new_group(&self, request_key: &str, members: &[UserId]) -> Result<Option<SignedEntry>, StoreError> {
-        let Some(key) = self.signing_key(false)? else { return Ok(None) };
+        self.sign_first_entry(request_key.as_bytes(), members, None)
+    }
+
+    pub(super) fn sign_first_entry(
+        &self,
+        seed: &[u8],
+        members: &[UserId],
+        continues: Option<ThreadId>,
+    ) -> Result<Option<SignedEntry>, StoreError> {
+        let Some(key) = self.signing_key()? else { return Ok(None) };
         let mut changes: Vec<Change> = Vec::new();
         for user in members.iter().chain([self.user()]).map(UserId::as_str) {
             // The server orders members who join together by id when it chooses the next admin.
@@ -78,8 +83,12 @@ impl KeyStore {
             }
         }
         changes.push(Change::new(Action::Promote, self.user().as_str(), 2, public_key(&key)));
-        let nonce = Bytes::copy_from_slice(&Sha256::digest(request_key.as_bytes()));
-        let entry = entry::sign(NEW_GROUP, (self.user(), &key), nonce, changes);
+        let previous = Bytes::copy_from_slice(&Sha256::digest(seed));
+        let entry = entry::sign_body(
+            NEW_GROUP,
+            (self.user(), &key),
+            &entry::Body { previous, signer: public_key(&key), changes, continues },
+        );
         Ok(Some(SignedEntry { thread_id: entry.group_id(), entry: STANDARD.encode(&entry.content) }))
     }
 
@@ -93,67 +102,86 @@ impl KeyStore {
             Some((group_of(code)?, Ed25519SecretKey::from_slice(&secret)))
         });
         let (thread_id, key) = parsed.ok_or_else(|| invalid_membership("The invite link is incomplete or mistyped"))?;
-        let change = next_change(&self.group(thread_id)?, Action::Join, self.user().as_str(), self.account_key()?);
-        let entry = entry::sign(thread_id, (self.user(), &key), Bytes::new(), vec![change]);
+        let change = self.group(thread_id)?.change(Action::Join, self.user().as_str(), self.account_key()?, now().0);
+        let entry = entry::sign(thread_id, (self.user(), &key), crate::fresh_key().into(), vec![change]);
         Ok(SignedEntry { thread_id, entry: STANDARD.encode(&entry.content) })
     }
 }
 
 impl<C: Caller> E2e<C> {
-    /// Reads the log. If it records the account key that this user has since reset, that key signs its replacement.
+    /// Reads the log. If it records an account key that this user has since replaced, that key signs the current one.
     pub(super) async fn current_group(&self, thread: ThreadId) -> Result<Group, E2eError> {
         let (group, me) = (self.read_log(thread).await?, self.key_store.user().as_str());
-        let is_recorded = |key: &Ed25519SecretKey| group.member(me).is_some_and(|own| own.key == public_key(key));
-        let Some(replaced) = self.key_store.signing_key(true)?.filter(is_recorded) else { return Ok(group) };
-        let change = next_change(&group, Action::Rekey, me, self.key_store.account_key()?);
-        self.append(thread, Some(replaced), vec![change]).await
+        let recorded = group.shared.find(me).filter(|_| !group.is_full).map(|own| own.key.clone()).unwrap_or_default();
+        let Some(superseded) = self.key_store.superseded_key(&recorded)? else { return Ok(group) };
+        let change = group.change(Action::Rekey, me, self.key_store.account_key()?, now().0);
+        unless_rejected(self.append(thread, Some(superseded), vec![change]).await)?;
+        self.read_log(thread).await
     }
 
-    fn apply_own(&self, thread: ThreadId, changes: &[Change]) -> Result<Group, StoreError> {
-        self.update_group(thread, &mut |group| {
-            for change in changes {
-                group.apply(self.key_store.user().as_str(), Authority::Admin, change);
+    /// Appends an entry if `read` has the whole log, and applies it on this device. Without a key, other users accept only its
+    /// restrictions.
+    pub(super) async fn append_after(
+        &self,
+        thread: ThreadId,
+        read: &Group,
+        key: Option<&Ed25519SecretKey>,
+        changes: Vec<Change>,
+    ) -> Result<(), E2eError> {
+        let user = self.key_store.user();
+        let entry = entry::sign(thread, (user, key.unwrap_or(&Ed25519SecretKey::new())), read.head.clone(), changes);
+        if key.is_none() {
+            self.update_group(thread, &mut |group| group.adopt(&entry, &read.head))?;
+        }
+        match group_endpoints::append_membership(&self.caller, thread, read.length, &entry.content).await {
+            Err(ClientError::Refused(problem)) if problem.code == "quota_exceeded" => {
+                self.update_group(thread, &mut |group| group.is_full = true)?;
+                let title = "The change was not signed, because the group's membership log or your share of it is full";
+                return Err(ClientError::Refused(Box::new(Problem::local(problem.status, &problem.code, title))).into());
             }
-        })
+            appended => appended?,
+        }
+        let reader = Reader { user, account_key: &self.key_store.account_key()?, now: now().0 };
+        self.update_group(thread, &mut |group| {
+            group.is_full = false;
+            if group.head == read.head {
+                group.read(thread, &entry, reader);
+            }
+        })?;
+        Ok(())
     }
 
-    /// Appends an entry, and applies it on this device. Without a key, other devices accept only that this user leaves.
+    /// The same at the end of the log, while other members append too.
     async fn append(
         &self,
         thread: ThreadId,
         key: Option<Ed25519SecretKey>,
         changes: Vec<Change>,
-    ) -> Result<Group, E2eError> {
-        let key = key.unwrap_or_default();
+    ) -> Result<(), E2eError> {
+        let mut group = self.key_store.group(thread)?;
         for _ in 0..ATTEMPTS_MAX {
-            let Group { length, head, .. } = self.key_store.group(thread)?;
-            let entry = entry::sign(thread, (self.key_store.user(), &key), head, changes.clone());
-            match group_endpoints::append_membership(&self.caller, thread, length, &entry.content).await {
-                Err(ClientError::Refused(problem)) if problem.code == "conflict" => drop(self.read_log(thread).await?),
-                // With a full log, each device still decides who receives its own keys.
-                Err(error) if error.code() != "quota_exceeded" => return Err(error.into()),
-                _ => return Ok(self.apply_own(thread, &changes)?),
+            match self.append_after(thread, &group, key.as_ref(), changes.clone()).await {
+                Err(E2eError::Client(error)) if error.code() == "conflict" => group = self.read_log(thread).await?,
+                appended => return appended,
             }
         }
         Err(E2eError::Changing)
     }
 
-    /// The changes that accompany an action: the members' keys when all may add members, and the successor of the last admin.
-    async fn implied_changes(&self, thread: ThreadId, action: Action) -> Result<Vec<Change>, E2eError> {
+    /// The changes that record the members' keys, which they need once everyone may add members.
+    async fn members_keys(&self, thread: ThreadId) -> Result<Vec<Change>, E2eError> {
         self.meet_members(thread).await?;
-        let (group, me) = (self.key_store.group(thread)?, self.key_store.user().as_str());
-        let mut changes = Vec::new();
-        for member in group.members.iter().filter(|it| it.is_present && it.was_listed && it.user != me) {
-            let Ok(user) = UserId::new(&member.user) else { continue };
-            let key = self.key_store.account_key_of(&user, false)?;
-            if action == Action::Open {
-                if !member.is_admin && member.key.is_empty() {
-                    changes.push(next_change(&group, Action::Rekey, &member.user, key));
-                }
-            } else if member.is_admin {
-                return Ok(Vec::new());
-            } else if changes.is_empty() {
-                changes.push(next_change(&group, Action::Promote, &member.user, key));
+        let (group, mut changes) = (self.key_store.group(thread)?, Vec::new());
+        for member in group.view.members.iter().filter(|it| it.membership.was_listed && it.key.is_empty()) {
+            if let (Ok(user), Authority::Member | Authority::Inviter) =
+                (UserId::new(&member.user), group.view.rank(&member.user, &group.memory))
+            {
+                changes.push(group.change(
+                    Action::Rekey,
+                    &member.user,
+                    self.key_store.account_key_of(&user, false)?,
+                    now().0,
+                ));
             }
         }
         Ok(changes)
@@ -161,10 +189,11 @@ impl<C: Caller> E2e<C> {
 
     /// Signs a change that the user has requested. It does nothing unless the thread is a signed group. Sign an addition or the
     /// user's own departure before the request to the server, and any other change after it. If the user is not authorized, the
-    /// change applies only to the user's own devices, or only to this one if it lacks the account key.
+    /// change applies only to the user's own devices. Without the account key, a grant applies only to this device. The last admin
+    /// who leaves also appoints a successor.
     ///
     /// # Errors
-    /// [`E2eError`]. The call can be repeated.
+    /// [`E2eError`]. The call can be repeated. The code `quota_exceeded` means that the log is full.
     pub async fn sign_membership(&self, thread: ThreadId, action: Action, subjects: &[String]) -> Result<(), E2eError> {
         if !thread.is_signed_group() {
             return Ok(());
@@ -173,11 +202,11 @@ impl<C: Caller> E2e<C> {
         let (group, me) = (self.key_store.group(thread)?, self.key_store.user().as_str());
         let mut changes = Vec::new();
         if matches!(action, Action::Open | Action::Close) {
-            changes.push(next_change(&group, action, "", Bytes::new()));
+            changes.push(group.change(action, "", Bytes::new(), now().0));
         }
         for subject in subjects {
             let mut key = Bytes::new();
-            if (action == Action::Promote || (action == Action::Add && group.is_open))
+            if (action == Action::Promote || (action == Action::Add && group.memory.holds(&group.view.open)))
                 && let Ok(user) = UserId::new(subject)
             {
                 // The key is pinned like any other, so a substitute causes a warning and changes the safety number.
@@ -188,18 +217,29 @@ impl<C: Caller> E2e<C> {
                 key = self.key_store.account_key_of(&user, was_reported)?;
             }
             if let Err(at) = changes.binary_search_by(|change| change.subject.cmp(subject)) {
-                changes.insert(at, next_change(&group, action, subject, key));
+                changes.insert(at, group.change(action, subject, key, now().0));
             }
         }
         let is_leaving = action == Action::Remove && subjects.iter().any(|subject| subject == me);
         if action.restricts() && !is_leaving {
-            self.apply_own(thread, &changes)?;
+            self.update_group(thread, &mut |group| {
+                for change in &changes {
+                    group.view.apply((me, Authority::Admin), [0; 16], change, &mut group.memory);
+                }
+            })?;
         }
         fetched?;
-        if action == Action::Open || (is_leaving && group.member(me).is_some_and(|own| own.is_admin)) {
-            changes.append(&mut self.implied_changes(thread, action).await?);
+        if action == Action::Open {
+            changes.append(&mut Box::pin(self.members_keys(thread)).await?);
+        } else if is_leaving && group.authority(me, &self.key_store.account_key()?) == Authority::Admin {
+            changes.extend(Box::pin(self.appoint_successor(thread)).await?);
         }
-        self.append(thread, self.key_store.signing_key(false)?, changes).await.map(drop)
+        self.append(thread, self.key_store.signing_key()?, changes).await?;
+        if action.restricts() && !is_leaving {
+            // The grants that a former admin made to non-participants end with the role.
+            unless_rejected(Box::pin(self.reconcile(thread)).await)?;
+        }
+        Ok(())
     }
 
     /// Signs a new invite to a signed group, and returns its code with a secret appended. Users who have that code can sign their own
@@ -219,8 +259,13 @@ impl<C: Caller> E2e<C> {
         }
         let (group, key) = (self.current_group(thread).await?, Ed25519SecretKey::new());
         let expires_at = if lifetime_s == 0 { 0 } else { now().0 + u64::from(lifetime_s) * 1_000 };
-        let change = Change { expires_at, max_uses, ..next_change(&group, Action::Invite, id, public_key(&key)) };
-        self.append(thread, self.key_store.signing_key(false)?, vec![change]).await?;
+        let change = Change {
+            expires_at,
+            max_uses,
+            confirms_joins: lifetime_s > 0,
+            ..group.change(Action::Invite, id, public_key(&key), now().0)
+        };
+        self.append(thread, self.key_store.signing_key()?, vec![change]).await?;
         Ok(format!("{code}.{}", URL_SAFE_NO_PAD.encode(&key.to_bytes()[..])))
     }
 }

@@ -1,91 +1,131 @@
-//! The verified members, admins and invite links of a signed group.
+//! The members, admins and invite links of a signed group.
 //!
 //! Owns: who may make each change, and its effect.
-//! Must not know: the network, the store or the clock.
-//! Invariants: a change that grants a right applies only if its version exceeds that of its subject, so a replayed entry cannot
-//! undo a removal. An invalid entry is skipped, so no member can block the log.
+//! Must not know: signatures, the network, the store or the clock.
+//! Invariants: changes apply in the order of the log. A right is a list of the grants that gave it, and is held while one of them
+//! has not [ended](Memory).
 
-use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP};
+use super::entry::{Change, MembershipAction as Action};
+use super::memory::{Id, Memory, id_of};
+use crate::endpoints;
 use bytes::Bytes;
-use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::THREAD_NAMES_MAX;
-use messenger_proto::membership_log::MembershipEntry;
 
 /// The number of current and former members, and of links, that a device records. Additions that the server rejected count too.
 const SUBJECTS_MAX: usize = 4 * THREAD_NAMES_MAX;
-/// A link is accepted for an hour after it expires, because clocks differ.
-const EXPIRY_MARGIN_MS: u64 = 60 * 60 * 1_000;
+/// How long a signed right may wait for the request that makes the server list it.
+const UNLISTED_MAX_MS: u64 = 10 * 60 * 1_000;
+
+messenger_proto::wire_struct! {
+    /// A membership or an admin's role, which the server lists too.
+    #[derive(Default)]
+    pub(super) struct Right {
+        1 => grants: Vec<Id>,
+        /// The member who signed the last grant. Empty for a grant that applies only to this user's messages.
+        2 => grantor: String,
+        /// The server has listed the right since its last grant, or must have.
+        3 => was_listed: bool,
+        /// When this device first saw that the server does not list it; 0 before that.
+        4 => unlisted_since: u64,
+    }
+}
 
 messenger_proto::wire_struct! {
     /// A current or former member.
     #[derive(Default)]
-    #[allow(clippy::struct_excessive_bools, reason = "the flags are stored separately")]
     pub(super) struct Member {
         1 => user: String,
+        2 => membership: Right,
+        3 => role: Right,
         /// The account key with which the member signs. Empty if none was recorded.
-        2 => key: Bytes,
-        3 => version: u64,
-        4 => is_present: bool,
-        5 => is_admin: bool,
-        /// Another member removed this one, so links that existed then do not admit them.
-        6 => is_expelled: bool,
-        /// The server has listed the member since the last addition.
-        7 => was_listed: bool,
+        4 => key: Bytes,
+        5 => key_grants: Vec<Id>,
+        /// The highest version of the member's changes.
+        6 => version: u64,
+        /// The number of links that existed when another member removed this one. They do not admit the member again.
+        7 => barred_links: u32,
+        /// The member joined by a link that expires, and no addition has confirmed that since.
+        8 => is_unconfirmed: bool,
     }
 }
 
 messenger_proto::wire_struct! {
     /// An invite link. It is kept after it has ended, so that it cannot be registered again.
     pub(super) struct Link {
-        /// The change that registered it. Its key is cleared when the link ends.
+        /// The change that registered it.
         1 => invite: Change,
         2 => creator: String,
-        3 => uses: u32,
+        3 => grants: Vec<Id>,
+        4 => uses: u32,
+        /// The joins that were read. A join is not bound to a position, so a node could repeat it.
+        5 => joins: Vec<Id>,
     }
 }
 
 messenger_proto::wire_struct! {
-    /// What a device has verified of a group.
+    /// The result of a log's changes.
     #[derive(Default)]
-    pub(super) struct Group {
-        /// The number of entries that were read.
-        1 => length: u32,
-        /// The hash of those entries.
-        2 => head: Bytes,
-        /// The hash of those entries without the last.
-        3 => previous_head: Bytes,
+    pub(super) struct State {
         /// In the order in which they joined.
-        4 => members: Vec<Member>,
-        5 => links: Vec<Link>,
-        /// Every member may add members.
-        6 => is_open: bool,
-        7 => rule_version: u64,
-        /// The log is being read again from its start.
-        8 => is_rereading: bool,
-        /// The log was read again at least once, so any later entry may be a replay.
-        9 => was_rewound: bool,
+        1 => members: Vec<Member>,
+        2 => links: Vec<Link>,
+        /// The grants that let every member add members.
+        3 => open: Vec<Id>,
+        4 => rule_version: u64,
     }
 }
 
-/// What the signer of an entry may do.
+/// What a user may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Authority {
     None,
     Member,
+    /// A member of a group in which everyone may add members.
+    Inviter,
     Admin,
 }
 
-impl Group {
-    fn find(&self, user: &str) -> Option<&Member> {
+impl Right {
+    fn grant(&mut self, id: Id, grantor: &str) {
+        if !self.grants.contains(&id) {
+            self.grants.push(id);
+        }
+        (self.grantor, self.was_listed, self.unlisted_since) = (grantor.to_owned(), false, 0);
+    }
+
+    /// Records whether the server lists the right, and returns whether it must end.
+    fn lapses(&mut self, is_listed: bool, has_grantor: bool, now: u64) -> bool {
+        self.was_listed |= is_listed;
+        if is_listed || self.grants.is_empty() {
+            return false;
+        }
+        if self.unlisted_since == 0 {
+            self.unlisted_since = now;
+        }
+        self.was_listed
+            || !(has_grantor || self.grantor.is_empty())
+            || now.abs_diff(self.unlisted_since) > UNLISTED_MAX_MS
+    }
+}
+
+impl Member {
+    pub(super) fn remove(&mut self, memory: &mut Memory) {
+        memory.end(&mut self.membership.grants);
+        memory.end(&mut self.role.grants);
+        (self.key, self.key_grants, self.is_unconfirmed) = Default::default();
+    }
+}
+
+impl State {
+    pub(super) fn find(&self, user: &str) -> Option<&Member> {
         self.members.iter().find(|member| member.user == user)
     }
 
-    /// Returns a current member.
-    pub(super) fn member(&self, user: &str) -> Option<&Member> {
-        self.find(user).filter(|member| member.is_present)
+    pub(super) fn find_mut(&mut self, user: &str) -> Option<&mut Member> {
+        self.members.iter_mut().find(|member| member.user == user)
     }
 
-    /// The version that a change must exceed.
+    /// The version that release 0.4.0 requires a change to exceed.
     pub(super) fn version_of(&self, action: Action, subject: &str) -> u64 {
         match action {
             Action::Open | Action::Close => self.rule_version,
@@ -94,165 +134,188 @@ impl Group {
         }
     }
 
-    /// Starts reading the log again, because the server no longer has the entries that were read. Their effects are kept.
-    pub(super) fn rewind(&mut self) {
-        (self.length, self.head, self.is_rereading) = (0, Bytes::new(), true);
-        self.was_rewound = true;
+    /// What a user may do with the right key.
+    pub(super) fn rank(&self, user: &str, memory: &Memory) -> Authority {
+        match self.find(user).filter(|member| memory.holds(&member.membership.grants)) {
+            None => Authority::None,
+            Some(member) if memory.holds(&member.role.grants) => Authority::Admin,
+            Some(_) if memory.holds(&self.open) => Authority::Inviter,
+            Some(_) => Authority::Member,
+        }
     }
 
-    /// Reads the next entry. Returns `false` if it is a first entry that does not belong to this group. `own` is this device's
-    /// user and account key: users can always decide who reads their own messages.
-    pub(super) fn read(&mut self, thread: ThreadId, entry: &MembershipEntry, own: (&UserId, &Bytes)) -> bool {
-        let (is_first, author) = (self.length == 0, entry.author.as_str());
-        if is_first && entry.group_id() != thread {
-            return false;
-        }
-        if let Some(body) = entry::verify(if is_first { NEW_GROUP } else { thread }, entry) {
-            let authority = match self.member(author).filter(|member| member.key == body.signer) {
-                _ if is_first || own == (&entry.author, &body.signer) => Authority::Admin,
-                Some(member) if member.is_admin => Authority::Admin,
-                Some(_) => Authority::Member,
-                None => Authority::None,
-            };
-            // A replayed grant must not become valid through a right that its author received afterward.
-            let floor = match self.member(author) {
-                Some(member) if self.was_rewound && entry.author != *own.0 => {
-                    member.version.max(if member.is_admin { 0 } else { self.rule_version })
-                }
-                _ => 0,
-            };
-            for change in &body.changes {
-                if change.action == Action::Join {
-                    self.join(author, &body.signer, change);
-                } else if (is_first || body.previous == self.head)
-                    && (change.version > floor || change.action.restricts())
-                {
-                    self.apply(author, authority, change);
-                }
-            }
-        }
-        let head = Bytes::copy_from_slice(&entry.hash(&self.head));
-        self.previous_head = std::mem::replace(&mut self.head, head);
-        self.length += 1;
-        true
+    /// What a user may do with this key.
+    pub(super) fn authority(&self, user: &str, key: &[u8], memory: &Memory) -> Authority {
+        let is_recorded = self.find(user).is_some_and(|member| member.key == key && memory.holds(&member.key_grants));
+        if is_recorded { self.rank(user, memory) } else { Authority::None }
     }
 
-    fn permits(&self, author: &str, authority: Authority, change: &Change) -> bool {
+    pub(super) fn required(&self, author: &str, change: &Change) -> Authority {
         let is_own_link = |link: &Link| link.invite.subject == change.subject && link.creator == author;
-        let required = match change.action {
+        match change.action {
             // Leaving needs no recorded key. Only a node can forge the author, and a node can exclude a member in any case.
-            Action::Remove if change.subject == author && self.member(author).is_some() => Authority::None,
-            Action::Add | Action::Invite if self.is_open => Authority::Member,
+            Action::Remove if change.subject == author && self.find(author).is_some() => Authority::None,
+            Action::Add | Action::Invite => Authority::Inviter,
             Action::Rekey if change.subject == author => Authority::Member,
             Action::Revoke if self.links.iter().any(is_own_link) => Authority::Member,
             _ => Authority::Admin,
-        };
-        authority >= required
+        }
     }
 
-    /// Applies a change if its author may make it.
-    pub(super) fn apply(&mut self, author: &str, authority: Authority, change: &Change) {
-        let Change { action, ref subject, version, .. } = *change;
-        // A restriction ignores versions, so that members cannot prevent their removal by choosing the highest one.
-        let is_fresh = version > self.version_of(action, subject) || (action.restricts() && !self.is_rereading);
-        if !is_fresh || !self.permits(author, authority, change) {
-            return;
+    /// Applies a change of the entry `id` if its author may make it. Returns whether they may.
+    pub(super) fn apply(
+        &mut self,
+        (author, authority): (&str, Authority),
+        id: Id,
+        change: &Change,
+        memory: &mut Memory,
+    ) -> bool {
+        if authority < self.required(author, change) {
+            return false;
         }
-        match action {
-            Action::Open | Action::Close => {
-                (self.is_open, self.rule_version) = (action == Action::Open, self.rule_version.max(version));
+        let grant = id_of(&id, change.action.as_str(), change.subject.as_bytes());
+        match change.action {
+            Action::Open => self.open.push(grant),
+            Action::Close => memory.end(&mut self.open),
+            Action::Invite | Action::Revoke => self.change_link(author, grant, change, memory),
+            _ => self.change_member((author, authority), grant, change, memory),
+        }
+        if matches!(change.action, Action::Open | Action::Close) {
+            self.rule_version = self.rule_version.max(change.version);
+        }
+        if change.action.restricts() {
+            self.end_links(memory);
+        }
+        true
+    }
+
+    fn change_link(&mut self, author: &str, grant: Id, change: &Change, memory: &mut Memory) {
+        let is_known = self.links.iter().any(|link| link.invite.subject == change.subject);
+        if !is_known && self.links.len() < SUBJECTS_MAX {
+            self.links.push(Link {
+                invite: change.clone(),
+                creator: author.to_owned(),
+                grants: vec![grant],
+                uses: 0,
+                joins: Vec::new(),
+            });
+        }
+        for link in &mut self.links {
+            // An unknown id came from the server, which may have falsified it to keep the real link valid.
+            if change.action == Action::Revoke && (!is_known || link.invite.subject == change.subject) {
+                memory.end(&mut link.grants);
             }
-            Action::Invite | Action::Revoke => match self.links.iter().position(|it| it.invite.subject == *subject) {
-                Some(at) if action == Action::Revoke => self.links[at].invite.key.clear(),
-                None if self.links.len() < SUBJECTS_MAX => {
-                    if action == Action::Revoke {
-                        // The id came from the server, which may have falsified it to keep the real link valid.
-                        for link in &mut self.links {
-                            link.invite.key.clear();
-                        }
-                    }
-                    self.links.push(Link { invite: change.clone(), creator: author.to_owned(), uses: 0 });
-                }
-                _ => {}
-            },
-            _ => self.change_member(author, authority, change),
         }
-        self.end_links(if authority == Authority::Admin { version } else { 0 });
     }
 
-    fn change_member(&mut self, author: &str, authority: Authority, change: &Change) {
+    pub(super) fn change_member(
+        &mut self,
+        (author, authority): (&str, Authority),
+        grant: Id,
+        change: &Change,
+        memory: &mut Memory,
+    ) {
         let known = self.members.iter().position(|member| member.user == change.subject);
         if known.is_none() && self.members.len() >= SUBJECTS_MAX {
             return;
         }
+        let grantor = if self.rank(author, &Memory::default()) >= Authority::Inviter { author } else { "" };
         let mut member = known.map(|at| self.members.remove(at)).unwrap_or_default();
-        let was_present = member.is_present;
+        let was_present = !member.membership.grants.is_empty();
         match change.action {
-            Action::Add | Action::Join => (member.is_present, member.was_listed) = (true, false),
-            Action::Remove => member.remove(author != change.subject),
-            Action::Promote => member.is_admin = was_present,
-            Action::Demote => member.is_admin = false,
+            Action::Add | Action::Join => {
+                member.membership.grant(grant, grantor);
+                // The server adds a participant in the write that stores their join.
+                (member.membership.was_listed, member.is_unconfirmed) = (change.action == Action::Join, false);
+            }
+            Action::Promote if was_present => {
+                member.role.grant(grant, grantor);
+                member.membership.was_listed = true;
+            }
+            Action::Remove => {
+                member.remove(memory);
+                if author != change.subject {
+                    member.barred_links = self.links.len() as u32;
+                } else if was_present {
+                    member.barred_links = 0;
+                }
+            }
+            Action::Demote => memory.end(&mut member.role.grants),
             _ => {}
         }
         // Adding a member again must not give the author that member's rights.
         let may_set_key = match change.action {
-            Action::Add | Action::Join => !was_present || (authority == Authority::Admin && !member.is_admin),
+            Action::Add | Action::Join => {
+                !was_present || (authority == Authority::Admin && member.role.grants.is_empty())
+            }
             action => was_present && !action.restricts(),
         };
         if may_set_key && !change.key.is_empty() {
+            if member.key != change.key {
+                memory.end(&mut member.key_grants);
+            }
             member.key = change.key.clone();
+            member.key_grants.push(id_of(&grant, "key", &change.key));
         }
         member.user.clone_from(&change.subject);
-        // A node can forge a departure, and the highest version would prevent the member's return.
         if change.action != Action::Remove || authority != Authority::None {
             member.version = member.version.max(change.version);
         }
         self.members.insert(known.filter(|_| was_present).unwrap_or(self.members.len()), member);
     }
 
-    fn join(&mut self, author: &str, signer: &Bytes, change: &Change) {
-        let known = self.find(author).cloned().unwrap_or_default();
-        let Some(link) = self.links.iter_mut().find(|link| link.invite.key == *signer) else { return };
-        let is_barred = !known.is_present && known.is_expelled && link.invite.version <= known.version;
-        if change.subject != author || change.version <= known.version || is_barred {
-            return;
+    /// Counts a join by the link with this key. Returns the link if it admits the user, apart from its expiry.
+    pub(super) fn use_link(&mut self, user: &str, key: &Bytes, join: Id, memory: &Memory) -> Option<Link> {
+        let at = self.links.iter().position(|link| link.invite.key == *key && !link.joins.contains(&join))?;
+        let is_new = self.rank(user, &Memory::default()) == Authority::None;
+        let is_barred = is_new && self.find(user).is_some_and(|member| at < member.barred_links as usize);
+        let has_creator = self.rank(&self.links[at].creator, memory) >= Authority::Inviter;
+        let link = &mut self.links[at];
+        link.joins.push(join);
+        let is_valid = has_creator
+            && !is_barred
+            && memory.holds(&link.grants)
+            && (link.invite.max_uses == 0 || link.uses < link.invite.max_uses);
+        if !is_valid && !memory.has_accepted(join) {
+            return None;
         }
-        link.uses += u32::from(!known.is_present);
-        self.change_member(author, Authority::None, change);
-        self.end_links(0);
+        link.uses += u32::from(is_new);
+        Some(Link { joins: Vec::new(), ..link.clone() })
     }
 
-    /// Ends the links that are used up, that have expired by `time`, or whose creator may no longer add members.
-    pub(super) fn end_links(&mut self, time: u64) {
+    /// Ends the links that are used up, or whose creator may no longer add members.
+    pub(super) fn end_links(&mut self, memory: &mut Memory) {
         let mut links = std::mem::take(&mut self.links);
-        for Link { invite, creator, uses } in links.iter_mut().filter(|link| !link.invite.key.is_empty()) {
-            let is_valid = (invite.max_uses == 0 || *uses < invite.max_uses)
-                && (invite.expires_at == 0 || time.saturating_sub(EXPIRY_MARGIN_MS) < invite.expires_at)
-                && self.member(creator).is_some_and(|member| member.is_admin || self.is_open);
-            if !is_valid {
-                invite.key.clear();
+        for Link { invite, creator, grants, uses, .. } in links.iter_mut().filter(|link| !link.grants.is_empty()) {
+            if (invite.max_uses > 0 && *uses >= invite.max_uses)
+                || self.rank(creator, &Memory::default()) < Authority::Inviter
+            {
+                memory.end(grants);
             }
         }
         self.links = links;
     }
 
-    /// Removes the members whom the server no longer lists. A removal needs no signature, but a return does. A member who was
-    /// never listed stays, because an addition is signed before it is sent to the server.
-    pub(super) fn compare(&mut self, listed: &[UserId]) {
-        for member in self.members.iter_mut().filter(|member| member.is_present) {
-            if listed.iter().any(|user| user.as_str() == member.user) {
-                member.was_listed = true;
-            } else if member.was_listed {
-                member.remove(false);
+    /// Ends the rights that the server does not list, so that no right exists unseen. An addition is signed before it is sent to
+    /// the server, so a new grant may wait briefly, while its grantor keeps their own rights.
+    pub(super) fn compare(&mut self, listed: &[endpoints::Member], now: u64, memory: &mut Memory) {
+        let find = |user: &str| listed.iter().find(|participant| participant.user_id.as_str() == user);
+        for at in 0..self.members.len() {
+            let Member { user, membership, role, .. } = &self.members[at];
+            if membership.grants.is_empty() {
+                continue;
+            }
+            let has_grantor =
+                find(&membership.grantor).is_some() && self.rank(&membership.grantor, memory) >= Authority::Inviter;
+            // Release 0.4.0 signs its successor's role with its own departure, before the server knows of either.
+            let has_appointer = find(&role.grantor).is_some_and(endpoints::Member::is_admin);
+            let (participant, member) = (find(user), &mut self.members[at]);
+            if member.membership.lapses(participant.is_some(), has_grantor, now) {
+                member.remove(memory);
+            } else if member.role.lapses(participant.is_some_and(endpoints::Member::is_admin), has_appointer, now) {
+                memory.end(&mut member.role.grants);
             }
         }
-        self.end_links(0);
-    }
-}
-
-impl Member {
-    fn remove(&mut self, is_expelled: bool) {
-        (self.is_present, self.is_admin, self.is_expelled) = (false, false, is_expelled);
-        self.key.clear();
+        self.end_links(memory);
     }
 }

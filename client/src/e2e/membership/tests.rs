@@ -1,7 +1,8 @@
 //! Tests of the rules of a membership log, with entries that an honest client would not write.
 
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
-use super::state::Group;
+use super::group::{Group, Reader};
+use crate::endpoints::Member;
 use bytes::Bytes;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::membership_log::MembershipEntry;
@@ -26,6 +27,7 @@ struct Log {
     thread: ThreadId,
     entries: Vec<MembershipEntry>,
     group: Group,
+    now: u64,
 }
 
 impl Log {
@@ -33,13 +35,17 @@ impl Log {
         let changes =
             vec![change(Action::Add, "ann", 1), change(Action::Add, "ben", 1), change(Action::Promote, "ann", 2)];
         let first = entry::sign(NEW_GROUP, (&user("ann"), &key("ann")), Bytes::new(), changes);
-        let mut log = Self { thread: first.group_id(), entries: Vec::new(), group: Group::default() };
+        let mut log = Self { thread: first.group_id(), entries: Vec::new(), group: Group::default(), now: 1 };
         assert!(log.thread.is_signed_group() && log.read(first));
         log
     }
 
     fn read(&mut self, entry: MembershipEntry) -> bool {
-        let is_valid = self.group.read(self.thread, &entry, (&user("reader"), &Bytes::new()));
+        let is_valid = self.group.read(
+            self.thread,
+            &entry,
+            Reader { user: &user("reader"), account_key: &Bytes::new(), now: self.now },
+        );
         self.entries.push(entry);
         is_valid
     }
@@ -64,6 +70,16 @@ impl Log {
     fn joins(&mut self, author: &str, link: &str) -> bool {
         self.signed(author, link, self.next(Action::Join, author));
         self.has(author)
+    }
+
+    /// The server lists these participants, the first as the admin.
+    fn lists(&mut self, names: &[&str]) {
+        let role = |name| if name == names[0] { "admin" } else { "member" };
+        let listed: Vec<_> = names
+            .iter()
+            .map(|name| Member { user_id: user(name), role: role(*name).into(), deactivated: false })
+            .collect();
+        self.group.view.compare(&listed, self.now, &mut self.group.memory);
     }
 
     fn has(&self, name: &str) -> bool {
@@ -112,8 +128,8 @@ fn a_replayed_log_does_not_undo_a_removal() {
                 log.by("ann", Action::Remove, name);
             }
         } else {
-            log.group.compare(&["ann", "ben", "dan", "eve"].map(user));
-            log.group.compare(&[user("ann")]);
+            log.lists(&["ann", "ben", "dan", "eve"]);
+            log.lists(&["ann"]);
         }
         log.group.rewind();
         assert!(earlier.into_iter().all(|entry| log.read(entry)));
@@ -129,7 +145,7 @@ fn a_replayed_addition_gains_nothing_from_its_authors_later_rights() {
         assert!(!log.adds("ben", "eve"));
         log.by("ann", grant, "ben");
         log.group.rewind();
-        log.group.is_rereading = false;
+
         for entry in log.entries.clone() {
             log.read(entry);
         }
@@ -158,7 +174,10 @@ fn a_link_ends_with_its_limits_its_revocation_and_its_creators_role() {
     let ends: [fn(&mut Log); 5] = [
         |log| log.by("ann", Action::Revoke, "false id"),
         |log| assert!(log.joins("dan", "link")),
-        |log| log.group.end_links(4_000_000),
+        |log| {
+            log.now = 4_000_000;
+            assert!(log.group.complete(log.now));
+        },
         |log| log.by("ann", Action::Revoke, "link"),
         |log| log.by("ann", Action::Demote, "ann"),
     ];

@@ -139,6 +139,7 @@ fn an_own_device_receives_past_messages_only_once_it_is_linked_or_approved() {
             since: crate::clock::now(),
             asked_at: messenger_proto::ids::Millis(0),
             perhaps_read: false,
+            edited_at: String::new(),
         };
         store.store.write(|tx| tx.put(rows::MISSING, &rows::message_key(THREAD, own.id), &row)).unwrap();
         number(&cluster, ANN, "bob");

@@ -142,6 +142,11 @@ impl State {
                 };
                 self.shown(at, from)
             }
+            ("GET", ["threads", _, "messages"]) => {
+                let backup =
+                    DeviceRef { device_id: query.split_once("device_id=").unwrap().1.parse().unwrap(), ..from.clone() };
+                json!({ "messages": (0..self.log.len()).map(|at| self.shown(at, &backup)).collect::<Value>() })
+            }
             ("GET", ["messages", id]) => self.shown(place(id), from),
             ("PATCH", ["messages", id]) => {
                 self.check(from, &body)?;

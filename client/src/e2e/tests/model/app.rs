@@ -4,7 +4,7 @@ use super::node::{Connection, Event, Users};
 use crate::clock::SIMULATED;
 use crate::e2e::tests::cluster::run;
 use crate::e2e::tests::world::{Disk, Engine, open, user};
-use crate::e2e::{Arrival, E2e, E2eError, KeyStore, News, Notice, RecordKind, SignedMember};
+use crate::e2e::{E2e, E2eError, KeyStore, RecordKind, SignedMember};
 use crate::error::ClientError;
 use crate::frames::{DeleteFrame, EditFrame};
 use crate::model::Message;
@@ -23,15 +23,6 @@ pub(super) struct App {
     /// The number of the server's events that the device has received.
     pub(super) cursor: Cell<usize>,
     time: Rc<Cell<u64>>,
-    warned: Warned,
-}
-
-type Warned = Arc<std::sync::Mutex<std::collections::BTreeSet<crate::devices::DeviceRef>>>;
-
-fn hear(warned: &Warned, news: News) {
-    if let News::NewDevice(whose) | News::NewKeys(whose) = news {
-        warned.lock().unwrap().insert(whose);
-    }
 }
 
 impl App {
@@ -39,14 +30,8 @@ impl App {
         SIMULATED.set(Some(time.get()));
         let whose = connection.1.clone();
         let store = Arc::new(open(Engine::Journal, &Disk::default(), &whose.user_id, &whose.device_id));
-        let warned = Warned::default();
-        let (told, notified) = (warned.clone(), warned.clone());
-        let e2e = E2e::new(connection.clone(), store.clone(), Arc::new(move |news| hear(&told, news)));
-        let e2e = e2e.with_notices(Arc::new(move |notice| {
-            if let Notice::DeviceSigned(whose) = notice {
-                notified.lock().unwrap().remove(&whose);
-            }
-        }));
+        store.hold_for_verified(true);
+        let e2e = E2e::new(connection.clone(), store.clone(), Arc::new(drop));
         let app = Self {
             user: whose.user_id.to_string(),
             store,
@@ -55,7 +40,6 @@ impl App {
             skew: Cell::new(0),
             cursor: Cell::new(0),
             time,
-            warned,
         };
         app.attempt(|| app.e2e.publish()).unwrap();
         app
@@ -89,25 +73,13 @@ impl App {
         let shown = self.connection.0.borrow().data.shown(id, &self.user, self.store.device().as_str());
         let message: Message = serde_json::from_value(shown).unwrap();
         let Message { thread_id, ciphertext, edited_at, .. } = message.clone();
-        let arrival = match event {
-            Event::Sent => Some(self.store.receive(&message).unwrap()),
-            Event::Edited => self
-                .store
-                .edited(&EditFrame { thread_id, id, ciphertext, edited_at: edited_at.unwrap() })
-                .unwrap()
-                .map(Arrival::Message),
-            Event::Deleted => self
-                .store
-                .deleted(&DeleteFrame { thread_id, id, reason: "sender".into() })
-                .unwrap()
-                .map(Arrival::Message),
-        };
-        let news = match arrival {
-            Some(Arrival::Message(received)) => received.news,
-            Some(Arrival::Control(control)) => control.news,
-            None => Vec::new(),
-        };
-        news.into_iter().for_each(|news| hear(&self.warned, news));
+        match event {
+            Event::Sent => _ = self.store.receive(&message).unwrap(),
+            Event::Edited => {
+                _ = self.store.edited(&EditFrame { thread_id, id, ciphertext, edited_at: edited_at.unwrap() }).unwrap()
+            }
+            Event::Deleted => _ = self.store.deleted(&DeleteFrame { thread_id, id, reason: "sender".into() }).unwrap(),
+        }
     }
 
     /// Connects, receives what it missed thread by thread, and requests what it cannot read.
@@ -187,21 +159,25 @@ impl App {
     }
 
     pub(super) fn warns_of(&self, name: &str) -> bool {
-        self.warned.lock().unwrap().iter().any(|whose| whose.user_id.as_str() == name)
+        self.store.key_warnings().unwrap().iter().any(|warning| warning.user_id.as_str() == name)
     }
 
     pub(super) fn dismiss(&self, name: &str) {
-        self.warned.lock().unwrap().retain(|whose| whose.user_id.as_str() != name);
+        let ids: Vec<_> = self.store.key_warnings().unwrap().into_iter().map(|warning| warning.id).collect();
+        self.store.accept_keys(&user(name), &ids).unwrap();
     }
 
     /// Returns `false` if the user has no safety number.
     pub(super) fn verify(&self, name: &str) -> bool {
         let users = [user(name)];
-        self.attempt(|| self.e2e.safety_numbers(&users)).unwrap().remove(0).number.is_some()
+        let number = self.attempt(|| self.e2e.safety_numbers(&users)).unwrap().remove(0).number;
+        number.inspect(|number| self.store.set_verified(&users[0], Some(number)).unwrap()).is_some()
     }
 
     /// Continues the group if the application offers that, or if the user insists.
-    pub(super) fn continue_group(&self, _group: ThreadId, _insists: bool) -> Option<ThreadId> {
-        None
+    pub(super) fn continue_group(&self, group: ThreadId, insists: bool) -> Option<ThreadId> {
+        self.e2e.forget_all();
+        let is_stuck = self.attempt(|| self.e2e.group_status(group)).unwrap().unwrap().is_stuck;
+        (is_stuck || insists).then(|| self.attempt(|| self.e2e.continue_group(group)).unwrap())
     }
 }

@@ -168,6 +168,9 @@ impl Trial {
     }
 
     pub(super) fn deactivate(&mut self, name: &str) {
+        self.devices_of(name).into_iter().for_each(|at| self.lose(at));
+        self.data().accounts.keys.retain(|(user, _), _| user != name);
+        self.truth.backups.remove(name);
         self.data().deactivated.insert(name.to_owned());
         self.data().appoint_successors();
     }

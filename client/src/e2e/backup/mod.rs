@@ -1,28 +1,29 @@
 //! Backup of a user's messages on the cluster, which only its recovery key opens.
 //!
-//! Owns: what is kept of each message, which messages are yet to be kept, and reading them back on another device.
-//! Must not know: when either is done, and how the key is shown.
-//! Invariants: the cluster sees sizes and message ids, and no text; what was deleted is deleted there, too; a message that this
-//! device has is never replaced by a copy.
+//! Owns: creating, updating, restoring and deleting the backup, and the recovery key on this device.
+//! Must not know: when those happen, or how the key is shown.
+//! Invariants: the cluster sees sizes and ids, but no text or key. A deleted message is also deleted from the backup.
+//!
+//! When Ben restores, `knowledge` first brings back which keys he trusts, and `copies` the messages that his devices saved. Then
+//! `device` replaces the backup device, and `collecting` decrypts what the previous one received while he had no other.
 
-use super::client::{E2e, E2eError};
-use super::history::{beside, files_of, keep_beside};
+mod collecting;
+mod copies;
+mod device;
+pub(super) mod knowledge;
+
+pub(super) use collecting::{LookupRow, look_up_later};
+
+use super::client::{E2e, E2eError, unless_rejected};
 use super::key_store::KeyStore;
-use super::rows::{
-    BACKUP, BACKUP_DUE, BackupRow, DueRow, FILES, HISTORY, MISSING, ONLY, REPLIES, Record, RecordKind, ReplyRow,
-    message_key, message_of,
-};
-use super::thread_kinds::{is_readable, pin_encrypted};
+use super::rows::{BACKUP, BACKUP_DUE, BackupRow, DueRow, HISTORY, ONLY, Record, message_key, message_of};
+use super::thread_kinds::is_readable;
 use crate::call::Caller;
 use crate::e2e::keys::account_key::Prefer;
 use crate::e2e::keys::recovery_key::RecoveryKey;
 use crate::endpoints::{self, DataChange};
 use crate::error::ClientError;
-use crate::files::MessageFile;
-use crate::store::{StoreError, Tx};
-use bytes::Bytes;
-use messenger_proto::ids::MessageId;
-use messenger_proto::private_data::{DATA_CHANGES_MAX, DATA_VALUE_MAX};
+use crate::store::{StoreError, Table, Tx};
 use messenger_proto::wire::Wire;
 use std::collections::BTreeSet;
 
@@ -39,18 +40,6 @@ const PASSKEYS: &str = "recovery-passkey.";
 const BATCH_BYTES: usize = 256 * 1024;
 /// Older messages that are marked in one write when a backup begins.
 const MARKED_AT_ONCE: usize = 2_000;
-
-messenger_proto::wire_struct! {
-    /// What is kept of a message.
-    struct Copied { 1 => record: Record, 2 => reply_to: Option<MessageId>, 3 => files: Vec<MessageFile> }
-}
-
-/// A message that is to be kept, or is gone.
-struct Due {
-    key: Vec<u8>,
-    row: DueRow,
-    change: DataChange,
-}
 
 /// Writes a message, and notes that the backup lacks what it says now.
 pub(super) fn put_record(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
@@ -84,10 +73,6 @@ pub(super) fn opens_head(key: RecoveryKey, page: &endpoints::DataPage) -> bool {
     head.is_some_and(|head| key.open(HEAD, &head.value).as_deref() == Some(HEAD_VALUE))
 }
 
-fn name_of(key: &[u8]) -> Option<String> {
-    message_of(key).map(|(thread, id)| format!("{MESSAGES}{thread}.{id}"))
-}
-
 impl KeyStore {
     fn backup_row(&self) -> Result<Option<BackupRow>, StoreError> {
         self.store.read(|view| view.get(BACKUP, ONLY))
@@ -112,7 +97,8 @@ impl KeyStore {
 
     /// From now on it is noted which messages change, and nothing is sent yet.
     fn keep_recovery_key(&self, key: RecoveryKey, restoring: bool) -> Result<(), StoreError> {
-        self.store.write(|tx| tx.put(BACKUP, ONLY, &BackupRow { key: key.to_bytes(), begun: false, restoring }))
+        self.store
+            .write(|tx| tx.put(BACKUP, ONLY, &BackupRow { key: key.to_bytes(), restoring, ..BackupRow::default() }))
     }
 
     /// The messages of the backup that this opens are to come here.
@@ -120,17 +106,28 @@ impl KeyStore {
         if self.recovery_key()? == Some(key) { Ok(()) } else { self.keep_recovery_key(key, true) }
     }
 
-    /// All messages that are here go to the backup, but for those that came from it. If it breaks off, the backup has not begun.
-    fn begin(&self, copied: &BTreeSet<Vec<u8>>) -> Result<(), StoreError> {
+    /// Marks everything for upload, except the messages in `copied`.
+    pub(super) fn mark_all(&self, copied: &BTreeSet<Vec<u8>>) -> Result<(), StoreError> {
         let mut keys = Vec::new();
         self.store.read(|view| view.keys(HISTORY, |key| keys.push(key.to_vec())))?;
         keys.retain(|key| !copied.contains(key));
         for some in keys.chunks(MARKED_AT_ONCE) {
             self.store.write(|tx| some.iter().try_for_each(|key| mark(tx, key)))?;
         }
-        self.store.write(|tx| match tx.get::<BackupRow>(BACKUP, ONLY)? {
-            Some(row) => tx.put(BACKUP, ONLY, &BackupRow { begun: true, restoring: false, ..row }),
-            None => Ok(()),
+        self.store.write(knowledge::mark_all)
+    }
+
+    /// Starts adding to the backup. If this is interrupted, the backup has not begun.
+    fn begin(&self, copied: &BTreeSet<Vec<u8>>, is_collecting: bool) -> Result<(), StoreError> {
+        self.mark_all(copied)?;
+        self.update_backup(&mut |row| (row.begun, row.restoring, row.is_collecting) = (true, false, is_collecting))
+    }
+
+    fn update_backup(&self, change: &mut dyn FnMut(&mut BackupRow)) -> Result<(), StoreError> {
+        self.store.write(|tx| {
+            let Some(mut row) = tx.get(BACKUP, ONLY)? else { return Ok(()) };
+            change(&mut row);
+            tx.put(BACKUP, ONLY, &row)
         })
     }
 
@@ -139,99 +136,18 @@ impl KeyStore {
         self.store.write(|tx| tx.delete(BACKUP, ONLY))
     }
 
-    /// What the backup lacks, as much as is sent at a time; nothing is left if it is empty.
-    fn due(&self, recovery_key: RecoveryKey) -> Result<Vec<Due>, StoreError> {
-        loop {
-            let (mut due, mut unreadable, mut bytes) = (Vec::new(), Vec::new(), 0);
-            self.store.read(|view| {
-                for (key, row) in view.last_with_prefix::<DueRow>(BACKUP_DUE, b"", DATA_CHANGES_MAX)? {
-                    let record: Option<Record> = view.get(HISTORY, &key)?;
-                    // Another device may have been able to read it.
-                    let is_unreadable =
-                        |record: &Record| matches!(record.kind, RecordKind::Unreadable | RecordKind::Absent);
-                    let Some(name) = name_of(&key).filter(|_| !record.as_ref().is_some_and(is_unreadable)) else {
-                        unreadable.push((key, row));
-                        continue;
-                    };
-                    let says = |record: &Record| matches!(record.kind, RecordKind::Encrypted | RecordKind::Plain);
-                    let value = match record.filter(says) {
-                        Some(record) => {
-                            let reply_to = view.get::<ReplyRow>(REPLIES, &key)?.map(|row| row.to);
-                            let files = files_of(view.get(FILES, &key)?);
-                            Some(sealed(recovery_key, &name, Copied { record, reply_to, files }))
-                        }
-                        None => None,
-                    };
-                    bytes += value.as_ref().map_or(0, Bytes::len);
-                    if bytes > BATCH_BYTES && !due.is_empty() {
-                        break;
-                    }
-                    due.push(Due { key, row, change: DataChange { name, value } });
-                }
-                Ok(())
-            })?;
-            if !unreadable.is_empty() {
-                self.settle(unreadable.iter().map(|(key, row)| (key, row)))?;
-            }
-            if !due.is_empty() || unreadable.is_empty() {
-                return Ok(due);
-            }
+    /// Deletes rows of pending work, except those that have changed since they were read.
+    fn settle<T: Wire + PartialEq>(&self, table: Table, rows: &[(Vec<u8>, T)]) -> Result<(), StoreError> {
+        if rows.is_empty() {
+            return Ok(());
         }
-    }
-
-    /// These are due no more, but for what changed meanwhile.
-    fn settle<'a>(&self, due: impl Iterator<Item = (&'a Vec<u8>, &'a DueRow)>) -> Result<(), StoreError> {
         self.store.write(|tx| {
-            for (key, row) in due {
-                if tx.get::<DueRow>(BACKUP_DUE, key)?.as_ref() == Some(row) {
-                    tx.delete(BACKUP_DUE, key)?;
+            for (key, row) in rows {
+                if tx.get::<T>(table, key)?.as_ref() == Some(row) {
+                    tx.delete(table, key)?;
                 }
             }
             Ok(())
-        })
-    }
-
-    /// Takes messages of the backup that this device lacks, and notes which ones are as they are there; how many were lacking.
-    fn restore(
-        &self,
-        recovery_key: RecoveryKey,
-        entries: &[endpoints::DataEntry],
-        copied: &mut BTreeSet<Vec<u8>>,
-    ) -> Result<usize, StoreError> {
-        self.store.write(|tx| {
-            let mut restored = 0;
-            for entry in entries {
-                let opened = recovery_key.open(&entry.name, &entry.value);
-                let Some(Copied { record, reply_to, files }) =
-                    opened.and_then(|copied| Copied::decode_from(copied).ok())
-                else {
-                    continue;
-                };
-                let key = message_key(record.thread, record.id);
-                let lacks = |known: &Record| matches!(known.kind, RecordKind::Unreadable | RecordKind::Absent);
-                if name_of(&key).as_ref() != Some(&entry.name) {
-                    continue;
-                }
-                #[cfg(feature = "os")]
-                if super::deleted_for_me::deletion_of(tx, &key)?.is_some() {
-                    mark(tx, &key)?;
-                    continue;
-                }
-                if let Some(known) = tx.get::<Record>(HISTORY, &key)?.filter(|known| !lacks(known)) {
-                    if known == record && beside(tx, &key)? == (reply_to, files) {
-                        copied.insert(key);
-                    }
-                    continue;
-                }
-                pin_encrypted(tx, record.thread)?;
-                tx.put(HISTORY, &key, &record)?;
-                keep_beside(tx, &key, reply_to, files)?;
-                tx.delete(MISSING, &key)?;
-                tx.delete(BACKUP_DUE, &key)?;
-                copied.insert(key);
-                restored += 1;
-            }
-            Ok(restored)
         })
     }
 }
@@ -247,16 +163,6 @@ pub enum BackupState {
     Restoring,
     /// Its key is elsewhere: another device began it, perhaps in place of this one's.
     Other,
-}
-
-/// A message with as much beside its text as fits.
-fn sealed(recovery_key: RecoveryKey, name: &str, mut copied: Copied) -> Bytes {
-    let sealed = recovery_key.seal(name, &copied.to_wire());
-    if sealed.len() <= DATA_VALUE_MAX {
-        return sealed;
-    }
-    copied.record.reactions.clear();
-    recovery_key.seal(name, &copied.to_wire())
 }
 
 impl<C: Caller> E2e<C> {
@@ -284,6 +190,7 @@ impl<C: Caller> E2e<C> {
         let key = self.own_backup().await?;
         self.exchange_account_key(key, Prefer::Newer).await?;
         self.publish_attestation().await?;
+        Box::pin(self.maintain_backup_device(key)).await?;
         Ok(key)
     }
 
@@ -315,7 +222,7 @@ impl<C: Caller> E2e<C> {
             }
             Err(error) => return Err(error.into()),
         }
-        self.key_store.begin(&BTreeSet::new())?;
+        self.key_store.begin(&BTreeSet::new(), false)?;
         Ok(key)
     }
 
@@ -326,16 +233,22 @@ impl<C: Caller> E2e<C> {
     pub async fn back_up(&self) -> Result<bool, E2eError> {
         let Some(key) = self.key_store.recovery_key()? else { return Ok(false) };
         let due = self.key_store.due(key)?;
-        if due.is_empty() {
-            return Ok(false);
+        if due.changes.is_empty() {
+            return Box::pin(self.back_up_knowledge(key)).await;
         }
-        if !self.opens(key).await? {
-            self.key_store.forget_recovery_key()?;
-            return Err(E2eError::BackupExists);
-        }
-        endpoints::change_data(&self.caller, due.iter().map(|due| due.change.clone()).collect(), false).await?;
-        self.key_store.settle(due.iter().map(|due| (&due.key, &due.row)))?;
+        self.require_backup(key).await?;
+        endpoints::change_data(&self.caller, due.changes, false).await?;
+        self.key_store.settle(BACKUP_DUE, &due.rows)?;
         Ok(true)
+    }
+
+    /// Forgets the recovery key and fails if its backup was deleted or replaced.
+    async fn require_backup(&self, key: RecoveryKey) -> Result<(), E2eError> {
+        if self.opens(key).await? {
+            return Ok(());
+        }
+        self.key_store.forget_recovery_key()?;
+        Err(E2eError::BackupExists)
     }
 
     /// Whether the cluster has a backup that this key opens.
@@ -355,6 +268,9 @@ impl<C: Caller> E2e<C> {
         self.key_store.keep_for_restore(key)?;
         self.exchange_account_key(key, Prefer::Backup).await?;
         self.publish_attestation().await?;
+        Box::pin(self.merge_knowledge(key, knowledge::PREFIX, true)).await?;
+        // A concurrent restore deletes a secret only after uploading its messages, so the secrets are read before the copies.
+        let secrets = self.device_secrets(key).await?;
         let (mut restored, mut copied, mut cursor) = (0, BTreeSet::new(), None);
         loop {
             let page = endpoints::data(&self.caller, MESSAGES, cursor.as_deref()).await?;
@@ -365,8 +281,8 @@ impl<C: Caller> E2e<C> {
                 break;
             }
         }
-        self.key_store.begin(&copied)?;
-        Ok(restored)
+        self.key_store.begin(&copied, true)?;
+        Ok(restored + Box::pin(self.collect_all(key, secrets)).await?)
     }
 
     /// Goes on with a restore that broke off, also after a restart; how many more messages came. `None` where none did.
@@ -374,8 +290,16 @@ impl<C: Caller> E2e<C> {
     /// # Errors
     /// [`E2eError`]; one that passes leaves the rest to the next call.
     pub async fn resume_restore(&self) -> Result<Option<usize>, E2eError> {
-        let Some(row) = self.key_store.backup_row()?.filter(|row| !row.begun) else { return Ok(None) };
+        let Some(row) = self.key_store.backup_row()?.filter(|row| !row.begun || row.is_collecting) else {
+            return Ok(None);
+        };
         let Some(key) = RecoveryKey::from_bytes(&row.key) else { return Ok(None) };
+        if row.begun {
+            if !self.opens(key).await? {
+                return Ok(None);
+            }
+            return Box::pin(self.collect_all(key, self.device_secrets(key).await?)).await.map(Some);
+        }
         // A device that was killed with the key in its hands still asks for it.
         self.clear_steps(self.key_store.device()).await?;
         match self.restore_backup(key, drop).await {
@@ -390,7 +314,7 @@ impl<C: Caller> E2e<C> {
         }
     }
 
-    /// Deletes the backup and its passkey entries from the cluster, regardless of which device created them.
+    /// Deletes the backup, its device and its passkey entries from the cluster, regardless of which device created them.
     ///
     /// # Errors
     /// [`E2eError`]; what was not deleted goes with the next call.
@@ -398,7 +322,10 @@ impl<C: Caller> E2e<C> {
         self.key_store.forget_recovery_key()?;
         let gone = |name: String| DataChange { name, value: None };
         endpoints::change_data(&self.caller, vec![gone(HEAD.into()), gone(ACCOUNT_KEY_ENTRY.into())], false).await?;
-        for prefix in [PASSKEYS, MESSAGES] {
+        if !endpoints::data(&self.caller, device::SECRETS, None).await?.entries.is_empty() {
+            self.delete_backup_device().await?;
+        }
+        for prefix in [PASSKEYS, device::SECRETS, knowledge::PREFIX, MESSAGES] {
             loop {
                 let page = endpoints::data(&self.caller, prefix, None).await?;
                 if page.entries.is_empty() {

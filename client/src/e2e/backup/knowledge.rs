@@ -1,0 +1,141 @@
+//! Contacts' keys and the history of signed groups in the backup.
+//!
+//! Owns: the entries that pass pins, warnings, verifications and ended rights to the user's other devices.
+//! Must not know: how two copies are merged.
+//! Invariants: an entry is read and merged before it is replaced, so a device does not erase what another has learned.
+
+use super::BATCH_BYTES;
+use crate::call::Caller;
+use crate::e2e::client::{E2e, E2eError};
+use crate::e2e::keys::recovery_key::RecoveryKey;
+use crate::e2e::membership::{self, Memory};
+use crate::e2e::peers::{put_user, user_row};
+use crate::e2e::rows::{BACKUP, BackupRow, DueRow, KNOWLEDGE_DUE, ONLY, USERS, UserRow};
+use crate::e2e::trust::user_of;
+use crate::endpoints::{self, DataChange};
+use crate::store::{StoreError, Tx};
+use bytes::Bytes;
+use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::private_data::DATA_CHANGES_MAX;
+use messenger_proto::wire::Wire;
+
+pub(super) const PREFIX: &str = "known.";
+/// A user id follows.
+const CONTACTS: &str = "known.user.";
+/// A thread id, a dot and the number of the part follow.
+const GROUPS: &str = "known.group.";
+/// With more changes than this, all entries are listed instead of being fetched one by one.
+const FETCHED_SINGLY_MAX: usize = 8;
+
+fn mark(tx: &mut Tx<'_>, name: &str) -> Result<(), StoreError> {
+    if tx.get::<BackupRow>(BACKUP, ONLY)?.is_none() {
+        return Ok(());
+    }
+    tx.put(KNOWLEDGE_DUE, name.as_bytes(), &DueRow { change: rand::random() })
+}
+
+pub(in crate::e2e) fn mark_contact(tx: &mut Tx<'_>, user: &UserId) -> Result<(), StoreError> {
+    mark(tx, &format!("{CONTACTS}{user}"))
+}
+
+pub(in crate::e2e) fn mark_group(tx: &mut Tx<'_>, thread: ThreadId) -> Result<(), StoreError> {
+    mark(tx, &format!("{GROUPS}{thread}"))
+}
+
+pub(in crate::e2e) fn mark_all(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for user in tx.with_prefix::<UserRow>(USERS, b"")?.iter().filter_map(|(key, _)| user_of(key)) {
+        mark_contact(tx, &user)?;
+    }
+    membership::stored_groups(tx)?.into_iter().try_for_each(|thread| mark_group(tx, thread))
+}
+
+fn group_in(name: &str) -> Option<ThreadId> {
+    name.strip_prefix(GROUPS)?.split('.').next()?.parse().ok()
+}
+
+impl<C: Caller> E2e<C> {
+    fn contact_in(&self, name: &str) -> Option<UserId> {
+        UserId::new(name.strip_prefix(CONTACTS)?).ok().filter(|user| user != self.key_store.user())
+    }
+
+    /// Merges the entries with a prefix into the store, and returns their names and contents.
+    pub(super) async fn merge_knowledge(
+        &self,
+        key: RecoveryKey,
+        prefix: &str,
+        is_restore: bool,
+    ) -> Result<Vec<(String, Bytes)>, E2eError> {
+        let (mut saved, mut cursor) = (Vec::new(), None);
+        loop {
+            let page = endpoints::data(&self.caller, prefix, cursor.as_deref()).await?;
+            saved.extend(page.entries.iter().filter_map(|it| Some((it.name.clone(), key.open(&it.name, &it.value)?))));
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        let news = self.key_store.store.write(|tx| {
+            let mut news = Vec::new();
+            for (name, content) in &saved {
+                if let (Some(user), Ok(other)) = (self.contact_in(name), UserRow::from_wire(content)) {
+                    let mut row = user_row(tx, &user)?;
+                    row.merge(other);
+                    put_user(tx, &user, &row)?;
+                    news.append(&mut self.key_store.review(tx, &user, &[])?.news);
+                }
+            }
+            Ok::<_, StoreError>(news)
+        })?;
+        self.tell(news);
+        for parts in saved.chunk_by(|(one, _), (other, _)| group_in(one) == group_in(other)) {
+            let Some(thread) = group_in(&parts[0].0) else { continue };
+            let mut memory = Memory::default();
+            for (_, part) in parts {
+                memory.merge(&Memory::from_wire(part).unwrap_or_default());
+            }
+            self.merge_group(thread, &memory, is_restore)?;
+        }
+        Ok(saved)
+    }
+
+    /// Uploads the contacts and groups that have changed. Returns whether there were any.
+    pub(super) async fn back_up_knowledge(&self, key: RecoveryKey) -> Result<bool, E2eError> {
+        let due = self.key_store.store.read(|view| view.with_prefix::<DueRow>(KNOWLEDGE_DUE, b""))?;
+        if due.is_empty() {
+            return Ok(false);
+        }
+        self.require_backup(key).await?;
+        let names: Vec<&str> = due.iter().filter_map(|(name, _)| std::str::from_utf8(name).ok()).collect();
+        let (mut saved, mut current) = (Vec::new(), Vec::new());
+        for prefix in if names.len() > FETCHED_SINGLY_MAX { &[PREFIX] } else { &names[..] } {
+            saved.append(&mut self.merge_knowledge(key, prefix, false).await?);
+        }
+        for name in names {
+            if let Some(user) = self.contact_in(name) {
+                current.push((
+                    name.to_owned(),
+                    UserRow { devices_version: 0, ..self.key_store.user_row(&user)? }.to_wire(),
+                ));
+            } else if let Some(thread) = group_in(name) {
+                for (number, part) in Box::pin(self.group_memory(thread)).await?.parts().iter().enumerate() {
+                    current.push((format!("{name}.{number}"), part.to_wire()));
+                }
+            }
+        }
+        current.retain(|(name, content)| !saved.iter().any(|saved| saved.0 == *name && saved.1 == *content));
+        while !current.is_empty() {
+            let (mut changes, mut bytes) = (Vec::new(), 0);
+            // The last part of a group goes first, because new items push existing ones into later parts.
+            while changes.len() < DATA_CHANGES_MAX
+                && bytes < BATCH_BYTES
+                && let Some((name, content)) = current.pop()
+            {
+                bytes += content.len();
+                changes.push(DataChange { value: Some(key.seal(&name, &content)), name });
+            }
+            endpoints::change_data(&self.caller, changes, false).await?;
+        }
+        self.key_store.settle(KNOWLEDGE_DUE, &due)?;
+        Ok(true)
+    }
+}
