@@ -50,6 +50,7 @@ pub(super) struct Inner {
     pub(super) members: Arc<ShownMembers>,
     pub(super) outbox: Outbox,
     pub(super) outbox_turn: Arc<tokio::sync::Mutex<()>>,
+    pub(super) backup_turn: tokio::sync::Mutex<()>,
     /// Serializes `erase`, so that `Removed` events are queued in order.
     pub(super) erasing: Mutex<()>,
     pub(super) upkeep: Upkeep,
@@ -95,6 +96,7 @@ impl Inner {
     fn open(options: Options, store: DeviceStore, tokens: TokenSource, key_store: KeyStore) -> Result<Self> {
         let key_store = Arc::new(key_store);
         key_store.trim_sends()?;
+        key_store.hold_for_verified(options.hold_for_verified);
         let events = Arc::new(EventQueue::open(Arc::clone(&key_store))?);
         let members = Arc::new(ShownMembers::default());
         let config = options.rest_config(tokens.clone());
@@ -124,6 +126,7 @@ impl Inner {
             members,
             interactions: Interactions::new(),
             outbox_turn: Arc::default(),
+            backup_turn: tokio::sync::Mutex::default(),
             erasing: Mutex::default(),
             upkeep,
             stopped: CancellationToken::new(),

@@ -189,6 +189,8 @@ impl Inner {
                 self.write(move |it| it.announce_all(thread, ids)).await?;
             }
         }
+        // The gap may have included changes of members.
+        self.upkeep.check_members(thread);
         if gaps.len() >= GAPS_MAX {
             gaps.clear();
         }

@@ -10,7 +10,7 @@ pub(crate) mod device_store;
 pub(crate) mod link;
 
 use super::{Error, ErrorKind, Messenger, Result, unblocked};
-use crate::e2e::Compared;
+use crate::e2e::{Compared, KeyWarning};
 use crate::{Call, ClientError, DeviceRef};
 use messenger_proto::ids::{DeviceId, UserId};
 
@@ -47,7 +47,53 @@ impl Messenger {
         Ok(self.safety_numbers(std::slice::from_ref(user)).await?.pop().and_then(|compared| compared.number))
     }
 
-    /// Lists the devices of a user that have published keys.
+    /// Returns the warnings about other users' devices that the user has not accepted. It sends no request.
+    ///
+    /// # Errors
+    /// The store failed or was closed.
+    pub async fn key_warnings(&self) -> Result<Vec<KeyWarning>> {
+        self.with_store(|key_store| Ok(key_store.key_warnings()?)).await
+    }
+
+    /// Dismisses warnings about a user, trusts their keys, and sends the messages that they held. Pass only the
+    /// [ids](KeyWarning::id) of warnings that the user has seen.
+    ///
+    /// # Errors
+    /// The store failed or was closed.
+    pub async fn accept_keys(&self, user: &UserId, ids: &[String]) -> Result<()> {
+        let (user, ids) = (user.clone(), ids.to_vec());
+        self.with_store(move |key_store| Ok(key_store.accept_keys(&user, &ids)?)).await?;
+        self.retry_held();
+        Ok(())
+    }
+
+    /// Marks a contact as verified with the safety number that the user compared, or clears the mark. If the number is the current
+    /// one, the keys that it covers are accepted. See [`Options::hold_for_verified`](super::Options::hold_for_verified).
+    ///
+    /// # Errors
+    /// The store failed or was closed.
+    pub async fn set_verified(&self, user: &UserId, number: Option<&str>) -> Result<()> {
+        let (user, number) = (user.clone(), number.map(str::to_owned));
+        self.with_store(move |key_store| Ok(key_store.set_verified(&user, number.as_deref())?)).await?;
+        self.retry_held();
+        Ok(())
+    }
+
+    /// Returns the number from [`Messenger::set_verified`]. It differs from the current one if keys have changed since.
+    ///
+    /// # Errors
+    /// The store failed or was closed.
+    pub async fn verified_number(&self, user: &UserId) -> Result<Option<String>> {
+        let user = user.clone();
+        self.with_store(move |key_store| Ok(key_store.verified_number(&user)?)).await
+    }
+
+    fn retry_held(&self) {
+        self.inner.outbox.hurry();
+        self.recover();
+    }
+
+    /// Lists the devices of a user that have published keys. The backup device is listed only if it is unverified or has a warning.
     ///
     /// # Errors
     /// A request or the store failed.
@@ -55,10 +101,12 @@ impl Messenger {
         self.ensure_open()?;
         let is_own = user == self.user_id();
         let unverified = if is_own { unblocked(Box::pin(self.e2e().unverified_devices())).await? } else { Vec::new() };
-        let listed = match self.rest().devices(user).await {
+        let mut listed = match self.rest().devices(user).await {
             Err(ClientError::Refused(problem)) if problem.status == 404 => Vec::new(),
             listed => listed?,
         };
+        let has_warning = self.key_warnings().await?.iter().any(|it| it.user_id == *user && it.device_id.is_backup());
+        listed.retain(|device| !device.device_id.is_backup() || has_warning || unverified.contains(&device.device_id));
         let info = |id: &DeviceId, updated_at: &str| DeviceInfo {
             id: id.clone(),
             updated_at: updated_at.to_owned(),

@@ -258,6 +258,9 @@ impl From<SealError> for Error {
 impl From<E2eError> for Error {
     fn from(error: E2eError) -> Self {
         let code = match error {
+            E2eError::Client(ClientError::Refused(problem)) if problem.code == "keys_changed" => {
+                return Self::new(ErrorKind::Encryption, &problem.code, problem.title.as_str()).with(true, Cause::None);
+            }
             E2eError::Client(error) => return error.into(),
             E2eError::Seal(error) => return error.into(),
             E2eError::Nobody => "no_recipients",

@@ -109,6 +109,8 @@ pub enum Task {
     Backup,
     /// Sending queued messages.
     Outbox,
+    /// Verifying a signed group after its members changed.
+    Membership,
 }
 
 impl Task {
@@ -122,6 +124,7 @@ impl Task {
             Self::DeviceCheck => "device_check",
             Self::Backup => "backup",
             Self::Outbox => "outbox",
+            Self::Membership => "membership",
         }
     }
 }

@@ -204,6 +204,8 @@ impl Inner {
             self.e2e.forget_thread(thread);
             self.outbox.hurry();
         }
+        // Roles, bans and rules also affect signed rights.
+        self.upkeep.check_members(thread);
         self.events.emit(Event::Thread(frame));
         Ok(())
     }

@@ -6,6 +6,7 @@
 //! readable.
 
 mod signed;
+mod succession;
 
 use super::open::kind_of;
 use super::{Message, Messenger, OpenError, Result, Target};
@@ -79,6 +80,8 @@ struct Listed {
     unread_replies: u32,
     #[serde(default)]
     me: Value,
+    #[serde(default)]
+    metadata: Value,
 }
 
 #[derive(Deserialize)]
@@ -126,16 +129,20 @@ impl Messenger {
     /// # Errors
     /// The request or the store failed.
     pub async fn threads(&self, query: &ThreadQuery) -> Result<ThreadPage> {
-        self.ensure_open()?;
-        let target = endpoints::thread_page(query.limit, query.cursor.as_deref()).target;
-        let state = [("state", query.requests.then(|| "requested".to_owned()))];
-        let List { threads, next_cursor } = self.rest().read(crate::readable::with_query(target, &state)).await?;
+        let List { threads, next_cursor } = self.list_threads(query).await?;
         let allow_readable = self.options().allow_readable;
         self.with_store(move |key_store| {
             let entries = threads.into_iter().map(|listed| entry(key_store, listed, allow_readable));
             Ok(ThreadPage { threads: entries.collect::<Result<_>>()?, next_cursor })
         })
         .await
+    }
+
+    async fn list_threads(&self, query: &ThreadQuery) -> Result<List> {
+        self.ensure_open()?;
+        let target = endpoints::thread_page(query.limit, query.cursor.as_deref()).target;
+        let state = [("state", query.requests.then(|| "requested".to_owned()))];
+        Ok(self.rest().read(crate::readable::with_query(target, &state)).await?)
     }
 
     /// Fetches a thread.

@@ -1,4 +1,4 @@
-//! Background work of encryption: publishing keys, recovering unreadable messages, checking devices and updating the backup.
+//! Background work of encryption: publishing keys, recovering unreadable messages, checking devices and groups, and updating the backup.
 //!
 //! Owns: when each job runs and is retried.
 //! Must not know: what a key is.
@@ -9,7 +9,9 @@ use super::transport::Transport;
 use super::{Activity, DeviceEvent, Error, ErrorKind, Event, Inner, Messenger, Result, Task, unblocked};
 use crate::{Backoff, Call, Problem};
 use http::Method;
+use messenger_proto::ids::ThreadId;
 use serde_json::Value;
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -19,12 +21,15 @@ use tokio::time::sleep;
 const REQUEST_PAUSE: Duration = Duration::from_secs(1);
 /// The time between two updates of the backup.
 const BACKUP_PAUSE: Duration = Duration::from_secs(5);
+/// The number of signed groups that can wait for a check. Any other is checked by its next send.
+const GROUPS_MAX: usize = 10_000;
 
 #[derive(Clone, Copy)]
 enum Job {
     Keys,
     Recovery,
     DeviceCheck,
+    Membership,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -44,7 +49,9 @@ enum Keys {
 
 #[derive(Default)]
 struct Status {
-    jobs: [JobStatus; 3],
+    jobs: [JobStatus; 4],
+    /// The signed groups whose members have changed since their last check.
+    groups: HashSet<ThreadId>,
     keys: Keys,
     is_started: bool,
     is_caught_up: bool,
@@ -57,6 +64,7 @@ impl Status {
             Job::Keys => true,
             Job::Recovery => self.is_ready(),
             Job::DeviceCheck => self.keys == Keys::Published,
+            Job::Membership => self.is_caught_up && !self.groups.is_empty(),
         };
         self.jobs[job as usize].is_due |= is_allowed && self.is_started;
     }
@@ -86,6 +94,16 @@ impl Upkeep {
         self.request(Job::Keys);
     }
 
+    /// Schedules a check of a thread, if it is a signed group.
+    pub(super) fn check_members(&self, thread: ThreadId) {
+        self.0.send_modify(|status| {
+            if thread.is_signed_group() && status.groups.len() < GROUPS_MAX {
+                status.groups.insert(thread);
+                status.request(Job::Membership);
+            }
+        });
+    }
+
     pub(super) fn refill_keys(&self) {
         self.0.send_modify(|status| status.needs_prekeys = true);
         self.request(Job::Keys);
@@ -101,6 +119,7 @@ impl Upkeep {
     pub(super) fn set_caught_up(&self, is_caught_up: bool) {
         self.0.send_modify(|status| {
             status.is_caught_up = is_caught_up;
+            status.request(Job::Membership);
             status.request(Job::Recovery);
         });
     }
@@ -129,7 +148,7 @@ impl Inner {
             is_first
         });
         if is_first {
-            for job in [Job::Keys, Job::Recovery, Job::DeviceCheck] {
+            for job in [Job::Keys, Job::Recovery, Job::DeviceCheck, Job::Membership] {
                 self.spawn(Arc::clone(self).run_job(job));
             }
         }
@@ -153,6 +172,7 @@ impl Inner {
                 Job::Keys => (Task::Keys, self.publish().await),
                 Job::Recovery => (Task::Recovery, self.recover().await),
                 Job::DeviceCheck => (Task::DeviceCheck, self.check_devices().await),
+                Job::Membership => (Task::Membership, self.check_groups().await),
             };
             again = match result {
                 Ok(again) => {
@@ -231,15 +251,40 @@ impl Inner {
         Ok(None)
     }
 
+    /// Verifies joins before their links expire, and lets an admin's device sign what is due.
+    async fn check_groups(&self) -> Result<Option<Duration>> {
+        let (mut groups, mut result) = (HashSet::new(), Ok(None));
+        self.upkeep.0.send_modify(|status| groups = std::mem::take(&mut status.groups));
+        for thread in groups {
+            let Err(error) = Box::pin(self.e2e.signed_members(thread, false)).await.map_err(Error::from) else {
+                continue;
+            };
+            let has_left = matches!(error.status(), Some(403 | 404));
+            if error.retryable() {
+                self.upkeep.0.send_modify(|status| status.groups.extend([thread]));
+                result = Err(error);
+            } else if !has_left {
+                self.task_failed(Task::Membership, error);
+            }
+        }
+        result
+    }
+
+    /// Uploads everything that the backup lacks. Calls take turns, so that an older copy cannot overwrite a newer one.
+    pub(super) async fn back_up(&self) -> Result<()> {
+        let _turn = self.backup_turn.lock().await;
+        while Box::pin(self.e2e.back_up()).await? {}
+        Ok(())
+    }
+
     /// Finishes an interrupted restore, and then adds new messages to the backup, if there is one.
     pub(super) async fn maintain_backup(self: Arc<Self>) {
         self.resume_restore().await;
         loop {
-            match self.e2e.back_up().await.map_err(Error::from) {
-                Ok(true) => continue,
+            match self.back_up().await {
                 // Another device has replaced the backup, and this one has dropped its key. Other errors are retried.
                 Err(error) if error.code() == "backup_exists" => self.task_failed(Task::Backup, error),
-                Ok(false) | Err(_) => {}
+                Ok(()) | Err(_) => {}
             }
             sleep(BACKUP_PAUSE).await;
         }
@@ -283,8 +328,8 @@ impl Messenger {
         self.inner.upkeep.request(Job::DeviceCheck);
     }
 
-    /// Whether no key publication, recovery or device check is running or about to start. One that waits for a retry does not
-    /// count.
+    /// Whether no key publication, recovery, or check of devices or groups is running or about to start. One that waits for a retry
+    /// does not count.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.inner.upkeep.0.borrow().is_idle()

@@ -5,7 +5,7 @@
 //! Invariants: a one-time key is handed out once.
 
 use super::http::{Answer, Params, json, problem};
-use super::{Memory, NOW, Node, Who, framed};
+use super::{Fault, Memory, NOW, Node, Who, framed};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -36,9 +36,26 @@ pub(super) fn answer(node: &Node, who: &Who, method: &Method, path: &[&str], par
                 .collect();
             json(StatusCode::OK, &json!({"devices": rows}))
         }
+        (_, ["me", "data"]) => private_data(node, params, sent),
         (&Method::GET, [user, "prekeys"]) => take(node, who, user, params),
         _ => problem(404, "not_found"),
     }
+}
+
+/// Lists or changes private data. Faults apply only to changes.
+fn private_data(node: &Node, params: &Params, sent: &Value) -> Answer {
+    let mut guard = node.memory.lock().unwrap();
+    let Memory { data: Some(data), faults, .. } = &mut *guard else { return problem(404, "not_found") };
+    let Some(changes) = sent["entries"].as_array() else {
+        let found = data.iter().filter(|(name, value)| name.starts_with(params["prefix"].as_str()) && !value.is_null());
+        let entries: Vec<_> = found.map(|(name, value)| json!({"name": name, "value": value})).collect();
+        return json(StatusCode::OK, &json!({"entries": entries}));
+    };
+    if let Some(Fault::Refuse(status, code)) = faults.pop_front() {
+        return problem(status, code);
+    }
+    data.extend(changes.iter().map(|change| (change["name"].as_str().unwrap().to_owned(), change["value"].clone())));
+    json(StatusCode::OK, &json!({}))
 }
 
 fn of_user<'a>(memory: &'a Memory, user: &'a str) -> impl Iterator<Item = (&'a str, &'a Value)> {

@@ -77,6 +77,8 @@ pub struct Memory {
     pub devices: BTreeMap<(String, String), Value>,
     /// Files by their id.
     pub files: BTreeMap<String, FakeFile>,
+    /// One user's private data. Without it, the cluster lacks those routes.
+    pub data: Option<BTreeMap<String, Value>>,
     events: Vec<Value>,
     acked: HashMap<Who, usize>,
 }

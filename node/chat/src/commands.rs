@@ -14,8 +14,11 @@ use messenger_proto::ids::UserId;
 
 const HELP: &str = "  /who           list the participants and who has read your last message
   /verify        show safety numbers; compare them with the other person over another channel
+  /verified user record that the numbers match, and hold messages if that user's keys change; /unverified user undoes it
+  /accept user   trust a user's new devices or keys, and send the messages that were held
   /devices       list the participants' devices; /devices approve ID trusts one of yours, /devices remove ID removes it
   /approve user  let an unverified member of a signed group read new messages
+  /continue      replace a signed group that no admin can manage with a new one for the same people
   /resend        resend messages to another user's new device, after you have compared safety numbers
   /send file     send one or more files; any text after them is the caption
   /save [n] [to] save file n (default: the last) to a path (default: the current folder)
@@ -51,6 +54,9 @@ impl Conversation {
                 let done = self.verify().await;
                 self.answer(done.map(|()| String::new()));
             }
+            Line::SetVerified(user, is_verified) => self.set_verified(&user, is_verified).await?,
+            Line::Accept(user) => self.accept_keys(&user).await?,
+            Line::Continue => self.continue_group().await,
             Line::Approve(device) => self.approve_device(&device).await?,
             Line::Remove(device) => {
                 let done = self.remove_device(device).await;
@@ -62,7 +68,7 @@ impl Conversation {
                 self.answer(text);
             }
             Line::ApproveMember(user) => self.approve_member(&user).await,
-            Line::Resend => self.resend()?,
+            Line::Resend => self.resend().await?,
             Line::Edit(_) | Line::Delete if !self.all_sent().await? => {
                 self.notice("your last message has not been sent yet; try again when it has");
             }
@@ -87,13 +93,7 @@ impl Conversation {
             }
             Line::Delete => self.delete().await?,
             Line::React(emoji) => self.react(&emoji).await?,
-            Line::History(count) => {
-                let count = count.unwrap_or(AGAIN);
-                let messages = self.messenger.newest(self.thread.id, count).await;
-                self.take_missing(&messages)?;
-                let records = self.messenger.key_store().history(self.thread.id, count)?;
-                self.again(&records)?;
-            }
+            Line::History(count) => self.history(count.unwrap_or(AGAIN)).await?,
             Line::Threads => {
                 let text = self.threads().await;
                 self.answer(text);
@@ -162,14 +162,22 @@ impl Conversation {
                     self.own_edit = Some((after.id, after.edited_at));
                 }
             }
+            Err(error) if error.code() == "keys_changed" => {
+                self.show_events().await?;
+                self.show_holds().await?;
+                self.notice("the message was not edited; repeat /edit afterwards");
+            }
             Err(error) => self.notice(&error.to_string()),
         }
         Ok(())
     }
 
-    fn again(&mut self, records: &[Record]) -> Result<()> {
+    async fn history(&mut self, count: usize) -> Result<()> {
+        let messages = self.messenger.newest(self.thread.id, count).await;
+        self.take_missing(&messages)?;
+        let records = self.messenger.key_store().history(self.thread.id, count)?;
         self.notice(&format!("the last {} messages", records.len()));
-        for record in records {
+        for record in &records {
             let text = self.text_of(record)?;
             self.console.screen.show(&text);
         }
@@ -230,6 +238,7 @@ impl Conversation {
         for with in &compared {
             self.console.screen.show(&self.view.safety(&with.user, with.devices, with.number.as_deref()));
             self.show_unsigned(&with.user)?;
+            self.show_verification(with).await?;
         }
         self.show_unsigned(&self.messenger.user_id().clone())
     }
@@ -244,7 +253,7 @@ impl Conversation {
 
     /// Releases the held requests of the participants, and of other users whose requests this chat has reported. The user's own
     /// devices are excluded, because comparing a safety number with someone else does not verify them.
-    fn resend(&mut self) -> Result<()> {
+    async fn resend(&mut self) -> Result<()> {
         let mut users = std::mem::take(&mut self.held);
         users.extend(self.members());
         let devices = self.messenger.resend_to(&Vec::from_iter(users))?;
@@ -260,13 +269,14 @@ impl Conversation {
         if !self.own_devices.unverified.is_empty() {
             self.notice("nothing is resent to your own devices until you link or approve them; see /devices");
         }
-        Ok(())
+        self.show_holds().await
     }
 
     async fn devices(&mut self) -> Result<String> {
         let unverified = self.messenger.e2e().unverified_devices().await?;
         self.show_events().await?;
         self.set_unverified(unverified.clone());
+        let warnings = self.messenger.key_warnings().await?;
         let mut lines = Vec::new();
         for user in self.members() {
             let devices = self.messenger.rest().devices(&user).await;
@@ -276,7 +286,9 @@ impl Conversation {
             };
             let known = self.messenger.key_store().identities(&user)?;
             let own = (user == *self.messenger.user_id()).then(|| self.messenger.device_id().clone());
-            let unverified = if own.is_some() { &unverified[..] } else { &[] };
+            let mut suspect: Vec<_> = devices.iter().map(|device| device.device_id.clone()).collect();
+            suspect.retain(|id| warnings.iter().any(|it| it.user_id == user && it.device_id == *id));
+            let unverified = if own.is_some() { &unverified } else { &suspect };
             lines.push(self.view.devices(&user, &devices, &known, own.as_ref(), unverified));
         }
         Ok(lines.join("\n"))

@@ -6,11 +6,13 @@
 
 use super::backup::{Backup, Step};
 use super::clock::LocalTime;
+use super::contacts::Contacts;
 use super::error::ChatError;
 use super::input::{Console, Line};
 use super::own_devices::OwnDevices;
 use super::replay::{Backlog, Reading};
 use super::sending::Queue;
+use super::succession::Succession;
 use super::transfers::{Step as FileStep, Transfers};
 use super::typing::Typing;
 use super::view::{Style, View};
@@ -94,6 +96,8 @@ pub(super) struct Conversation {
     /// Users whose resend requests were held during this chat, in any conversation.
     pub(super) held: BTreeSet<UserId>,
     pub(super) own_devices: OwnDevices,
+    pub(super) contacts: Contacts,
+    pub(super) succession: Succession,
     /// `None` if typing indicators are turned off.
     typing: Option<Typing>,
 }
@@ -103,6 +107,7 @@ enum Next {
     Line(Option<Line>),
     Backup(Step),
     File(FileStep),
+    Group(Vec<String>),
     Edited,
     Waiting,
 }
@@ -128,6 +133,7 @@ pub(super) async fn converse(config: ChatConfig, console: impl FnOnce(&str) -> C
     options.reports_activity = true;
     options.opens_signed_groups = true;
     options.links_with_receipt = true;
+    options.hold_for_verified = true;
     let messenger = Messenger::open(options, config.token.clone(), config.user.clone(), config.device.clone()).await?;
     let talk = async {
         let opened = messenger.open_thread(&config.target, config.encryption).await?;
@@ -223,13 +229,23 @@ impl Conversation {
             unverified: BTreeSet::new(),
             held: BTreeSet::new(),
             own_devices: OwnDevices::default(),
+            contacts: Contacts::default(),
+            succession: Succession::default(),
             typing: config.tells_typing.then(Typing::default),
         };
-        conversation.show_waiting(true);
-        if let Some(last) = past.iter().rev().find(|record| record.sender != config.user) {
-            conversation.mark_read(last.id).await?;
-        }
+        conversation.follow_history(&past).await?;
         Ok(conversation)
+    }
+
+    /// Shows the stored warnings and queued messages, and marks the displayed history as read.
+    async fn follow_history(&mut self, past: &[Record]) -> Result<()> {
+        self.show_warnings().await?;
+        self.show_waiting(true);
+        let last = past.iter().rev().find(|record| record.sender != *self.messenger.user_id());
+        if let Some(last) = last {
+            self.mark_read(last.id).await?;
+        }
+        Ok(())
     }
 
     async fn run(mut self) -> Result<(), ChatError> {
@@ -244,6 +260,7 @@ impl Conversation {
                 line = self.console.lines.recv(), if self.queue.has_room() => Next::Line(line),
                 step = self.backup.next() => Next::Backup(step),
                 step = self.transfers.next() => Next::File(step),
+                Some(Ok(Ok(notices))) = self.succession.check.join_next() => Next::Group(notices),
                 Ok(()) = self.console.edited.changed(), if self.typing.is_some() => Next::Edited,
                 () = at(typing_due) => Next::Edited,
                 () = at(due) => Next::Waiting,
@@ -256,7 +273,12 @@ impl Conversation {
                     self.tell_typing(Typing::stopped);
                     self.line(line).await?;
                 }
-                Next::Backup(step) => self.backed_up(step),
+                Next::Backup(step) => {
+                    self.backed_up(step);
+                    // A restore brings the warnings of the user's other devices.
+                    self.show_warnings().await?;
+                }
+                Next::Group(notices) => self.group_checked(notices),
                 Next::File(step) => self.transferred(step).await?,
                 Next::Edited => {
                     let is_said = *self.console.edited.borrow_and_update();

@@ -48,21 +48,28 @@ impl Conversation {
                 let before = std::mem::take(&mut self.before);
                 self.take_missing(&before)?;
                 self.is_caught_up = true;
+                self.check_group();
                 self.show_backlog().await?;
             }
             Event::Sent { client_seq, message } => self.sent(client_seq, Some(message.id)),
-            Event::Delayed { thread_id, error, .. } if thread_id == here => self.delayed(&error),
+            Event::Delayed { thread_id, error, .. } if thread_id == here => self.delayed(&error).await?,
             Event::Failed { message, error } => self.failed(message.client_seq, &error).await?,
             Event::Delivered(receipt) | Event::Read(receipt) if receipt.thread_id == here => {
                 self.show_some(|view| view.receipt(&receipt));
             }
-            Event::Thread(frame) if frame.thread_id == here => self.thread_changed(&frame).await,
+            Event::Thread(frame) if frame.thread_id == here => {
+                self.thread_changed(&frame).await;
+                self.show_warnings().await?;
+                self.check_group();
+            }
+            // The new group may continue this one.
+            Event::Thread(frame) if frame.thread_id.is_signed_group() && frame.thread().is_some() => self.check_group(),
             Event::Typing(typing) if typing.thread_id == here => {
                 self.learn_channel_member(&typing.user_id).await;
                 self.show_some(|view| view.typing(&typing));
             }
             Event::Presence(there) if self.is_member(&there.user_id) => self.show_some(|view| view.presence(&there)),
-            Event::Devices(event) => self.device_event(event).await,
+            Event::Devices(event) => self.device_event(event).await?,
             Event::Activity(Activity::Control { thread_id, id }) if thread_id == here => self.skip_control(id).await?,
             Event::Activity(Activity::RecoveryEnded) => self.tell_read().await?,
             Event::Error { task, error } => self.task_failed(task, &error),
@@ -105,6 +112,7 @@ impl Conversation {
             Task::Keys => "cannot publish this device's keys: ",
             Task::Recovery => "cannot request a resend of unreadable messages: ",
             Task::DeviceCheck => "cannot check your devices: ",
+            Task::Membership => "cannot verify the members of a group: ",
             _ => "",
         };
         self.notice(&format!("{context}{error}"));
@@ -115,6 +123,7 @@ impl Conversation {
         if self.backlog.is_none() {
             self.notice(&format!("{dropped} notifications were skipped; /history shows the current messages"));
         }
+        self.show_holds().await?;
         self.reconcile_queue().await
     }
 

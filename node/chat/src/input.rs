@@ -36,6 +36,12 @@ pub enum Line {
     Who,
     /// `/verify`.
     Verify,
+    /// `/verified USER` with `true`, or `/unverified USER`.
+    SetVerified(String, bool),
+    /// `/accept USER`.
+    Accept(String),
+    /// `/continue`.
+    Continue,
     /// `/devices`.
     Devices,
     /// `/devices approve ID`.
@@ -147,6 +153,10 @@ impl Line {
             ("help" | "h" | "?", None) => Self::Help,
             ("who" | "w", None) => Self::Who,
             ("verify", None) => Self::Verify,
+            (name @ ("verified" | "unverified"), Some(user)) => Self::SetVerified(user.to_owned(), name == "verified"),
+            ("accept", Some(user)) => Self::Accept(user.to_owned()),
+            (name @ ("verified" | "unverified" | "accept"), None) => Self::Wrong(format!("/{name} requires a user")),
+            ("continue", None) => Self::Continue,
             ("devices", None) => Self::Devices,
             ("devices", Some(action)) => match (action, words.next().map(DeviceId::new), words.next()) {
                 ("approve", Some(Ok(device)), None) => Self::Approve(device),
@@ -337,6 +347,8 @@ mod tests {
             ("/help", Line::Help),
             ("/who", Line::Who),
             ("/verify", Line::Verify),
+            ("/verified bob", Line::SetVerified("bob".into(), true)),
+            ("/unverified bob", Line::SetVerified("bob".into(), false)),
             ("/devices", Line::Devices),
             ("/devices approve laptop", Line::Approve(DeviceId::new("laptop").unwrap())),
             ("/devices remove  laptop ", Line::Remove(DeviceId::new("laptop").unwrap())),

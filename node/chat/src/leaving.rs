@@ -9,7 +9,7 @@ use super::error::ChatError;
 use super::typing::Typing;
 use messenger_client::messenger::{Activity, Event};
 use std::time::Duration;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Sends that are under way at the end are waited for this long.
 const FAREWELL: Duration = Duration::from_secs(10);
@@ -69,6 +69,10 @@ impl Conversation {
             if let Some(record) = self.messenger.key_store().record(self.thread.id, id)? {
                 self.show(&record);
             }
+        }
+        let limit = if self.broken { ECHO } else { FAREWELL };
+        if !matches!(timeout(limit, self.messenger.back_up()).await, Ok(Ok(()))) {
+            self.notice("the backup could not be updated; your latest messages may be only on this device");
         }
         Ok(())
     }

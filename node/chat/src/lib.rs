@@ -10,6 +10,7 @@ mod backup;
 mod channels;
 mod clock;
 mod commands;
+mod contacts;
 mod conversation;
 mod edits;
 mod error;
@@ -28,6 +29,7 @@ mod replay;
 mod screen;
 mod search;
 mod sending;
+mod succession;
 #[cfg(test)]
 mod tests;
 mod transfers;

@@ -7,17 +7,22 @@
 use super::backup::{interrupted, restored};
 use super::conversation::Conversation;
 use messenger_client::Participant;
-use messenger_client::e2e::Notice;
+use messenger_client::e2e::{News, Notice};
 use messenger_client::messenger::{DeviceEvent, Result};
 use messenger_proto::ids::{ThreadId, UserId};
 
 impl Conversation {
-    pub(super) async fn device_event(&mut self, event: DeviceEvent) {
+    pub(super) async fn device_event(&mut self, event: DeviceEvent) -> Result<()> {
         match event {
             DeviceEvent::News(news) => {
                 let is_new = self.own_devices.record(&news, self.messenger.user_id());
                 if is_new {
                     self.console.screen.show(&self.view.news(&news));
+                }
+                self.note_warnings(&news).await?;
+                if matches!(news, News::NewDevice(_) | News::NewKeys(_)) {
+                    // An admin may have lost the key that signs changes.
+                    self.check_group();
                 }
             }
             DeviceEvent::Notice(Notice::RecipientAdded(thread, user)) => {
@@ -52,10 +57,14 @@ impl Conversation {
                 "the cluster no longer had this device's keys; it published new ones, and other users are notified",
             ),
             DeviceEvent::Checked { unverified, is_unsigned } => self.checked(unverified, is_unsigned),
-            DeviceEvent::Restored { count } => self.notice(&restored(count)),
+            DeviceEvent::Restored { count } => {
+                self.notice(&restored(count));
+                self.show_warnings().await?;
+            }
             DeviceEvent::RestoreDelayed(error) => self.notice(&interrupted(&error)),
             _ => {}
         }
+        Ok(())
     }
 
     async fn unverified_warning(&mut self, user: UserId) -> String {
@@ -78,6 +87,8 @@ impl Conversation {
         let Some(signed) = Box::pin(self.messenger.signed_members(self.thread.id)).await? else {
             return Ok(format!("\n{}", self.view.notice("membership is not signed: the server could add a reader")));
         };
+        self.succession.shown.clear();
+        self.check_group();
         let summary = if signed.iter().any(|member| member.is_outdated) {
             "membership is signed, but some members use an older app that does not check it"
         } else {

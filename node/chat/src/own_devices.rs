@@ -93,6 +93,8 @@ impl Conversation {
         let me = self.messenger.user_id().clone();
         if device == *self.messenger.device_id() {
             self.notice("that is this device; remove it from another one");
+        } else if device.is_backup() && !self.own_devices.unverified.contains(&device) {
+            self.notice("that device belongs to your backup; /backup end deletes both");
         } else if self.own_devices.unverified.contains(&device)
             || self.messenger.rest().devices(&me).await?.iter().any(|listed| listed.device_id == device)
         {
@@ -121,5 +123,6 @@ impl Conversation {
             }
             Err(error) => self.notice(&format!("cannot publish your new account key: {error}")),
         }
+        self.check_group();
     }
 }

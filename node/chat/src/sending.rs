@@ -26,6 +26,8 @@ pub(super) struct Queue {
     first: Option<ClientSeq>,
     /// No other participant has a device, which can take days to change.
     nobody: bool,
+    /// The messages wait until the user accepts the keys of a verified contact.
+    pub(super) is_held: bool,
     /// The users who were reported to have no device.
     without: BTreeSet<UserId>,
 }
@@ -49,8 +51,9 @@ impl Queue {
         Ok((queue, elsewhere))
     }
 
+    /// Whether to read another line. A full queue must not block the command that releases it.
     pub(super) fn has_room(&self) -> bool {
-        self.pending.has_room()
+        self.pending.has_room() || self.is_held
     }
 
     fn push(&mut self, number: ClientSeq, text: String) {
@@ -73,7 +76,7 @@ impl Queue {
 
     /// Whether a message is likely to be sent soon.
     pub(super) fn is_moving(&self) -> bool {
-        !self.numbers.is_empty() && !self.nobody
+        !self.numbers.is_empty() && !self.nobody && !self.is_held
     }
 
     pub(super) fn next_due(&self) -> Option<Instant> {
@@ -97,12 +100,16 @@ impl Conversation {
     /// Queues a message. Its files must already be uploaded.
     pub(super) async fn send(&mut self, text: &str, files: Vec<MessageFile>) -> Result<()> {
         let shown = said(text.to_owned(), &files);
+        if self.queue.is_held && !self.queue.pending.has_room() {
+            self.unsent(&shown, false, "too many messages are held");
+            return Ok(());
+        }
         let mut options = SendOptions::default();
         options.files = files;
         match self.messenger.queue(self.thread.id, text, options).await {
             Ok(number) => {
                 self.queue.push(number, shown);
-                if self.broken || self.queue.nobody {
+                if self.broken || self.queue.nobody || self.queue.is_held {
                     self.show_waiting(true);
                 }
             }
@@ -117,7 +124,7 @@ impl Conversation {
         if self.queue.remove(number).is_none() {
             return;
         }
-        self.queue.nobody = false;
+        (self.queue.nobody, self.queue.is_held) = (false, false);
         if !self.view.is_readable {
             self.tell_who_cannot_read();
         }
@@ -128,7 +135,7 @@ impl Conversation {
         }
     }
 
-    pub(super) fn delayed(&mut self, error: &Error) {
+    pub(super) async fn delayed(&mut self, error: &Error) -> Result<()> {
         let nobody = error.code() == "no_recipients";
         if nobody && !self.queue.nobody {
             self.notice(
@@ -137,6 +144,12 @@ impl Conversation {
             self.show_waiting(true);
         }
         self.queue.nobody = nobody;
+        self.queue.is_held = error.code() == "keys_changed";
+        if self.queue.is_held {
+            self.show_holds().await?;
+            self.show_waiting(true);
+        }
+        Ok(())
     }
 
     /// Reports a rejected message, and removes it from the outbox.

@@ -11,6 +11,9 @@ use messenger_proto::ids::{DeviceId, ThreadId, UserId};
 
 /// The commands that resolve a warning about one of the user's own devices.
 fn choices(device: &DeviceId) -> String {
+    if device.is_backup() {
+        return format!("if you have a backup, use /restore or /link; if not, type /devices remove {device}");
+    }
     format!(
         "if it is yours, type /link on both devices or /devices approve {device}; if not, type /devices remove {device}"
     )
@@ -28,7 +31,7 @@ impl View {
             News::NewDevice(device) if device.user_id == self.me => return self.unverified(&device.device_id),
             News::NewDevice(DeviceRef { user_id, device_id }) => format!(
                 "{} has a new device, {device_id}, that is not signed by their known account key; /verify shows the \
-                 new safety number",
+                 new safety number, and /accept {user_id} trusts it",
                 self.names.of(user_id)
             ),
             News::NewKeys(DeviceRef { user_id, device_id }) if *user_id == self.me => format!(
@@ -37,7 +40,7 @@ impl View {
             ),
             News::NewKeys(DeviceRef { user_id, device_id }) => format!(
                 "{} device {device_id} has new keys: it or the account key was reset, or it is someone else's; \
-                 /verify shows the new safety number",
+                 /verify shows the new safety number, and /accept {user_id} trusts the keys",
                 self.possessive(user_id)
             ),
             News::Gone(device) => {
@@ -116,7 +119,7 @@ impl View {
         format!("  {name}, {devices}: {user} sees the same number unless the chat is intercepted\n{}", rows.join("\n"))
     }
 
-    /// A user's devices. `own` and `unverified` apply to the user's own list.
+    /// A user's devices. `own` applies to the user's own list. The backup device is shown only if it is in `unverified`.
     #[must_use]
     pub fn devices(
         &self,
@@ -132,6 +135,7 @@ impl View {
             let what = match known.iter().find(|(known, _)| known == id) {
                 _ if own == Some(id) => ", this device",
                 _ if unverified.contains(id) => ", not verified",
+                _ if id.is_backup() => continue,
                 Some(_) => "",
                 None => ", no messages exchanged yet",
             };

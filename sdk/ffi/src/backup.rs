@@ -124,6 +124,11 @@ impl Client {
         self.call(|messenger| async move { Ok(messenger.enable_backup().await?.to_string()) }).await
     }
 
+    /// Uploads what the backup lacks, if this device maintains one.
+    pub async fn back_up(&self) -> Result<()> {
+        self.call(|messenger| async move { Ok(messenger.back_up().await?) }).await
+    }
+
     /// Deletes the backup on the server.
     pub async fn delete_backup(&self) -> Result<()> {
         self.call(|messenger| async move { Ok(messenger.delete_backup().await?) }).await

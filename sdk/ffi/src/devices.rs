@@ -6,6 +6,7 @@
 use crate::client::Client;
 use crate::convert::{convert_all, parse, parse_all, signed};
 use crate::error::Result;
+use messenger_client::e2e;
 use messenger_client::messenger as rust;
 
 /// A device that has published keys.
@@ -30,12 +31,62 @@ impl From<rust::DeviceInfo> for DeviceInfo {
     }
 }
 
+/// A warning about another user's device, which lasts until it is accepted or the device is linked.
+#[derive(uniffi::Record)]
+pub struct KeyWarning {
+    pub id: String,
+    pub user_id: String,
+    pub device_id: String,
+    /// `new_device` or `new_keys`.
+    pub kind: String,
+    /// When it was raised, in milliseconds since 1970.
+    pub at_ms: i64,
+    /// Whether messages to this user wait until it is accepted.
+    pub holds_messages: bool,
+}
+
+impl From<e2e::KeyWarning> for KeyWarning {
+    fn from(it: e2e::KeyWarning) -> Self {
+        Self {
+            id: it.id,
+            user_id: it.user_id.to_string(),
+            device_id: it.device_id.to_string(),
+            kind: it.kind.to_owned(),
+            at_ms: signed(it.at),
+            holds_messages: it.holds_messages,
+        }
+    }
+}
+
 #[uniffi::export]
 impl Client {
     /// Returns the number to compare with a user through another channel, or nothing if the user has no device.
     pub async fn safety_number(&self, user: String) -> Result<Option<String>> {
         let user = parse(&user)?;
         self.call(|messenger| async move { Ok(messenger.safety_number(&user).await?) }).await
+    }
+
+    /// Returns the warnings about other users' devices that have not been accepted.
+    pub async fn key_warnings(&self) -> Result<Vec<KeyWarning>> {
+        self.call(|messenger| async move { Ok(convert_all(messenger.key_warnings().await?)) }).await
+    }
+
+    /// Dismisses these warnings about a user, and trusts their keys.
+    pub async fn accept_keys(&self, user: String, ids: Vec<String>) -> Result<()> {
+        let user = parse(&user)?;
+        self.call(|messenger| async move { Ok(messenger.accept_keys(&user, &ids).await?) }).await
+    }
+
+    /// Marks a contact as verified with a safety number, or clears the mark.
+    pub async fn set_verified(&self, user: String, number: Option<String>) -> Result<()> {
+        let user = parse(&user)?;
+        self.call(|messenger| async move { Ok(messenger.set_verified(&user, number.as_deref()).await?) }).await
+    }
+
+    /// Returns the safety number with which a contact was verified.
+    pub async fn verified_number(&self, user: String) -> Result<Option<String>> {
+        let user = parse(&user)?;
+        self.call(|messenger| async move { Ok(messenger.verified_number(&user).await?) }).await
     }
 
     /// Lists a user's devices.

@@ -38,6 +38,9 @@ pub struct Options {
     /// Whether to accept unencrypted text in an encrypted thread. The server can forge such a message.
     #[uniffi(default = false)]
     pub allow_unencrypted: bool,
+    /// Whether messages stay queued while a verified recipient has a device with a key warning.
+    #[uniffi(default = false)]
+    pub hold_for_verified: bool,
 }
 
 impl Options {
@@ -47,6 +50,7 @@ impl Options {
         options.store_key = store_key.map_err(|_| SdkError::invalid("the store key must be 32 bytes"))?;
         options.allow_readable = self.allow_readable;
         options.allow_unencrypted = self.allow_unencrypted;
+        options.hold_for_verified = self.hold_for_verified;
         let trust = self.trusted_certificates.map(|pem| Trust::only(pem.as_bytes())).transpose();
         options.trust = trust.map_err(|error| SdkError::invalid(error.to_string()))?;
         if let Some(millis) = self.request_timeout_ms {

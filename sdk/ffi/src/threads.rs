@@ -10,6 +10,17 @@ use crate::message::Message;
 use messenger_client::messenger as rust;
 use messenger_client::readable::{self, Encryption, Visibility};
 
+/// Whether a signed group can be managed, and how it began.
+#[derive(uniffi::Record)]
+pub struct GroupStatus {
+    /// Whether no active admin can sign changes, or the log is full.
+    pub is_stuck: bool,
+    /// The id of the group that this one continues.
+    pub continues: Option<String>,
+    /// The users who have signed rights but are not participants.
+    pub absent: Vec<String>,
+}
+
 /// The type of a thread.
 #[derive(uniffi::Enum)]
 pub enum ThreadKind {
@@ -297,6 +308,29 @@ impl Client {
     pub async fn approve_members(&self, thread: String, users: Vec<String>) -> Result<()> {
         let (thread, users) = (parse(&thread)?, parse_all(&users)?);
         self.call(move |messenger| async move { Ok(messenger.approve_members(thread, &users).await?) }).await
+    }
+
+    /// Returns the status of a signed group, or nothing for any other thread.
+    pub async fn group_status(&self, thread: String) -> Result<Option<GroupStatus>> {
+        let thread = parse(&thread)?;
+        let status = self.call(move |messenger| async move { Ok(messenger.group_status(thread).await?) }).await?;
+        Ok(status.map(|it| GroupStatus {
+            is_stuck: it.is_stuck,
+            continues: optional_id(it.continues),
+            absent: it.absent.iter().map(ToString::to_string).collect(),
+        }))
+    }
+
+    /// Creates a signed group with the title and the verified, active members of another.
+    pub async fn continue_group(&self, thread: String) -> Result<ThreadInfo> {
+        let thread = parse(&thread)?;
+        self.call(move |messenger| async move { Ok(messenger.continue_group(thread).await?.into()) }).await
+    }
+
+    /// Returns the id of the group in which an admin has continued a signed group.
+    pub async fn find_continuation(&self, thread: String) -> Result<Option<String>> {
+        let thread = parse(&thread)?;
+        self.call(move |messenger| async move { Ok(optional_id(messenger.find_continuation(thread).await?)) }).await
     }
 
     /// Removes a user from a group or channel.

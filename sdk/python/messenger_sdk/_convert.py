@@ -142,6 +142,7 @@ def lower_options(options: Options) -> _native.Options:
         store_key=options.store_key,
         allow_readable=options.allow_readable,
         allow_unencrypted=options.allow_unencrypted,
+        hold_for_verified=options.hold_for_verified,
         trusted_certificates=options.trusted_certificates,
         request_timeout_ms=_milliseconds(options.request_timeout),
         heartbeat_ms=_milliseconds(options.heartbeat),

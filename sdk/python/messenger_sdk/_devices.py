@@ -8,7 +8,7 @@ from . import _native
 from ._convert import lift, lift_all, strings
 from ._runtime import native_call
 from .linking import Link
-from .models import BackupState, DeviceInfo
+from .models import BackupState, DeviceInfo, KeyWarning
 
 
 class DeviceCalls:
@@ -18,6 +18,26 @@ class DeviceCalls:
     async def safety_number(self, user_id: str) -> str | None:
         """Return the number that both users compare to verify their keys, or `None` if the other user has no keys."""
         return await self._client.safety_number(user_id)
+
+    @native_call
+    async def key_warnings(self) -> list[KeyWarning]:
+        """Return the warnings about other users' devices that have not been accepted."""
+        return lift_all(KeyWarning, await self._client.key_warnings())
+
+    @native_call
+    async def accept_keys(self, user_id: str, warning_ids: Iterable[str]) -> None:
+        """Dismiss warnings that the user has seen, trust their keys, and send the messages that they held."""
+        await self._client.accept_keys(user_id, strings(warning_ids))
+
+    @native_call
+    async def set_verified(self, user_id: str, number: str | None) -> None:
+        """Mark a contact as verified with the safety number that was compared, or clear the mark with `None`."""
+        await self._client.set_verified(user_id, number)
+
+    @native_call
+    async def verified_number(self, user_id: str) -> str | None:
+        """Return the number from `set_verified`. It differs from the current one if keys have changed since."""
+        return await self._client.verified_number(user_id)
 
     @native_call
     async def devices(self, user_id: str | None = None) -> list[DeviceInfo]:
@@ -53,6 +73,11 @@ class DeviceCalls:
     async def enable_backup(self) -> str:
         """Create the backup and return its recovery key."""
         return await self._client.enable_backup()
+
+    @native_call
+    async def back_up(self) -> None:
+        """Upload what the backup lacks now, if this device maintains one. Queued messages are not backed up."""
+        await self._client.back_up()
 
     @native_call
     async def delete_backup(self) -> None:

@@ -12,6 +12,7 @@ from .models import (
     Capabilities,
     ChannelPage,
     Command,
+    GroupStatus,
     MemberPage,
     Message,
     Privacy,
@@ -73,6 +74,21 @@ class ThreadCalls:
     async def approve_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
         """Let unverified members read later messages. Ask the user first: the server may have added them."""
         await self._client.approve_members(thread_id, strings(user_ids))
+
+    @native_call
+    async def group_status(self, thread_id: str) -> GroupStatus | None:
+        """Return the status of a signed group, or `None` for any other thread."""
+        return lift_optional(GroupStatus, await self._client.group_status(thread_id))
+
+    @native_call
+    async def continue_group(self, thread_id: str) -> ThreadInfo:
+        """Create a signed group with the title and the verified, active members of another, and with this user as its admin."""
+        return lift(ThreadInfo, await self._client.continue_group(thread_id))
+
+    @native_call
+    async def find_continuation(self, thread_id: str) -> str | None:
+        """Return the id of the group in which an admin has continued a signed group, if there is one."""
+        return await self._client.find_continuation(thread_id)
 
     @native_call
     async def remove_member(self, thread_id: str, user_id: str) -> None:

@@ -19,6 +19,8 @@ from .models import (
     ConnectionState,
     DeviceInfo,
     FileInfo,
+    GroupStatus,
+    KeyWarning,
     MemberPage,
     Message,
     MessageVersion,
@@ -203,6 +205,12 @@ class Messenger:
         """Return the members of a signed group who receive no keys, or `None` for any other thread."""
     def approve_members(self, thread_id: str, user_ids: Iterable[str]) -> None:
         """Let unverified members read later messages. Ask the user first: the server may have added them."""
+    def group_status(self, thread_id: str) -> GroupStatus | None:
+        """Return the status of a signed group, or `None` for any other thread."""
+    def continue_group(self, thread_id: str) -> ThreadInfo:
+        """Create a signed group with the title and the verified, active members of another, and with this user as its admin."""
+    def find_continuation(self, thread_id: str) -> str | None:
+        """Return the id of the group in which an admin has continued a signed group, if there is one."""
     def remove_member(self, thread_id: str, user_id: str) -> None:
         """Remove a user from a group or channel."""
     def leave(self, thread_id: str) -> None:
@@ -243,6 +251,14 @@ class Messenger:
         """Return the message's slash command if this user has registered it, and it does not address another bot."""
     def safety_number(self, user_id: str) -> str | None:
         """Return the number that both users compare to verify their keys, or `None` if the other user has no keys."""
+    def key_warnings(self) -> list[KeyWarning]:
+        """Return the warnings about other users' devices that have not been accepted."""
+    def accept_keys(self, user_id: str, warning_ids: Iterable[str]) -> None:
+        """Dismiss warnings that the user has seen, trust their keys, and send the messages that they held."""
+    def set_verified(self, user_id: str, number: str | None) -> None:
+        """Mark a contact as verified with the safety number that was compared, or clear the mark with `None`."""
+    def verified_number(self, user_id: str) -> str | None:
+        """Return the number from `set_verified`. It differs from the current one if keys have changed since."""
     def devices(self, user_id: str | None = None) -> list[DeviceInfo]:
         """Return a user's devices. The default is the signed-in user."""
     def approve_device(self, device_id: str) -> None:
@@ -257,6 +273,8 @@ class Messenger:
         """Return the state of the encrypted backup."""
     def enable_backup(self) -> str:
         """Create the backup and return its recovery key."""
+    def back_up(self) -> None:
+        """Upload what the backup lacks now, if this device maintains one. Queued messages are not backed up."""
     def delete_backup(self) -> None:
         """Delete the backup on the server."""
     def restore_backup(self, recovery_key: str) -> int:

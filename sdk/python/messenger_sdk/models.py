@@ -29,6 +29,8 @@ class Options:
     """Whether to accept unencrypted text in an encrypted thread, with the kind `PLAIN`. The server can forge such a message."""
     trusted_certificates: str | None = field(default=None, repr=False)
     """PEM certificates to trust instead of those of the operating system."""
+    hold_for_verified: bool = False
+    """Whether messages stay queued while a verified recipient has a device with a key warning."""
     request_timeout: float | None = None
     """The time limit of a request with its retries, in seconds. The default is 15."""
     heartbeat: float | None = None
@@ -405,6 +407,27 @@ class DeviceInfo:
     updated_at: datetime
     is_current: bool
     is_unverified: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class KeyWarning:
+    """A warning about another user's device. `kind` is `new_device` or `new_keys`, and `at_ms` is in milliseconds since 1970."""
+
+    id: str
+    user_id: str
+    device_id: str
+    kind: str
+    at_ms: int
+    holds_messages: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class GroupStatus:
+    """The status of a signed group. It is stuck if no admin can sign. `absent` users have signed rights but are not participants."""
+
+    is_stuck: bool
+    continues: str | None
+    absent: tuple[str, ...]
 
 
 class BackupStatus(enum.Enum):

@@ -185,6 +185,22 @@ def test_changes_to_an_encrypted_message_reach_the_other_user(person):
     assert next_event(ben, events.Changed, lambda event: event.change is events.Change.DELETED).message.text == ""
 
 
+def test_a_key_reset_causes_a_warning_and_the_group_is_continued(person):
+    ann, ben = person("ann"), person("ben")
+    group = ann.create_signed_group("Plans", [ben.user_id])
+    assert ben.group_status(group.id) == sdk.GroupStatus(is_stuck=False, continues=None, absent=())
+    number = ben.safety_number(ann.user_id)
+    ben.set_verified(ann.user_id, number)
+    ann.reset_account_key()
+    assert ben.safety_number(ann.user_id) != ben.verified_number(ann.user_id) == number
+    [warning] = ben.key_warnings()
+    assert (warning.user_id, warning.kind, warning.holds_messages) == (ann.user_id, "new_keys", False)
+    ben.accept_keys(ann.user_id, [warning.id])
+    assert ben.key_warnings() == []
+    later = ann.continue_group(group.id)
+    assert eventually(lambda: ben.find_continuation(group.id)) == later.id
+
+
 def test_groups_channels_and_users(person, unique):
     ann, ben, cat = person("ann"), person("ben"), person("cat")
     assert ann.find_user(ben.me().username).user_id == ben.user_id
@@ -329,6 +345,8 @@ def test_linking_transfers_the_history_to_a_new_device(options, person):
         assert {device.id for device in ann.devices()} == {ann.device_id, laptop.device_id}
         assert list(pool.map(follow, [ann, laptop], timeout=PATIENCE)) == [True, 1]
         assert [message.text for message in laptop.stored_history(thread.id)] == ["before the link"]
+        ann.back_up()
+        assert {device.id for device in ann.devices()} == {ann.device_id, laptop.device_id}
         backup = ann.backup_state()
         assert backup.status is sdk.BackupStatus.OWN
         assert backup.recovery_key not in repr(backup)

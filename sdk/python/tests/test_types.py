@@ -109,7 +109,7 @@ def test_every_variant_of_the_bindings_has_a_class(base):
 
 
 def test_every_option_of_the_bindings_can_be_set():
-    settings = {"store_key": b"k", "trusted_certificates": "PEM", "request_timeout": 1.5, "heartbeat": 2}
+    settings = {"store_key": b"k", "trusted_certificates": "PEM", "request_timeout": 1.5, "heartbeat": 2, "hold_for_verified": True}
     lowered = _convert.lower_options(models.Options("a, b", "/store", allow_readable=True, allow_unencrypted=True, **settings))
     assert all(vars(lowered).values()), vars(lowered)
     assert (lowered.servers, lowered.request_timeout_ms, lowered.heartbeat_ms) == (["a", "b"], 1500, 2000)

@@ -2,6 +2,7 @@
 
 mod messaging;
 mod signed_groups;
+mod trust;
 
 use messenger_client::Draft;
 use messenger_client::accounts::{Accounts, Registration};

@@ -164,3 +164,28 @@ fn an_unsigned_device_that_gives_the_recovery_key_receives_the_account_key() {
     tablet.sees("this device is now signed by your account key");
     phone.sees("your device tablet is now signed by your account key");
 }
+
+#[test]
+fn a_group_whose_admin_started_over_is_continued_and_each_group_points_to_the_other() {
+    let cluster = Cluster::shared();
+    let (ann, ben) = (unique("ann"), unique("ben"));
+    let mut phone = Talker::start_in(&cluster, 1, &ann, "phone", &["--group", "Plans", "--with", &ben]);
+    phone.types("/continue");
+    phone.sees("/continue applies only to a signed group that no admin can manage");
+    phone.end_input();
+
+    let mut laptop = Talker::start_in(&cluster, 1, &ann, "laptop", &["--group", "Plans"]);
+    laptop.sees("this device is not signed by your account key");
+    laptop.types("/reset-key");
+    laptop.types("/reset-key yes");
+    laptop.sees("you can type /continue");
+    laptop.types("/continue");
+    let later = after(&laptop, "open it with --thread ");
+    laptop.leave();
+
+    let mut laptop = Talker::start_in(&cluster, 1, &ann, "laptop", &["--thread", &later]);
+    let earlier = after(&laptop, "read its messages with --thread ");
+    laptop.leave();
+    let laptop = Talker::start_in(&cluster, 1, &ann, "laptop", &["--thread", &earlier]);
+    assert_eq!(after(&laptop, "open it with --thread "), later);
+}

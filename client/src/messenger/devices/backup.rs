@@ -34,6 +34,16 @@ impl Messenger {
         Ok(key?)
     }
 
+    /// Uploads what the backup lacks now, instead of in the background. It does nothing if this device maintains no backup. Queued
+    /// messages are not backed up; see [`Messenger::waiting`].
+    ///
+    /// # Errors
+    /// `backup_exists` if another device has deleted or replaced the backup; a request or the store failed.
+    pub async fn back_up(&self) -> Result<()> {
+        self.ensure_open()?;
+        unblocked(self.inner.back_up()).await
+    }
+
     /// Deletes the backup from the server, whichever device started it.
     ///
     /// # Errors

@@ -16,6 +16,7 @@
 use crate::e2e::link_receipt::Receipt;
 use crate::e2e::{Asked, Asking, BackupState, E2eClient, E2eError, Offering, RecoveryKey};
 use crate::messenger::{Error, Messenger, Result, unblocked};
+use crate::{ClientError, Problem};
 use messenger_proto::ids::DeviceId;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -26,6 +27,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 const WITHIN: Duration = Duration::from_mins(10);
 /// If both devices send a request, the one with more messages responds within this time. A browser waits for this device to respond.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// The number of offers in one link. Each reveals a new public key to the server, even if its request fails.
+const OFFERS_MAX: u32 = 4;
 
 /// What the application must do next in a [`Link`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,6 +64,7 @@ enum Phase {
     Asking {
         asking: Box<Asking>,
         receipt: Option<Receipt>,
+        offers: u32,
     },
     Offering {
         offering: Box<Offering>,
@@ -105,7 +109,7 @@ impl Phase {
             Some(device) => {
                 Self::Offering { offering: Box::new(offer(messenger, device).await?), is_code_shown: false }
             }
-            None => Self::Asking { asking: Box::new(e2e.ask_with_receipt().await?), receipt: None },
+            None => Self::Asking { asking: Box::new(e2e.ask_with_receipt().await?), receipt: None, offers: 0 },
         })
     }
 
@@ -113,7 +117,7 @@ impl Phase {
     async fn poll(&mut self, messenger: &Messenger, until: Instant) -> Result<Option<LinkStep>, E2eError> {
         let e2e = messenger.e2e();
         match self {
-            Self::Asking { asking, receipt } => match e2e.asked(asking).await? {
+            Self::Asking { asking, receipt, offers } => match e2e.asked(asking).await? {
                 Asked::Received(key) => Ok(Some(LinkStep::Received(key))),
                 Asked::Code(_) if matches!(e2e.is_refused(asking).await, Ok(true)) => Ok(Some(LinkStep::Refused)),
                 Asked::Code(code) if receipt.is_none() => {
@@ -133,9 +137,13 @@ impl Phase {
                 },
                 Asked::Waiting => {
                     // Both devices may have sent a request. The one with more messages responds.
-                    if let Ok(Some(device)) = waiting_device(e2e, until).await
-                        && let Ok(offering) = offer(messenger, device).await
-                    {
+                    let Ok(Some(device)) = waiting_device(e2e, until).await else { return Ok(None) };
+                    if *offers >= OFFERS_MAX {
+                        let title = "The link failed repeatedly; start a new one on both devices";
+                        return Err(ClientError::Refused(Box::new(Problem::local(409, "link_failed", title))).into());
+                    }
+                    *offers += 1;
+                    if let Ok(offering) = offer(messenger, device).await {
                         *self = Self::Offering { offering: Box::new(offering), is_code_shown: false };
                     }
                     Ok(None)
@@ -154,7 +162,7 @@ impl Link {
     /// Waits for the next step. If this call is cancelled, start a new link on both devices.
     ///
     /// # Errors
-    /// An error that is not retryable, which ends the link; `invalid_argument` if it has already ended.
+    /// `link_failed` or another error that is not retryable, which ends the link; `invalid_argument` if it has already ended.
     pub async fn next(&mut self) -> Result<LinkStep> {
         if matches!(self.phase, Phase::Ended) {
             return Err(Error::invalid("the link has ended; start a new one on both devices"));

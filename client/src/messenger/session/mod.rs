@@ -184,10 +184,15 @@ impl Messenger {
     /// Signs this device out and closes the client. The server deletes the device and its published keys. Messages stay in the
     /// store; delete its directory to erase them. A client that was created from a token is only closed.
     ///
+    /// It first tries to update the backup. Before you delete the directory, make sure that nothing is lost: [`Messenger::waiting`]
+    /// must have been empty, and [`Messenger::back_up`] must have succeeded.
+    ///
     /// # Errors
     /// The server could not be reached. The client then stays open and signed in.
     pub async fn sign_out(&self) -> Result<()> {
         self.ensure_open()?;
+        // A failure must not keep the user signed in, and the store keeps what was not uploaded.
+        let _ = tokio::time::timeout(self.options().timeouts.request, self.back_up()).await;
         let (reading, writing) = (self.device_store().clone(), self.device_store().clone());
         if blocking(move || reading.get(SESSION)).await?.is_some() {
             log_out(self.rest()).await?;

@@ -5,6 +5,7 @@
 
 mod connection;
 mod events;
+mod link;
 mod outbox;
 mod transport;
 

@@ -72,3 +72,31 @@ async fn past_messages_go_to_an_own_device_after_its_approval_and_not_after_rese
     phone.types("/devices").await;
     assert!(!phone.sees("phone, this device").await.contains("not verified"));
 }
+
+#[tokio::test]
+async fn a_warning_survives_a_restart_and_holds_messages_to_a_verified_contact_until_it_is_accepted() {
+    let place = Place::new(1).await;
+    let (mut alice, mut bob) = place.both().await;
+    for (command, reply) in [
+        ("/verified eve", "no other participant has this name"),
+        ("/verified bob", "first type /verify"),
+        ("/verify", "type /verified bob"),
+        ("/verified bob", "marked bob as verified"),
+    ] {
+        alice.types(command).await;
+        alice.sees(reply).await;
+    }
+    let _tablet = place.sit_down("bob", "tablet");
+    place.has_keys(3).await;
+    alice.types("secret").await;
+    alice.sees("held because bob's keys changed").await;
+    alice.leaves().await;
+
+    let mut alice = place.sit_down("alice", "phone");
+    alice.sees("bob has a new device, tablet").await;
+    alice.sees("held because bob's keys changed").await;
+    assert!(place.cluster.memory().messages.is_empty());
+    alice.types("/accept bob").await;
+    alice.leaves().await;
+    bob.sees("alice: secret").await;
+}

@@ -2,6 +2,7 @@
 
 use super::{World, event, say};
 use messenger_client::messenger::{Event, Messenger};
+use messenger_tests::wait::eventually;
 use serde_json::json;
 
 async fn reads(client: &Messenger, text: &str) {
@@ -26,4 +27,17 @@ async fn a_link_and_the_next_admin_add_readers_but_a_plain_request_does_not() {
     say(&cleo, thread, "welcome").await;
     reads(&eve, "welcome").await;
     assert!(eve.history(thread, 10, None).await.unwrap().iter().all(|message| message.text != "secret"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_admins_device_signs_an_unsigned_removal_in_the_background() {
+    let world = World::new();
+    let (ann, ben) = world.pair().await;
+    let thread = ann.create_signed_group("signed", &[ben.user_id().clone()]).await.unwrap().thread.id;
+    say(&ann, thread, "hello").await;
+    let unlinked = world.0.device(1, ann.user_id().as_str(), "unlinked");
+    let _ = unlinked.delete(&format!("/v1/threads/{thread}/participants/{}", ben.user_id())).await.expect(204);
+    let log = format!("/v1/threads/{thread}/membership-log");
+    let is_signed = async || (unlinked.get(&log).await.expect(200)["length"] == 2).then_some(());
+    eventually("the removal is signed", is_signed).await;
 }

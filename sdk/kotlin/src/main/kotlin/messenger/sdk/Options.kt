@@ -15,6 +15,7 @@ import messenger.sdk.ffi.Options as NativeOptions
  * @property requestTimeout The limit for one request, including its retries. The default is 15 seconds.
  * @property heartbeat The time without traffic after which the connection is probed. The default is 40 seconds.
  * @property allowUnencrypted Whether to accept plain text in an encrypted thread. The server can forge such a message, so label it.
+ * @property holdForVerified Whether messages stay queued while a verified recipient has a device with a key warning.
  */
 class Options(
     val servers: List<String>,
@@ -25,6 +26,7 @@ class Options(
     val requestTimeout: Duration? = null,
     val heartbeat: Duration? = null,
     val allowUnencrypted: Boolean = false,
+    val holdForVerified: Boolean = false,
 ) {
     internal fun toNative(): NativeOptions = NativeOptions(
         servers = servers,
@@ -35,5 +37,6 @@ class Options(
         requestTimeoutMs = requestTimeout?.inWholeMilliseconds,
         heartbeatMs = heartbeat?.inWholeMilliseconds,
         allowUnencrypted = allowUnencrypted,
+        holdForVerified = holdForVerified,
     )
 }

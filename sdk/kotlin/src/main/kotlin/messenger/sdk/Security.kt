@@ -9,6 +9,18 @@ class Security internal constructor(private val client: Client) {
     /** The number that two users compare to verify their keys, or null if it is not available yet. */
     suspend fun safetyNumber(userId: String): String? = native { client.safetyNumber(userId) }
 
+    /** The warnings about other users' devices that have not been accepted. */
+    suspend fun keyWarnings(): List<KeyWarning> = native { client.keyWarnings() }
+
+    /** Dismisses warnings that the user has seen, trusts their keys, and sends the messages that they held. */
+    suspend fun acceptKeys(userId: String, warningIds: List<String>): Unit = native { client.acceptKeys(userId, warningIds) }
+
+    /** Marks a contact as verified with the safety number that was compared, or clears the mark with null. */
+    suspend fun setVerified(userId: String, number: String?): Unit = native { client.setVerified(userId, number) }
+
+    /** The number from [setVerified]. It differs from the current one if keys have changed since. */
+    suspend fun verifiedNumber(userId: String): String? = native { client.verifiedNumber(userId) }
+
     /** The devices of a user that have published keys. */
     suspend fun devices(userId: String = client.userId()): List<DeviceInfo> = native { client.devices(userId) }
 
@@ -29,6 +41,9 @@ class Security internal constructor(private val client: Client) {
 
     /** Starts an encrypted backup and returns its recovery key, which the user must keep. */
     suspend fun enableBackup(): String = native { client.enableBackup() }
+
+    /** Uploads what the backup lacks now, if this device maintains one. Queued messages are not backed up. */
+    suspend fun backUp(): Unit = native { client.backUp() }
 
     /** Deletes the backup from the server. */
     suspend fun deleteBackup(): Unit = native { client.deleteBackup() }

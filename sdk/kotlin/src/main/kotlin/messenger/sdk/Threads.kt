@@ -33,6 +33,15 @@ class Threads internal constructor(private val client: Client) {
     /** Lets unverified members read later messages. Ask the user first: the server may have added them. */
     suspend fun approveMembers(threadId: String, userIds: List<String>): Unit = native { client.approveMembers(threadId, userIds) }
 
+    /** The status of a signed group, or null for any other thread. */
+    suspend fun groupStatus(threadId: String): GroupStatus? = native { client.groupStatus(threadId) }
+
+    /** Creates a signed group with the title and the verified, active members of another, and with this user as its admin. */
+    suspend fun continueGroup(threadId: String): ThreadInfo = native { client.continueGroup(threadId) }
+
+    /** The id of the group in which an admin has continued a signed group, if there is one. */
+    suspend fun findContinuation(threadId: String): String? = native { client.findContinuation(threadId) }
+
     /** Removes a user from a group or channel. */
     suspend fun removeMember(threadId: String, userId: String): Unit = native { client.removeMember(threadId, userId) }
 

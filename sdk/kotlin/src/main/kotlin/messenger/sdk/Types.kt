@@ -23,7 +23,11 @@ typealias FieldError = messenger.sdk.ffi.FieldError
 
 typealias FileInfo = messenger.sdk.ffi.FileInfo
 
+typealias GroupStatus = messenger.sdk.ffi.GroupStatus
+
 typealias Highlight = messenger.sdk.ffi.Highlight
+
+typealias KeyWarning = messenger.sdk.ffi.KeyWarning
 
 typealias Member = messenger.sdk.ffi.Member
 

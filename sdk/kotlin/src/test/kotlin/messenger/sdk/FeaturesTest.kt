@@ -44,6 +44,21 @@ class FeaturesTest {
     }
 
     @Test
+    fun `a key reset causes a warning, and a group is continued`() = scenario {
+        val (ann, ben) = List(2) { account().client }
+        val group = ann.threads.createSignedGroup("Plans", listOf(ben.userId))
+        val number = assertNotNull(ben.security.safetyNumber(ann.userId))
+        ben.security.setVerified(ann.userId, number)
+        ann.security.resetAccountKey()
+        assertFalse(number == ben.security.safetyNumber(ann.userId))
+        assertEquals(number, ben.security.verifiedNumber(ann.userId))
+        ben.security.acceptKeys(ann.userId, listOf(ben.security.keyWarnings().single().id))
+        assertTrue(ben.security.keyWarnings().isEmpty())
+        val later = ann.threads.continueGroup(group.id)
+        assertEquals(group.id, ben.threads.groupStatus(later.id)?.continues)
+    }
+
+    @Test
     fun `files are transferred with progress, and their keys are not printed`() = scenario {
         val (ann, ben, thread) = conversation()
         val data = Random(1).nextBytes(100_000)
