@@ -139,6 +139,10 @@ impl<C: Caller> E2e<C> {
 
     pub(super) fn tell(&self, news: Vec<News>) {
         for news in news {
+            if let News::Gone(whose) = &news {
+                // The recipients of other threads must not keep the device.
+                self.forget(&whose.user_id);
+            }
             (self.told)(news);
         }
     }

@@ -53,7 +53,7 @@ impl KeyStore {
             }
             let key = peer_key(user, &device.device_id);
             let missing = || SealError::NoSession(user.to_string(), device.device_id.to_string());
-            let peer = tx.get::<PeerRow>(PEERS, &key)?.filter(|peer| peer.registration == device.registration_id);
+            let peer = tx.get::<PeerRow>(PEERS, &key)?.filter(|peer| peer.has_session(device.registration_id));
             let mut peer = peer.ok_or_else(missing)?;
             // The warning may be newer than the check of the recipients, which the caller then repeats.
             if peer.is_suspect && self.holds(&super::peers::user_row(tx, user)?) {

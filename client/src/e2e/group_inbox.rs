@@ -82,15 +82,11 @@ pub(super) fn store_key(
 ) -> Result<Option<Vec<u8>>, StoreError> {
     let Some(session) = import(exported) else { return Ok(None) };
     let key = key_of(thread, &from.user_id, &session.session_id());
-    for (other, row) in tx.with_prefix::<GroupKeyRow>(GROUP_KEYS, &key_of(thread, &from.user_id, ""))? {
-        if other == key {
-            let is_earlier =
-                import(&row.exported).is_none_or(|known| session.first_known_index() < known.first_known_index());
-            if !is_earlier || row.device != from.device_id {
-                return Ok(None);
-            }
-        } else if now().0.saturating_sub(row.received_at.0) > KEY_KEPT_MS {
-            tx.delete(GROUP_KEYS, &other)?;
+    if let Some(row) = tx.get::<GroupKeyRow>(GROUP_KEYS, &key)? {
+        let is_earlier =
+            import(&row.exported).is_none_or(|known| session.first_known_index() < known.first_known_index());
+        if !is_earlier || row.device != from.device_id {
+            return Ok(None);
         }
     }
     tx.put(
@@ -105,6 +101,16 @@ pub(super) fn store_key(
         },
     )?;
     Ok(Some(key))
+}
+
+/// Deletes the old keys of a sender who has delivered a new one.
+pub(super) fn forget_old_keys(tx: &mut Tx<'_>, thread: ThreadId, sender: &UserId) -> Result<(), StoreError> {
+    for (key, row) in tx.with_prefix::<GroupKeyRow>(GROUP_KEYS, &key_of(thread, sender, ""))? {
+        if now().0.saturating_sub(row.received_at.0) > KEY_KEPT_MS {
+            tx.delete(GROUP_KEYS, &key)?;
+        }
+    }
+    Ok(())
 }
 
 /// Decrypts a group message, or returns the state to record for it.

@@ -7,7 +7,7 @@
 //! accepted a copy for every recipient. A copy decrypts no earlier message.
 
 use super::directory::Roster;
-use super::group_inbox::store_key;
+use super::group_inbox::{forget_old_keys, store_key};
 use super::key_store::{KeyStore, now};
 use super::outbox::{SealError, next_number};
 use super::payload::{Control, GroupMessage, Payload, for_others};
@@ -121,6 +121,7 @@ impl KeyStore {
         key.save(tx, thread)?;
         // The cluster returns this device's own edits in their encrypted form.
         store_key(tx, thread, &Author::of(self.whose(), &PeerRow::default()), &key.export())?;
+        forget_old_keys(tx, thread, &self.user)?;
         Ok(key)
     }
 

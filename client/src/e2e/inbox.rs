@@ -231,6 +231,10 @@ impl KeyStore {
             return Ok(Received { record, is_new: false, news: Vec::new() });
         }
         let own = record.sender == self.user && record.sender_device == self.device;
+        // An edit from before this device existed must not erase a text that it obtained from the backup or by a resend.
+        let is_current = record.edited_at == edited_at;
+        let keeps_text = record.kind == RecordKind::Encrypted
+            && (is_current || tx.get::<NumberRow>(NUMBERS, &record.number_key())?.is_none_or(|row| row.is_copy));
         let read = match ciphertext {
             // This device made the edit. If it has lost the text since, the backup device has it.
             None if own && record.has_text() && look_up_later(tx, &key, edited_at)? => {
@@ -246,18 +250,14 @@ impl KeyStore {
                     return Ok(Received { record, is_new: false, news: read.news });
                 }
                 // It says what it said until the edit is opened.
-                if read.waits() { Read::of(record.kind, &record.text) } else { read }
+                if read.waits() && !keeps_text { Read::of(record.kind, &record.text) } else { read }
             }
         };
-        if record.kind == RecordKind::Encrypted && read.kind != RecordKind::Encrypted {
-            // An edit from before this device existed must not erase a text that it obtained from the backup or by a resend.
-            let is_current = record.edited_at == edited_at;
-            if is_current || tx.get::<NumberRow>(NUMBERS, &record.number_key())?.is_none_or(|row| row.is_copy) {
-                if !is_current {
-                    await_edit(tx, &key, edited_at)?;
-                }
-                return Ok(Received { record, is_new: false, news: read.news });
+        if keeps_text && read.kind != RecordKind::Encrypted {
+            if !is_current {
+                await_edit(tx, &key, edited_at)?;
             }
+            return Ok(Received { record, is_new: false, news: read.news });
         }
         // The files of an unencrypted message must not become part of an encrypted one.
         if record.kind == RecordKind::Plain && read.kind != RecordKind::Plain {

@@ -9,7 +9,7 @@
 //! Requests and responses are control messages in the thread, which are not shown.
 
 use super::backup::{delete_record, put_record};
-use super::group_inbox::store_key;
+use super::group_inbox::{forget_old_keys, store_key};
 use super::group_outbox::serve_again;
 use super::history::{beside, keep_beside};
 use super::key_store::{KeyStore, News, now};
@@ -186,6 +186,7 @@ impl KeyStore {
         let from = &author.whose;
         let peer: PeerRow = tx.get(PEERS, &peer_key(&from.user_id, &from.device_id))?.unwrap_or_default();
         if let Some(key) = store_key(tx, thread, &author, &control.group_key)? {
+            forget_old_keys(tx, thread, &from.user_id)?;
             received.restored = self.read_keyless(tx, &key)?;
         }
         if !control.retries.is_empty() && peer.identity == author.identity && !peer.gone {
@@ -234,7 +235,7 @@ fn take_resends(
             let edited_at = asked.edited_at.max(before.edited_at.clone());
             keep_version(tx, &before, &edited_at)?;
             let after = Record { kind: RecordKind::Encrypted, text: resend.text, edited_at, ..before.clone() };
-            tx.put(NUMBERS, &after.number_key(), &NumberRow { id: after.id, is_copy: false })?;
+            tx.put(NUMBERS, &after.number_key(), &NumberRow { id: after.id, is_copy: true })?;
             put_record(tx, &after)?;
             keep_beside(tx, &key, resend.reply_to, within_bounds(resend.files))?;
             #[cfg(feature = "os")]

@@ -225,6 +225,8 @@ messenger_proto::wire_struct! {
         8 => verified: String,
         /// Increases with each change of `verified`.
         9 => verified_version: u32,
+        /// The identity of the device that presented the first account key.
+        10 => introducer: Bytes,
     }
 }
 
@@ -276,7 +278,7 @@ messenger_proto::wire_struct! {
     /// Which message has a number.
     pub(super) struct NumberRow {
         1 => id: MessageId,
-        /// The message came from the backup.
+        /// The text came from the backup or a resend.
         2 => is_copy: bool,
     }
 }

@@ -152,7 +152,7 @@ impl KeyStore {
         row.observe(&author.identity, &author.account_key);
         row.met |= !author.account_key.is_empty();
         let (warning, news) = author.warning(is_new_device);
-        let is_suspect = !self.trusts(tx, &row, author)?;
+        let is_suspect = !self.trusts(tx, &row, author)? && !row.was_dismissed(&warning);
         if is_suspect && user != self.user {
             row.warn(warning);
         }
@@ -215,7 +215,7 @@ impl KeyStore {
             let mut row = user_row(tx, user)?;
             for warning in row.warnings.clone().iter().filter(|warning| ids.contains(&id_of(warning))) {
                 let peer: Option<PeerRow> = tx.get(PEERS, &peer_key(user, &warning.device))?;
-                row.dismiss(warning, peer.is_none_or(|peer| still_presents(&peer, warning)));
+                row.dismiss(warning, peer.is_some_and(|peer| still_presents(&peer, warning)));
             }
             put_user(tx, user, &row)?;
             self.review(tx, user, &[]).map(drop)

@@ -19,8 +19,7 @@ use crate::e2e::payload::{Opened, is_encrypted, open};
 use crate::e2e::reading::Read;
 use crate::e2e::recovery::ControlReceived;
 use crate::e2e::rows::{
-    AccountRow, BACKUP, BackupRow, COLLECTED, HISTORY, LOOKUPS, NumberRow, ONLY, Record, RecordKind, message_key,
-    message_of,
+    AccountRow, BACKUP, BackupRow, COLLECTED, HISTORY, LOOKUPS, ONLY, Record, RecordKind, message_key, message_of,
 };
 use crate::endpoints;
 use crate::error::ClientError;
@@ -36,6 +35,15 @@ messenger_proto::wire_struct! {
     pub(in crate::e2e) struct LookupRow {
         /// The version that is wanted; empty for the original.
         1 => edited_at: String,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// See [`COLLECTED`].
+    struct CollectedRow {
+        1 => id: MessageId,
+        /// Identifies the restore by the secret that it published, so that an interrupted one skips the thread.
+        2 => replacement: u64,
     }
 }
 
@@ -105,6 +113,11 @@ impl<C: Caller> E2e<C> {
         thread: ThreadId,
         count: &mut usize,
     ) -> Result<(), E2eError> {
+        let replacement = secrets.last().map_or(0, |secret| secret.registration);
+        let collected: Option<CollectedRow> = self.key_store.store.read(|view| view.get(COLLECTED, &thread.0))?;
+        if collected.is_some_and(|row| row.replacement == replacement) {
+            return Ok(());
+        }
         let (mut newest, mut cursor) = (MessageId(0), None);
         loop {
             let page = endpoints::backup_messages(&self.caller, thread, cursor.as_deref()).await?;
@@ -115,7 +128,7 @@ impl<C: Caller> E2e<C> {
                 return Ok(self
                     .key_store
                     .store
-                    .write(|tx| tx.put(COLLECTED, &thread.0, &NumberRow { id: newest, is_copy: true }))?);
+                    .write(|tx| tx.put(COLLECTED, &thread.0, &CollectedRow { id: newest, replacement }))?);
             }
         }
     }
@@ -131,7 +144,7 @@ impl<C: Caller> E2e<C> {
             for thread in endpoints::encrypted_threads(&self.caller).await? {
                 match self.collect_thread(&secrets, thread, &mut count).await {
                     // With 403 or 404, the user has just left the thread.
-                    Err(E2eError::Client(ClientError::Refused(problem))) => {
+                    Err(E2eError::Client(ClientError::Refused(problem))) if !matches!(problem.status, 401 | 429) => {
                         is_complete &= matches!(problem.status, 403 | 404)
                     }
                     collected => collected?,
@@ -189,7 +202,7 @@ impl<C: Caller> E2e<C> {
         let (mut settled, mut requests) = (Vec::new(), 0);
         for (key, row) in store.read(|view| view.with_prefix::<LookupRow>(LOOKUPS, b""))? {
             let Some((thread, id)) = message_of(&key) else { continue };
-            let collected: Option<NumberRow> = store.read(|view| view.get(COLLECTED, &thread.0))?;
+            let collected: Option<CollectedRow> = store.read(|view| view.get(COLLECTED, &thread.0))?;
             let was_tried = row.edited_at.is_empty() && collected.is_some_and(|newest| id <= newest.id);
             let before = self.key_store.record(thread, id)?.filter(|it| !was_tried && !has_version(it, &row.edited_at));
             if let (Some(before), Some(recovery_key)) = (before, recovery_key) {

@@ -45,10 +45,10 @@ impl<C: Caller> E2e<C> {
         Ok(page.entries.iter().filter_map(|it| AccountRow::decode_from(key.open(&it.name, &it.value)?).ok()).collect())
     }
 
-    /// Saves and publishes a backup device. Returns `false` if this device cannot sign it or the cluster rejects it, as one before
-    /// version 11 does. The backup then works without it.
+    /// Saves and publishes a backup device. Returns `false` if the cluster rejects it, as one before version 11 does.
+    /// The backup then works without it.
     async fn publish_backup_device(&self, key: RecoveryKey, secret: &AccountRow) -> Result<bool, E2eError> {
-        let Some(account_key) = self.key_store.signing_key()? else { return Ok(false) };
+        let account_key = self.key_store.signing_key()?;
         let (whose, account, name) = (self.backup_device()?, restore_account(&secret.pickle)?, name_of(secret));
         let change = DataChange { value: Some(key.seal(&name, &secret.to_wire())), name };
         if unless_rejected(endpoints::change_data(&self.caller, vec![change], false).await)?.is_none() {
@@ -56,7 +56,7 @@ impl<C: Caller> E2e<C> {
         }
         // The cluster rejects a registration that was deleted or restored, so none is used twice.
         let keys = public_keys(&whose, &AccountRow { registration: fresh_registration(), ..secret.clone() }, &account);
-        let attestation = attest(&account, &whose, Some(&account_key));
+        let attestation = attest(&account, &whose, account_key.as_ref());
         let published = endpoints::publish_keys(&self.caller, &whose.device_id, &keys, Some(&attestation)).await;
         if unless_rejected(published)?.is_none() {
             return Ok(false);

@@ -79,6 +79,15 @@ impl<C: Caller> E2e<C> {
             for (name, content) in &saved {
                 if let (Some(user), Ok(other)) = (self.contact_in(name), UserRow::from_wire(content)) {
                     let mut row = user_row(tx, &user)?;
+                    let mut completed = other.clone();
+                    completed.merge(row.clone());
+                    if completed.decisions != other.decisions
+                        || completed.warnings != other.warnings
+                        || completed.verified != other.verified
+                    {
+                        // A concurrent upload may have replaced this device's.
+                        mark_contact(tx, &user)?;
+                    }
                     row.merge(other);
                     put_user(tx, &user, &row)?;
                     news.append(&mut self.key_store.review(tx, &user, &[])?.news);
@@ -98,6 +107,15 @@ impl<C: Caller> E2e<C> {
         Ok(saved)
     }
 
+    /// Fetches what the user's other devices have learned, once after each start.
+    pub(in crate::e2e) async fn refresh_knowledge(&self, key: RecoveryKey) -> Result<(), E2eError> {
+        if !self.directory().has_knowledge {
+            self.merge_knowledge(key, PREFIX, false).await?;
+            self.directory().has_knowledge = true;
+        }
+        Ok(())
+    }
+
     /// Uploads the contacts and groups that have changed. Returns whether there were any.
     pub(super) async fn back_up_knowledge(&self, key: RecoveryKey) -> Result<bool, E2eError> {
         let due = self.key_store.store.read(|view| view.with_prefix::<DueRow>(KNOWLEDGE_DUE, b""))?;
@@ -110,6 +128,9 @@ impl<C: Caller> E2e<C> {
         for prefix in if names.len() > FETCHED_SINGLY_MAX { &[PREFIX] } else { &names[..] } {
             saved.append(&mut self.merge_knowledge(key, prefix, false).await?);
         }
+        // Merging marks entries again, and this upload covers those marks too.
+        let mut covered = self.key_store.store.read(|view| view.with_prefix::<DueRow>(KNOWLEDGE_DUE, b""))?;
+        covered.retain(|(name, _)| due.binary_search_by(|(other, _)| other.cmp(name)).is_ok());
         for name in names {
             if let Some(user) = self.contact_in(name) {
                 current.push((
@@ -135,7 +156,7 @@ impl<C: Caller> E2e<C> {
             }
             endpoints::change_data(&self.caller, changes, false).await?;
         }
-        self.key_store.settle(KNOWLEDGE_DUE, &due)?;
+        self.key_store.settle(KNOWLEDGE_DUE, &covered)?;
         Ok(true)
     }
 }

@@ -237,7 +237,13 @@ impl<C: Caller> E2e<C> {
             return Box::pin(self.back_up_knowledge(key)).await;
         }
         self.require_backup(key).await?;
-        endpoints::change_data(&self.caller, due.changes, false).await?;
+        if let Err(error) = endpoints::change_data(&self.caller, due.changes, false).await {
+            if !error.retryable() {
+                // These entries are small, and may still fit in a full backup.
+                Box::pin(self.back_up_knowledge(key)).await?;
+            }
+            return Err(error.into());
+        }
         self.key_store.settle(BACKUP_DUE, &due.rows)?;
         Ok(true)
     }

@@ -209,7 +209,10 @@ impl<C: Caller> E2e<C> {
         }
         self.publish_attestation().await?;
         match recovery_key {
-            Some(key) => Box::pin(self.maintain_backup_device(key)).await,
+            Some(key) => {
+                Box::pin(self.maintain_backup_device(key)).await?;
+                unless_rejected(Box::pin(self.refresh_knowledge(key)).await).map(drop)
+            }
             None => Box::pin(self.delete_orphaned_backup_device()).await,
         }
     }

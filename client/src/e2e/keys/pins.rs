@@ -111,6 +111,7 @@ impl UserRow {
         }
         if self.account_keys.is_empty() && !account_key.is_empty() && self.trusts(identity, &Bytes::new()) {
             self.account_keys.push(account_key.clone());
+            self.introducer = identity.clone();
             // The safety number that was shown covered the device, and so covers its key.
             if self.compared.contains(identity) {
                 self.compared.push(account_key.clone());
@@ -129,6 +130,11 @@ impl UserRow {
         }
     }
 
+    /// Whether the user has dismissed this warning before, and has not verified the contact.
+    pub(in crate::e2e) fn was_dismissed(&self, warning: &WarningRow) -> bool {
+        self.verified.is_empty() && self.decision(&warning.fingerprint()).accepted > 0
+    }
+
     /// Ends a warning on all of the user's devices. With `pins`, its keys are trusted from now on.
     pub(in crate::e2e) fn dismiss(&mut self, warning: &WarningRow, pins: bool) {
         self.warnings.retain(|other| other != warning);
@@ -145,16 +151,19 @@ impl UserRow {
 
     /// Adds what another of the user's devices knows about the same contact.
     pub(in crate::e2e) fn merge(&mut self, other: Self) {
-        let have_both_met = self.met && other.met;
-        if have_both_met {
+        // A copy that knows the contact without an account key must trust the device that introduced the other's.
+        let rejects = |one: &Self, other: &Self| {
+            one.met && one.account_keys.is_empty() && !one.trusts(&other.introducer, &Bytes::new())
+        };
+        let is_unvouched = rejects(self, &other) || rejects(&other, self);
+        if self.account_keys.is_empty() {
+            self.introducer = other.introducer;
+        }
+        if self.met && other.met {
             self.first_devices.retain(|device| other.first_devices.contains(device));
         } else if other.met {
             self.first_devices = other.first_devices;
         }
-        // One device knows the contact without an account key, and none of the devices that it trusts introduced this one.
-        let is_unvouched = have_both_met
-            && self.first_devices.is_empty()
-            && self.account_keys.is_empty() != other.account_keys.is_empty();
         for key in other.account_keys {
             if !self.account_keys.contains(&key) && self.account_keys.len() < 2 {
                 self.account_keys.push(key);

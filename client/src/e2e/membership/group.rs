@@ -7,7 +7,7 @@
 
 use super::entry::{self, Body, Change, MembershipAction as Action, NEW_GROUP};
 use super::memory::{Id, Memory, id_of};
-use super::state::{Authority, Link, Member, State};
+use super::state::{Authority, Grant, Link, Member, State};
 use bytes::Bytes;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::membership_log::MembershipEntry;
@@ -47,15 +47,15 @@ messenger_proto::wire_struct! {
         7 => late: Vec<LateJoin>,
         /// Grants that end again when the current reading is complete; see [`Group::merge`].
         8 => deferred: Vec<Id>,
-        /// The server has presented a log that did not continue the known one.
-        9 => was_rewound: bool,
+        /// The grants of earlier logs that the server did not continue. It could present one again after a removal.
+        9 => displaced: Vec<Grant>,
         /// The server rejected this device's last entry because the log is full.
         10 => is_full: bool,
         /// The first entry, if it names a group that this one continues.
         11 => origin: Option<MembershipEntry>,
         /// The ids of the links that had expired when the log was last read to its end.
         12 => expired: Vec<String>,
-        /// The state that release 0.4.0 stored has been carried over.
+        /// This reading has passed the position that release 0.4.0 had stored.
         13 => has_inherited: bool,
     }
 }
@@ -97,7 +97,30 @@ impl Group {
 
     /// Starts reading the log again. The memory is kept.
     pub(super) fn rewind(&mut self) {
-        (self.length, self.head, self.shared, self.view, self.late) = Default::default();
+        (self.length, self.head, self.shared, self.view, self.late, self.has_inherited) = Default::default();
+    }
+
+    /// Starts reading another log, because the server no longer has the entries that were read.
+    pub(super) fn displace(&mut self) {
+        for grant in self.view.grants() {
+            if !self.displaced.contains(&grant) {
+                self.displaced.push(grant);
+            }
+        }
+        self.is_full = false;
+        self.rewind();
+    }
+
+    /// Applies this user's restriction before it is in the log.
+    pub(super) fn restrict(&mut self, user: &str, change: &Change) {
+        self.view.apply((user, Authority::Admin), Id::default(), change, &mut self.memory);
+        self.end_displaced(change);
+    }
+
+    fn end_displaced(&mut self, change: &Change) {
+        let ended =
+            self.displaced.iter().filter(|grant| grant.action == change.action && grant.subject == change.subject);
+        self.memory.end(&mut ended.map(|grant| grant.id).collect());
     }
 
     /// Ends a reading that has reached the end of the log. Returns `false` if the log must be read again, because a late join has
@@ -120,7 +143,7 @@ impl Group {
 
     /// Adds the memory of the user's other devices.
     pub(super) fn merge(&mut self, saved: &Memory, is_restore: bool) {
-        if is_restore && !self.was_rewound && self.memory.holds(&saved.ended) {
+        if is_restore && self.displaced.is_empty() && self.memory.holds(&saved.ended) {
             // Before its restore, this device may have been shown a log without a removal. It judges every entry again. The ends
             // that it has read wait meanwhile, because they would invalidate their subjects' earlier entries.
             self.deferred.append(&mut std::mem::take(&mut self.memory).ended);
@@ -176,6 +199,9 @@ impl Group {
         let is_own = user == reader.user && body.signer == *reader.account_key;
         let current =
             if is_first || is_own { Authority::Admin } else { self.view.authority(author, &body.signer, &self.memory) };
+        // Each restriction ends displaced grants only once, because some of those may follow it in this log.
+        let restriction = id_of(&id, "restriction", &[]);
+        let is_new = !self.memory.has_accepted(restriction);
         if current > Authority::None {
             self.memory.accept(authorized(id, current));
         }
@@ -188,11 +214,19 @@ impl Group {
         // member.
         let unsigned = authority.max(self.view.rank(author, &self.memory));
         self.late.iter_mut().for_each(|join| join.has_written |= join.user == author);
-        for change in body.changes.iter().filter(|change| change.action != Action::Join) {
+        // Grants come first, so that an entry that also ends its author's rights is still attributed to an admin.
+        let grants = body.changes.iter().filter(|change| change.action != Action::Join && !change.action.restricts());
+        for change in grants.chain(body.changes.iter().filter(|change| change.action.restricts())) {
             self.shared.apply((author, shared), id, change, &mut Memory::default());
             let authority = if change.action.restricts() { unsigned } else { authority };
             if self.view.apply((author, authority), id, change, &mut self.memory) {
                 self.settle_late_joins(change);
+                // An admin has no share of the log that could be full.
+                self.is_full &= change.action != Action::Promote || change.subject != reader.user.as_str();
+                if is_new && change.action.restricts() {
+                    self.memory.accept(restriction);
+                    self.end_displaced(change);
+                }
             }
         }
     }

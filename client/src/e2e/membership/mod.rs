@@ -108,12 +108,15 @@ impl<C: Caller> E2e<C> {
     }
 
     pub(super) fn merge_group(&self, thread: ThreadId, saved: &Memory, is_restore: bool) -> Result<(), StoreError> {
-        self.update_group(thread, &mut |group| group.merge(saved, is_restore)).map(drop)
+        if self.update_group(thread, &mut |group| group.merge(saved, is_restore))?.memory != *saved {
+            self.key_store.store.write(|tx| knowledge::mark_group(tx, thread))?;
+        }
+        Ok(())
     }
 
     /// The memory of a group, for the backup. The state of release 0.4.0 is converted first.
     pub(super) async fn group_memory(&self, thread: ThreadId) -> Result<Memory, E2eError> {
-        if self.key_store.released_group(thread)?.is_some() && !self.key_store.group(thread)?.has_inherited {
+        if self.key_store.released_group(thread)?.is_some() && self.key_store.group(thread)?.length == 0 {
             unless_rejected(self.read_log(thread).await)?;
         }
         Ok(self.key_store.group(thread)?.memory)
@@ -135,8 +138,7 @@ impl<C: Caller> E2e<C> {
                 }
                 let mut entries = page.entries.iter();
                 if length > 0 && entries.next().is_none_or(|last| last.hash(&group.previous_head)[..] != head[..]) {
-                    (group.was_rewound, group.is_full) = (true, false);
-                    return group.rewind();
+                    return group.displace();
                 }
                 for entry in entries {
                     is_valid = is_valid && group.read(thread, entry, reader);
@@ -147,9 +149,7 @@ impl<C: Caller> E2e<C> {
                 }
                 is_valid &= group.length > 0;
                 if is_valid && group.length >= page.length {
-                    if let Some(released) =
-                        released.as_ref().filter(|released| !group.has_inherited && !released.members.is_empty())
-                    {
+                    if let Some(released) = released.as_ref().filter(|_| !group.has_inherited) {
                         group.inherit(released);
                     }
                     is_complete = group.complete(reader.now);
@@ -176,6 +176,12 @@ impl<C: Caller> E2e<C> {
             let listed = endpoints::members(&self.caller, thread).await?;
             let reader =
                 Reader { user: self.key_store.user(), account_key: &self.key_store.account_key()?, now: now().0 };
+            let mut compared = read.clone();
+            compared.view.compare(&listed.participants, reader.now, &mut compared.memory);
+            if compared.memory != read.memory {
+                // An admin's last entries, such as the appointment of a successor, must be read before their rights end.
+                self.read_log(thread).await?;
+            }
             let mut is_current = false;
             let group = self.update_group(thread, &mut |group| {
                 // A concurrent call may have seen later participants.

@@ -7,7 +7,7 @@
 use super::entry::{Change, MembershipAction as Action};
 use super::group::Group;
 use super::memory::id_of;
-use super::state::Authority;
+use super::state::{Authority, Link};
 use bytes::Bytes;
 
 messenger_proto::wire_struct! {
@@ -15,6 +15,7 @@ messenger_proto::wire_struct! {
     pub(super) struct ReleasedMember {
         1 => user: String,
         2 => key: Bytes,
+        3 => version: u64,
         4 => is_present: bool,
         5 => is_admin: bool,
         7 => was_listed: bool,
@@ -33,32 +34,38 @@ messenger_proto::wire_struct! {
         4 => members: Vec<ReleasedMember>,
         5 => links: Vec<ReleasedLink>,
         6 => is_open: bool,
+        7 => rule_version: u64,
     }
 }
 
 impl Group {
     /// Ends the rights that the old release did not have. If the reading is at its position, this also restores the approvals that
-    /// applied only to this device.
+    /// applied only to this device. In any other log, only the old release's versions show which grants it had seen.
     pub(super) fn inherit(&mut self, released: &ReleasedGroup) {
         let Self { view, memory, .. } = self;
+        let is_at_position = released.head == self.head;
         for member in &mut view.members {
-            match released.members.iter().find(|known| known.user == member.user && known.is_present) {
-                None => member.remove(memory),
-                Some(known) if known.key != member.key && known.is_admin => memory.end(&mut member.key_grants),
+            match released.members.iter().find(|known| known.user == member.user) {
+                // The old release may have rejected the join because of a clock, so an admin decides.
+                None if is_at_position => member.membership.grants.clear(),
+                Some(known) if !is_at_position && member.version > known.version => {}
+                Some(known) if !known.is_present => member.remove(memory),
                 Some(known) if !known.is_admin => memory.end(&mut member.role.grants),
-                Some(_) => {}
+                Some(known) if known.key != member.key => memory.end(&mut member.key_grants),
+                _ => {}
             }
         }
-        for link in
-            view.links.iter_mut().filter(|link| released.links.iter().all(|it| it.invite.key != link.invite.key))
-        {
-            memory.end(&mut link.grants);
+        for Link { invite, grants, .. } in &mut view.links {
+            if released.links.iter().any(|known| known.invite.subject == invite.subject && known.invite.key.is_empty())
+            {
+                memory.end(grants);
+            }
         }
-        if !released.is_open {
+        if !released.is_open && (is_at_position || view.rule_version <= released.rule_version) {
             memory.end(&mut view.open);
         }
         let id = id_of(&[], "released", &released.head);
-        for known in released.members.iter().filter(|known| known.is_present && released.head == self.head) {
+        for known in released.members.iter().filter(|known| known.is_present && is_at_position) {
             let read = view.find(&known.user).cloned().unwrap_or_default();
             let lacks_role = known.is_admin && (read.role.grants.is_empty() || read.key != known.key);
             for (action, is_lacking) in
@@ -77,6 +84,6 @@ impl Group {
                 member.membership.was_listed |= known.was_listed;
             }
         }
-        self.has_inherited = true;
+        self.has_inherited = is_at_position;
     }
 }

@@ -224,7 +224,7 @@ impl<C: Caller> E2e<C> {
         if action.restricts() && !is_leaving {
             self.update_group(thread, &mut |group| {
                 for change in &changes {
-                    group.view.apply((me, Authority::Admin), [0; 16], change, &mut group.memory);
+                    group.restrict(me, change);
                 }
             })?;
         }

@@ -75,6 +75,11 @@ messenger_proto::wire_struct! {
     }
 }
 
+messenger_proto::wire_struct! {
+    /// See [`State::grants`].
+    pub(super) struct Grant { 1 => action: Action, 2 => subject: String, 3 => id: Id }
+}
+
 /// What a user may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Authority {
@@ -83,6 +88,11 @@ pub(super) enum Authority {
     /// A member of a group in which everyone may add members.
     Inviter,
     Admin,
+}
+
+/// The id of a user's right to use a link, which ends if an admin removes the user.
+fn admission(link_key: &[u8], user: &str) -> Id {
+    id_of(&id_of(&[], user, link_key), "admission", &[])
 }
 
 impl Right {
@@ -236,8 +246,8 @@ impl State {
                 member.remove(memory);
                 if author != change.subject {
                     member.barred_links = self.links.len() as u32;
-                } else if was_present {
-                    member.barred_links = 0;
+                    let live = self.links.iter().filter(|link| !link.grants.is_empty());
+                    memory.end(&mut live.map(|link| admission(&link.invite.key, &change.subject)).collect());
                 }
             }
             Action::Demote => memory.end(&mut member.role.grants),
@@ -264,11 +274,29 @@ impl State {
         self.members.insert(known.filter(|_| was_present).unwrap_or(self.members.len()), member);
     }
 
+    /// Every current grant, with the change and the subject that would end it.
+    pub(super) fn grants(&self) -> Vec<Grant> {
+        let mut all = Vec::new();
+        let mut add = |action, subject: &str, ids: &[Id]| {
+            all.extend(ids.iter().map(|id| Grant { action, subject: subject.to_owned(), id: *id }))
+        };
+        for Member { user, membership, role, .. } in &self.members {
+            add(Action::Remove, user, &[&membership.grants[..], &role.grants].concat());
+            add(Action::Demote, user, &role.grants);
+        }
+        for link in &self.links {
+            add(Action::Revoke, &link.invite.subject, &link.grants);
+        }
+        add(Action::Close, "", &self.open);
+        all
+    }
+
     /// Counts a join by the link with this key. Returns the link if it admits the user, apart from its expiry.
     pub(super) fn use_link(&mut self, user: &str, key: &Bytes, join: Id, memory: &Memory) -> Option<Link> {
         let at = self.links.iter().position(|link| link.invite.key == *key && !link.joins.contains(&join))?;
-        let is_new = self.rank(user, &Memory::default()) == Authority::None;
-        let is_barred = is_new && self.find(user).is_some_and(|member| at < member.barred_links as usize);
+        let is_new = self.rank(user, memory) == Authority::None;
+        let is_barred = self.find(user).is_some_and(|member| at < member.barred_links as usize)
+            || !memory.holds(&[admission(key, user)]);
         let has_creator = self.rank(&self.links[at].creator, memory) >= Authority::Inviter;
         let link = &mut self.links[at];
         link.joins.push(join);

@@ -2,7 +2,7 @@
 //!
 //! Owns: the successor of an admin who leaves, detecting a group that no one can manage, and continuing it in a new one.
 //! Must not know: how the two groups are displayed.
-//! Invariants: a continuation has only members who are verified in the group that it continues. Each device checks that itself.
+//! Invariants: a continuation has only members who were verified in the group that it continues. Each device checks that itself.
 
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP};
 use super::group::Group;
@@ -101,8 +101,9 @@ impl<C: Caller> E2e<C> {
             } else {
                 self.key_store.user_row(creator)?.is_pinned(&signer)
             };
-            let mut users = changes.iter().map(|change| change.subject.as_str()).chain([creator.as_str()]);
-            if !is_trusted || !users.all(|user| earlier.member(user).is_some()) {
+            // Members may have left the earlier group since.
+            let are_known = changes.iter().all(|change| earlier.view.find(&change.subject).is_some());
+            if !is_trusted || !are_known || earlier.member(creator.as_str()).is_none() {
                 return Ok(None);
             }
             self.update_group(thread, &mut |group| group.memory.accept(verified))?;

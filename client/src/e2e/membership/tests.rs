@@ -2,10 +2,12 @@
 
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
 use super::group::{Group, Reader};
+use super::memory::{Memory, id_of};
 use crate::endpoints::Member;
 use bytes::Bytes;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::membership_log::MembershipEntry;
+use messenger_proto::wire::Wire;
 use proptest::prelude::*;
 use sha2::{Digest, Sha256};
 use vodozemac::Ed25519SecretKey;
@@ -82,6 +84,13 @@ impl Log {
         self.group.view.compare(&listed, self.now, &mut self.group.memory);
     }
 
+    /// The server presents this log instead.
+    fn presents(&mut self, entries: &[MembershipEntry]) {
+        self.group.displace();
+        self.entries.clear();
+        assert!(entries.iter().all(|entry| self.read(entry.clone())));
+    }
+
     fn has(&self, name: &str) -> bool {
         self.group.member(name).is_some()
     }
@@ -131,7 +140,7 @@ fn a_replayed_log_does_not_undo_a_removal() {
             log.lists(&["ann", "ben", "dan", "eve"]);
             log.lists(&["ann"]);
         }
-        log.group.rewind();
+        log.group.displace();
         assert!(earlier.into_iter().all(|entry| log.read(entry)));
         assert!(!log.has("ben") && !log.has("dan") && !log.has("eve"));
         assert!(log.adds("ann", "eve"), "the group continues on the shorter log");
@@ -144,7 +153,7 @@ fn a_replayed_addition_gains_nothing_from_its_authors_later_rights() {
         let mut log = Log::new();
         assert!(!log.adds("ben", "eve"));
         log.by("ann", grant, "ben");
-        log.group.rewind();
+        log.group.displace();
 
         for entry in log.entries.clone() {
             log.read(entry);
@@ -205,6 +214,76 @@ fn a_removed_member_needs_a_newer_link_and_cannot_prevent_the_removal() {
     assert!(!log.has("ben"));
 }
 
+#[test]
+fn a_truncated_removal_still_bars_the_member_from_a_link() {
+    let mut log = Log::new();
+    log.by("ann", Action::Invite, "link");
+    let before = log.entries.clone();
+    log.by("ann", Action::Remove, "ben");
+    log.presents(&before);
+    assert!(!log.joins("ben", "link") && log.joins("dan", "link"));
+}
+
+#[test]
+fn a_removal_in_a_truncated_log_also_applies_to_the_whole_log() {
+    let mut log = Log::new();
+    log.by("ann", Action::Remove, "ben");
+    assert!(log.adds("ann", "ben") && log.adds("ann", "eve"));
+    let whole = log.entries.clone();
+    log.presents(&whole[..1]);
+    log.by("ann", Action::Remove, "eve");
+    log.presents(&whole);
+    assert!(log.has("ben") && !log.has("eve"));
+}
+
+#[test]
+fn a_former_admin_cannot_continue_the_log_from_before_their_removal() {
+    let mut log = Log::new();
+    log.by("ann", Action::Promote, "ben");
+    assert!(log.adds("ben", "cleo"));
+    let before = log.entries.clone();
+    log.by("ann", Action::Remove, "ben");
+    // A new device is shown the false continuation before it restores the backup.
+    let mut new = Log::new();
+    new.presents(&before);
+    new.group.displaced.clear();
+    assert!(new.adds("ben", "eve"));
+    new.group.merge(&log.group.memory, true);
+    for device in [&mut log, &mut new] {
+        device.presents(&before);
+        assert!(!device.adds("ben", "eve") && device.has("cleo"));
+    }
+}
+
+#[test]
+fn a_right_that_the_server_does_not_list_ends() {
+    let mut log = Log::new();
+    log.by("ann", Action::Promote, "ben");
+    assert!(log.adds("ann", "eve"));
+    log.lists(&["ann", "ben"]);
+    assert!(log.has("eve"), "the request may still be on its way");
+    log.now += 11 * 60_000;
+    log.lists(&["ann", "ben"]);
+    assert!(!log.has("eve") && !log.adds("ben", "dan"));
+    let overdue = log.group.overdue(Reader { user: &user("ann"), account_key: &public_key(&key("ann")), now: 0 });
+    let overdue: Vec<_> = overdue.iter().map(|change| (change.action, change.subject.as_str())).collect();
+    assert_eq!(overdue, [(Action::Demote, "ben"), (Action::Remove, "eve")]);
+}
+
+#[test]
+fn the_memory_of_a_full_log_fits_in_backup_entries() {
+    let (mut memory, mut merged) = (Memory::default(), Memory::default());
+    for number in 0..10_000_u32 {
+        memory.accept(id_of(&number.to_be_bytes(), "entry", &[]));
+        memory.end(&mut vec![id_of(&number.to_be_bytes(), "grant", &[])]);
+    }
+    for part in memory.parts().iter().map(Wire::to_wire) {
+        assert!(part.len() + 1_024 < messenger_proto::private_data::DATA_VALUE_MAX);
+        merged.merge(&Memory::from_wire(&part).unwrap());
+    }
+    assert_eq!(merged, memory);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
@@ -215,7 +294,7 @@ proptest! {
         prop_assert!(entry::verify(log.thread, &first).is_none());
         let mut flipped = first.content.to_vec();
         *at.get_mut(&mut flipped) ^= 1_u8 << bit;
-        log.group.rewind();
+        log.group.displace();
         for (author, content) in [("eve", first.content), ("ann", flipped.into()), ("ann", noise.into())] {
             let forged = MembershipEntry { author: user(author), content };
             prop_assert!(entry::verify(NEW_GROUP, &forged).is_none() && !log.read(forged));

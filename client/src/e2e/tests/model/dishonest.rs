@@ -42,6 +42,7 @@ impl Trial {
                 self.sign(at, Action::Promote, name);
             }
             self.approve(name);
+            self.truth.group.expelled.insert(name.to_owned());
             self.truth.group.ghosts.insert(name.to_owned(), self.app(at).user.clone());
             if let Some(snapshot) = &mut self.snapshot {
                 snapshot.changed.insert(name.to_owned());
@@ -87,6 +88,7 @@ impl Trial {
         };
         // Devices keep the edits and deletions that the server loses.
         truth.written.retain(|id, written| self.truth.written[id].text == written.text);
+        truth.group.expelled.extend(changed.clone());
         truth.group.disputed.extend(changed);
         if has_lost_rights || !self.rekeyed.is_disjoint(&truth.group.signers) {
             self.forked.insert(truth.group_id);

@@ -79,6 +79,7 @@ impl Trial {
     pub(super) fn unlist(&mut self, name: &str) {
         self.listed().members.retain(|member| member != name);
         self.end_role(name);
+        self.truth.group.expelled.insert(name.to_owned());
         self.truth.group.disputed.insert(name.to_owned());
         if let Some(snapshot) = &mut self.snapshot {
             snapshot.changed.insert(name.to_owned());
@@ -139,8 +140,10 @@ impl Trial {
             if can_sign && is_signed {
                 self.truth.group.signers.extend(successors);
             }
+            let expelled = self.truth.group.expelled.clone();
             self.unlist(name);
             if is_signed {
+                self.truth.group.expelled = expelled;
                 self.disapprove(name, "removed by leaving");
             }
         }
@@ -230,8 +233,7 @@ impl Trial {
             return;
         }
         // Whether a link admits a removed member depends on its age, which the log's own tests cover.
-        if !invite.has_true_expiry || group.reasons.get(&app.user).is_some_and(|reason| *reason != "removed by leaving")
-        {
+        if !invite.has_true_expiry || group.expelled.contains(&app.user) {
             group.disputed.insert(app.user.clone());
         }
         group.unconfirmed.extend(invite.expires_at.map(|expires_at| (app.user.clone(), expires_at)));

@@ -5,6 +5,7 @@
 mod app;
 mod devices;
 mod dishonest;
+mod examples;
 mod groups;
 mod node;
 mod promises;

@@ -63,6 +63,8 @@ pub(super) struct Group {
     pub(super) unconfirmed: BTreeMap<String, u64>,
     /// The users who joined by an expired link, which a device with a slow clock accepts.
     pub(super) expired: Users,
+    /// The users who were removed by someone else, and so cannot use the links that existed then.
+    pub(super) expelled: Users,
     pub(super) invite: Option<Invite>,
 }
 
