@@ -5,7 +5,7 @@
 //! Invariants: its secret is in the backup before its public keys are published, and is never stored on a device. It has no
 //! one-time keys and never replies, so each of its envelopes can be decrypted from the secret alone, in any order.
 
-use super::{HEAD, unless_rejected};
+use super::{HEAD, opens_head, unless_rejected};
 use crate::call::{Call, Caller};
 use crate::devices::{DeviceRef, ListedDevice};
 use crate::e2e::client::{E2e, E2eError};
@@ -122,13 +122,17 @@ impl<C: Caller> E2e<C> {
         Ok(())
     }
 
-    /// Deletes a backup device that has outlived its backup, which happens if an earlier release deletes the backup.
+    /// Deletes a backup device that has outlived its backup, which happens if an earlier release deletes or replaces the backup.
     pub(in crate::e2e) async fn delete_orphaned_backup_device(&self) -> Result<(), E2eError> {
+        let former = self.key_store.backup_row()?.filter(|row| row.begun).map(|row| row.device).unwrap_or_default();
         let peers = self.key_store.peers(self.key_store.user())?;
-        if peers.iter().any(|(device, peer)| device.is_backup() && !peer.gone)
-            && let Some(page) = unless_rejected(endpoints::data(&self.caller, HEAD, None).await)?
-            && page.entries.iter().all(|entry| entry.name != HEAD)
-        {
+        if former.is_empty() && !peers.iter().any(|(device, peer)| device.is_backup() && !peer.gone) {
+            return Ok(());
+        }
+        let Some(listed) = self.listed_backup_device().await? else { return Ok(()) };
+        let Some(page) = unless_rejected(endpoints::data(&self.caller, HEAD, None).await)? else { return Ok(()) };
+        let is_own = self.key_store.recovery_key()?.is_some_and(|key| opens_head(key, &page));
+        if (listed.identity_key == Some(former) && !is_own) || page.entries.iter().all(|entry| entry.name != HEAD) {
             self.delete_backup_device().await?;
         }
         Ok(())

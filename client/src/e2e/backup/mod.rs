@@ -253,6 +253,7 @@ impl<C: Caller> E2e<C> {
         if self.opens(key).await? {
             return Ok(());
         }
+        Box::pin(self.delete_orphaned_backup_device()).await?;
         self.key_store.forget_recovery_key()?;
         Err(E2eError::BackupExists)
     }

@@ -136,6 +136,7 @@ impl<C: Caller> E2e<C> {
 
     /// Creates a signed group with the title and the verified, active members of another, and with this user as its admin. Returns
     /// its id. Its metadata names the earlier group under `continues`. A repeated call with the same members returns the same group.
+    /// Members whose privacy settings do not let this user add them are left out.
     ///
     /// # Errors
     /// The code `not_linked` if this device lacks the account key, `invalid_membership` if the thread is not a signed group, or
@@ -147,12 +148,30 @@ impl<C: Caller> E2e<C> {
         let (group, listed) = self.reconcile(thread).await?;
         let kept =
             listed.participants.iter().filter(|it| !it.deactivated && group.member(it.user_id.as_str()).is_some());
-        let users: Vec<UserId> = kept.map(|participant| participant.user_id.clone()).collect();
-        let Some(first) = self.key_store.sign_first_entry(&thread.0, &users, Some(thread))? else {
+        let mut users: Vec<UserId> = kept.map(|participant| participant.user_id.clone()).collect();
+        match self.create_continuation(thread, &listed, &users).await {
+            // One member's privacy setting must not keep the group stuck. The error names them, and they can join by a link.
+            Err(E2eError::Client(ClientError::Refused(problem))) if problem.code == "contact_refused" => {
+                let named =
+                    problem.detail.rsplit(": ").next().and_then(|list| list.strip_suffix('.')).unwrap_or_default();
+                users.retain(|user| named.split(", ").all(|name| name != user.as_str()));
+                self.create_continuation(thread, &listed, &users).await
+            }
+            created => created,
+        }
+    }
+
+    async fn create_continuation(
+        &self,
+        thread: ThreadId,
+        listed: &Members,
+        users: &[UserId],
+    ) -> Result<ThreadId, E2eError> {
+        let Some(first) = self.key_store.sign_first_entry(&thread.0, users, Some(thread))? else {
             let title = "Link this device or restore your backup before you continue the group";
             return Err(ClientError::Refused(Box::new(Problem::local(409, "not_linked", title))).into());
         };
-        if group_endpoints::create_continuation(&self.caller, &listed, &users, &first).await? != first.thread_id {
+        if group_endpoints::create_continuation(&self.caller, listed, users, &first).await? != first.thread_id {
             return Err(invalid_membership("The server returned another conversation"));
         }
         Ok(first.thread_id)

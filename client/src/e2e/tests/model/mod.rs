@@ -61,7 +61,7 @@ enum Kind {
 const THEMES: [&[Kind]; 9] = {
     use Kind as K;
     [
-        &[K::Write, K::Edit, K::Edit, K::Delete, K::BackUp, K::Replace, K::Tamper],
+        &[K::Write, K::Edit, K::Edit, K::Edit, K::Delete, K::BackUp, K::BackUp, K::Replace, K::Replace, K::Tamper],
         &[K::BackUp, K::BackUp, K::SignIn, K::Restore, K::Replace, K::Link, K::SignOut, K::Lose],
         &[K::ResetKeys, K::ResetKeys, K::StartOver, K::Dismiss, K::Verify, K::SignIn],
         &[K::Plant, K::Present, K::Present, K::Present, K::Write, K::Write, K::Dismiss, K::Verify],
@@ -80,14 +80,21 @@ struct Step(Kind, &'static str, &'static str, usize);
 fn generate(seed: u64) -> Vec<Step> {
     let mut random = StdRng::seed_from_u64(seed);
     let mut kinds = vec![Kind::Write, Kind::Write, Kind::Sync, Kind::Sync];
-    for _ in 0..random.random_range(1..=5) {
+    for _ in 0..[1, 1, 2, 2, 3, 5][random.random_range(0..6)] {
         kinds.extend(THEMES[random.random_range(0..THEMES.len())]);
     }
-    let length = random.random_range(8..=36);
+    let length = random.random_range(8..=30);
+    // Half of the sequences concentrate on one subject.
+    let focus = random.random_bool(0.5).then(|| PEOPLE[[1, 1, 3][random.random_range(0..3)]]);
     let step = |_| {
         let actor = PEOPLE[[0, 0, 0, 0, 1, 1, 1, 2, 3][random.random_range(0..9)]];
         let subject = PEOPLE[[0, 0, 1, 1, 2, 3, 3, 4][random.random_range(0..8)]];
-        Step(kinds[random.random_range(0..kinds.len())], actor, subject, random.random_range(0..60))
+        Step(
+            kinds[random.random_range(0..kinds.len())],
+            actor,
+            focus.filter(|_| random.random_bool(0.7)).unwrap_or(subject),
+            random.random_range(0..60),
+        )
     };
     (0..length).map(step).collect()
 }
@@ -104,7 +111,7 @@ impl Trial {
             Kind::TimeOut => self.node.borrow_mut().fault = Some((number / 3, number % 3 > 0)),
             Kind::Server if self.snapshot.is_none() => self.back_up_server(),
             Kind::Server => self.restore_server(),
-            Kind::Plant if self.planted.len() < 2 => self.plant(subject, number % 3),
+            Kind::Plant if self.planted.len() <= usize::from(number % 4 == 0) => self.plant(subject, number % 3),
             Kind::Plant | Kind::Present => self.present((number / 4).checked_rem(self.planted.len())?, number % 4),
             Kind::Intrude => self.list(subject),
             Kind::ReplayEntry => self.replay_entry(number),

@@ -58,8 +58,10 @@ impl Trial {
             let (app, planted) = (self.app(at), &self.planted[which]);
             let is_due = self.facts[at].contains(&Fact::ExposedTo(which)) && !planted.accepted_by.contains(&app.user);
             if is_due && !app.warns_of(&planted.app.user) {
-                let device = if at < 3 { "first" } else { "later" };
-                self.violate(&format!("a planted reader causes a lasting warning on a {device} device"), at);
+                let case = if self.warned.contains(&(at, which)) { "it ended" } else { "none was raised" };
+                self.violate(&format!("a planted reader causes a lasting warning: {case}"), at);
+            } else if is_due {
+                self.warned.insert((at, which));
             }
         }
     }

@@ -108,6 +108,8 @@ pub(super) struct Trial {
     pub(super) forked: BTreeSet<ThreadId>,
     /// The users who may have had several account keys.
     pub(super) rekeyed: Users,
+    /// The devices that have shown a warning, each with the planted device.
+    pub(super) warned: BTreeSet<(usize, usize)>,
     pub(super) had_slow_clock: bool,
     pub(super) violations: BTreeMap<String, String>,
 }
@@ -130,6 +132,7 @@ impl Trial {
             snapshot: None,
             forked: BTreeSet::new(),
             rekeyed: Users::new(),
+            warned: BTreeSet::new(),
             had_slow_clock: false,
             violations: BTreeMap::new(),
         };

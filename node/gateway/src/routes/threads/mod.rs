@@ -220,7 +220,9 @@ fn take_new(object: &mut Object<'_>, creator: &UserId) -> Option<threads::NewThr
     let named = take_participants(object, kind, named?);
     let (kind, named) = (kind?, named?);
     let others = without_repeats(&named, Some(creator));
-    if let Err(complaint) = check_count(kind, others.len()) {
+    // The last active member of a signed group must be able to continue it.
+    let starts_alone = others.is_empty() && kind == ThreadKind::Group && matches!(entry, Some(Some(_)));
+    if !starts_alone && let Err(complaint) = check_count(kind, others.len()) {
         object.complain("participants", complaint);
     }
     let (title, description) = (title?.map(|Bounded(text)| text), description?.map(|Bounded(text)| text));
