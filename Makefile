@@ -31,7 +31,7 @@ CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messeng
 SLOW_TESTS := $(CARGO) test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data test-encrypted-chats lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -105,6 +105,11 @@ test-cold: build ## test cold history while leaders die, shards split and an S3 
 	@.ci/servers
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
 	  -- cold:: --test-threads=1
+
+test-encrypted-chats: setup ## check devices, backups and signed groups against a model, in 10,000 generated sequences
+	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(CARGO) test --locked --lib --package messenger-client \
+	  --config profile.dev.package.messenger-client.opt-level=1 \
+	  -- generated_sequences_keep_the_promises_of_encrypted_chats
 
 test-stored-data: setup web ## check backups, restores and cold history against a model, in 10,000 generated sequences
 	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(SLOW_TESTS) --package messenger-service \
