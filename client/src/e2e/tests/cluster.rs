@@ -60,7 +60,12 @@ impl State {
             json!({ "device_id": device, "registration_id": keys["registration_id"], "identity_key": keys["identity_key"],
                 "attestation": keys["attestation"] })
         };
-        self.keys.iter().filter(|((owner, _), _)| owner == of).map(listed).collect()
+        let mut devices = Vec::new();
+        for (name, keys) in self.keys.iter().filter(|((owner, _), _)| owner == of) {
+            // A dishonest node can list a device twice.
+            devices.extend(keys.get("listed_before").into_iter().chain([keys]).map(|keys| listed((name, keys))));
+        }
+        devices
     }
 
     pub(super) fn list(&self, viewer: &str) -> Value {

@@ -9,7 +9,7 @@ use messenger_proto::ids::MessageId;
 use serde_json::Value;
 
 impl Trial {
-    /// Adds a device to an account. It can present either of two account keys, or no attestation.
+    /// Adds a device to an account. It can present either of two account keys, no attestation, or both keys in one list.
     pub(super) fn plant(&mut self, name: &str, publication: usize) {
         let app = self.open(name, &format!("{}{}", ["a", "z"][self.apps.len() % 2], self.planted.len()));
         let mut publications = Vec::new();
@@ -21,6 +21,8 @@ impl Trial {
         }
         publications.push(publications[0].clone());
         publications[2]["attestation"] = Value::Null;
+        publications.push(publications[0].clone());
+        publications[3]["listed_before"] = publications[1].clone();
         self.rekeyed.insert(name.to_owned());
         self.planted.push(Planted { app, publications, accepted_by: Users::new() });
         self.present(self.planted.len() - 1, publication);

@@ -114,7 +114,7 @@ fn a_device_cannot_clear_its_warning_by_changing_its_key_back() {
     check(|trial| {
         trial.write(ANN, DIRECT);
         trial.plant("ben", 0);
-        for publication in [0, 1, 0] {
+        for publication in [0, 1, 0, 3] {
             trial.present(0, publication);
             trial.write(ANN, trial.truth.group_id);
         }
@@ -142,7 +142,7 @@ fn a_linked_device_inherits_a_warning_about_a_device_that_is_hidden_again() {
         trial.write(ANN, DIRECT);
         trial.plant("ben", 0);
         trial.write(ANN, DIRECT);
-        trial.present(0, 3);
+        trial.present(0, 4);
         let new = trial.sign_in("ann");
         trial.link(ANN, new);
     });

@@ -112,7 +112,7 @@ impl Trial {
             Kind::Server if self.snapshot.is_none() => self.back_up_server(),
             Kind::Server => self.restore_server(),
             Kind::Plant if self.planted.len() <= usize::from(number % 4 == 0) => self.plant(subject, number % 3),
-            Kind::Plant | Kind::Present => self.present((number / 4).checked_rem(self.planted.len())?, number % 4),
+            Kind::Plant | Kind::Present => self.present((number / 5).checked_rem(self.planted.len())?, number % 5),
             Kind::Intrude => self.list(subject),
             Kind::ReplayEntry => self.replay_entry(number),
             Kind::FillLog => self.listed().is_log_full |= number % 3 == 0,

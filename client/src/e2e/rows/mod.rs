@@ -4,115 +4,16 @@
 //! Must not know: how rows come about.
 //! Invariants: tags are pinned; keys of a thread or a user lie together, a thread's messages in its order.
 
+mod tables;
+
+pub(crate) use tables::*;
+
 use super::keys::pins::{Decision, WarningRow};
 use super::payload::Control;
 use crate::devices::{DeviceRef, Envelope};
 use crate::files::MessageFile;
-use crate::store::Table;
 use bytes::Bytes;
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, Millis, ThreadId, UserId};
-
-/// One row: this device's own keys.
-pub(super) const ACCOUNT: Table = Table::new("account");
-/// By user and device: what is known of others' devices, and the sessions with them.
-pub(super) const PEERS: Table = Table::new("peers");
-/// By user: whose devices were all met once, so that another one is news.
-pub(super) const USERS: Table = Table::new("users");
-/// By thread and message: what was said.
-pub(super) const HISTORY: Table = Table::new("history");
-/// By thread, sender, device and number: which message it was.
-pub(super) const NUMBERS: Table = Table::new("numbers");
-/// By number: what is to be sent.
-pub(super) const OUTBOX: Table = Table::new("outbox");
-/// By the name a conversation was asked for: what it was when it was last entered.
-pub(super) const THREADS: Table = Table::new("threads");
-/// By ratchet key, index in its chain, thread and message: what is opened once everything before it has come.
-pub(super) const WAITING: Table = Table::new("waiting");
-/// By thread and message: what others wrote and this device could not show.
-pub(super) const MISSING: Table = Table::new("missing");
-/// By thread and message: for whom this device's own messages were.
-pub(super) const RECIPIENTS: Table = Table::new("recipients");
-/// By user, device, thread and message: what others want to be sent again.
-pub(super) const REQUESTS: Table = Table::new("requests");
-/// By thread and message: those that nobody is shown.
-pub(super) const CONTROL: Table = Table::new("control");
-/// By thread and message: which message it answers, of those that answer one.
-pub(super) const REPLIES: Table = Table::new("replies");
-/// By thread and message: its files, of those that have any.
-pub(super) const FILES: Table = Table::new("files");
-/// One row: what opens the backup, if there is one.
-pub(super) const BACKUP: Table = Table::new("backup");
-/// By thread and message: those that the backup lacks as they are now.
-pub(super) const BACKUP_DUE: Table = Table::new("backup_due");
-/// One row: the user's account key, if this device has it.
-pub(super) const ACCOUNT_KEY: Table = Table::new("account_key");
-/// By thread: its pinned members.
-pub(super) const MEMBERS: Table = Table::new("members");
-/// By thread: the group key that this device encrypts with.
-pub(super) const OWN_KEYS: Table = Table::new("own_keys");
-/// By thread: who may have that key.
-pub(super) const KEY_HOLDERS: Table = Table::new("key_holders");
-/// By thread, sender and key id: the group keys that this device decrypts with.
-pub(super) const GROUP_KEYS: Table = Table::new("group_keys");
-/// By the key of [`GROUP_KEYS`], thread and message: group messages that arrived before their key.
-pub(super) const KEYLESS: Table = Table::new("keyless");
-/// By thread, message and device: the last edit that was applied.
-pub(super) const EDITS: Table = Table::new("edits");
-/// By thread: those that this device has seen as encrypted. Rows are never deleted.
-pub(super) const ENCRYPTED_THREADS: Table = Table::new("encrypted_threads");
-/// By thread: those in which this device accepts and sends plain text.
-pub(super) const READABLE_THREADS: Table = Table::new("readable_threads");
-/// By number: plain text that is to be sent.
-pub(super) const READABLE_OUTBOX: Table = Table::new("readable_outbox");
-/// By thread, message and time of the edit: earlier texts of encrypted messages.
-pub(super) const VERSIONS: Table = Table::new("versions");
-/// By thread: what this device has verified of a signed group.
-pub(super) const SIGNED_GROUPS: Table = Table::new("signed_groups");
-/// By entry name: the contacts and groups that have changed since they were backed up.
-pub(super) const KNOWLEDGE_DUE: Table = Table::new("knowledge_due");
-/// By thread and message: unreadable messages that have not been looked up in the backup yet.
-pub(super) const LOOKUPS: Table = Table::new("lookups");
-/// By thread: the newest message that a restore has read as the backup device.
-pub(super) const COLLECTED: Table = Table::new("collected");
-/// By thread and message: control messages that could not be decrypted. They are requested again, but never shown.
-pub(super) const LOST_CONTROL: Table = Table::new("lost_control");
-/// By thread: what release 0.4.0 verified of a signed group.
-pub(super) const SIGNED_MEMBERS: Table = Table::new("signed_members");
-pub(crate) const ALL: [Table; 33] = [
-    ACCOUNT,
-    PEERS,
-    USERS,
-    HISTORY,
-    NUMBERS,
-    OUTBOX,
-    THREADS,
-    WAITING,
-    MISSING,
-    RECIPIENTS,
-    REQUESTS,
-    CONTROL,
-    REPLIES,
-    FILES,
-    BACKUP,
-    BACKUP_DUE,
-    ACCOUNT_KEY,
-    MEMBERS,
-    OWN_KEYS,
-    KEY_HOLDERS,
-    GROUP_KEYS,
-    KEYLESS,
-    EDITS,
-    ENCRYPTED_THREADS,
-    READABLE_THREADS,
-    READABLE_OUTBOX,
-    VERSIONS,
-    SIGNED_MEMBERS,
-    SIGNED_GROUPS,
-    KNOWLEDGE_DUE,
-    LOOKUPS,
-    COLLECTED,
-    LOST_CONTROL,
-];
 
 /// The key of the only row of a table.
 pub(super) const ONLY: &[u8] = b"-";
