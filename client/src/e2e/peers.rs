@@ -298,12 +298,12 @@ impl KeyStore {
 pub(super) fn met(tx: &mut Tx<'_>, user: &UserId, devices_version: Option<u64>) -> Result<(), StoreError> {
     let mut row = user_row(tx, user)?;
     let peers = tx.with_prefix::<PeerRow>(PEERS, &peers_of(user))?.into_iter();
-    let used: Vec<_> = peers
+    let current: Vec<_> = peers
         .filter(|(_, peer)| !peer.gone && !peer.account_key.is_empty())
         .map(|(_, peer)| peer.account_key)
         .collect();
-    if !used.is_empty() {
-        row.retire_others(&used);
+    if !current.is_empty() {
+        row.retire_others(&current);
     }
     (row.met, row.devices_version) = (true, devices_version.unwrap_or(row.devices_version));
     put_user(tx, user, &row)

@@ -145,7 +145,7 @@ impl<C: Caller> E2e<C> {
                 match self.collect_thread(&secrets, thread, &mut count).await {
                     // With 403 or 404, the user has just left the thread.
                     Err(E2eError::Client(ClientError::Refused(problem))) if !matches!(problem.status, 401 | 429) => {
-                        is_complete &= matches!(problem.status, 403 | 404)
+                        is_complete &= matches!(problem.status, 403 | 404);
                     }
                     collected => collected?,
                 }

@@ -169,7 +169,7 @@ impl Group {
         if let Some(body) = entry::verify(if is_first { NEW_GROUP } else { thread }, entry) {
             match &body.changes[..] {
                 [change] if change.action == Action::Join && change.subject == entry.author.as_str() => {
-                    self.join(&body, change, reader.now)
+                    self.join(&body, change, reader.now);
                 }
                 _ if is_first || body.previous == self.head => self.apply(&entry.author, &body, &head, reader),
                 _ => {}

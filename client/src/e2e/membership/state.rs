@@ -278,7 +278,7 @@ impl State {
     pub(super) fn grants(&self) -> Vec<Grant> {
         let mut all = Vec::new();
         let mut add = |action, subject: &str, ids: &[Id]| {
-            all.extend(ids.iter().map(|id| Grant { action, subject: subject.to_owned(), id: *id }))
+            all.extend(ids.iter().map(|id| Grant { action, subject: subject.to_owned(), id: *id }));
         };
         for Member { user, membership, role, .. } in &self.members {
             add(Action::Remove, user, &[&membership.grants[..], &role.grants].concat());

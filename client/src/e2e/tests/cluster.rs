@@ -160,6 +160,19 @@ impl State {
                 (stored.body, stored.edits) = (body, stored.edits + 1);
                 self.shown(place(id), from)
             }
+            _ => self.answer_for_user(from, call, (&path, query), body)?,
+        })
+    }
+
+    fn answer_for_user(
+        &mut self,
+        from: &DeviceRef,
+        call: &Call,
+        (path, query): (&[&str], &str),
+        mut body: Value,
+    ) -> Result<Value, ClientError> {
+        let me = from.user_id.to_string();
+        Ok(match (call.method.as_str(), path) {
             ("POST", ["prekeys"]) => {
                 let claim = |asked: &Value| {
                     let (of, named) = (asked["user_id"].as_str().unwrap(), asked["device_ids"].as_array());

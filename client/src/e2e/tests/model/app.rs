@@ -76,7 +76,7 @@ impl App {
         match event {
             Event::Sent => _ = self.store.receive(&message).unwrap(),
             Event::Edited => {
-                _ = self.store.edited(&EditFrame { thread_id, id, ciphertext, edited_at: edited_at.unwrap() }).unwrap()
+                _ = self.store.edited(&EditFrame { thread_id, id, ciphertext, edited_at: edited_at.unwrap() }).unwrap();
             }
             Event::Deleted => _ = self.store.deleted(&DeleteFrame { thread_id, id, reason: "sender".into() }).unwrap(),
         }

@@ -227,9 +227,12 @@ impl Node {
                 Value::Null
             }
             ("GET", ["messages"]) => {
-                let all = data.messages.iter().filter(|(_, it)| it.thread == id && it.audience.contains(&me));
+                let mut all: Vec<_> =
+                    data.messages.iter().filter(|(_, it)| it.thread == id && it.audience.contains(&me)).collect();
+                // `changed_since` lists a message at its last change.
+                all.sort_by_key(|(id, _)| data.events.iter().rposition(|(_, changed)| changed == *id));
                 let page: Vec<_> =
-                    all.skip(number("cursor")).take(PAGE).map(|(id, _)| data.shown(*id, &me, device)).collect();
+                    all.iter().skip(number("cursor")).take(PAGE).map(|(id, _)| data.shown(**id, &me, device)).collect();
                 json!({ "next_cursor": (page.len() == PAGE).then(|| (number("cursor") + PAGE).to_string()), "messages": page })
             }
             ("GET", ["messages", message]) => data.shown(message.parse().unwrap(), &me, device),
