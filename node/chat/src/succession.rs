@@ -51,7 +51,19 @@ async fn continue_if_stuck(messenger: &Messenger, thread: ThreadId) -> Result<St
     } else if !messenger.group_status(thread).await?.is_some_and(|status| status.is_stuck) {
         "/continue applies only to a signed group that no admin can manage".to_owned()
     } else if is_admin(messenger, thread).await? {
-        continued_in(messenger.continue_group(thread).await?.thread.id)
+        let (earlier, later) = (messenger.rest().thread(thread).await?, messenger.continue_group(thread).await?.thread);
+        let users = earlier.participants.iter().map(|member| member.user_id.as_str());
+        let omitted: Vec<&str> =
+            users.filter(|user| later.participants.iter().all(|member| member.user_id.as_str() != *user)).collect();
+        if omitted.is_empty() {
+            continued_in(later.id)
+        } else {
+            format!(
+                "not added (deactivated, unverified or by privacy setting): {}; {}",
+                omitted.join(", "),
+                continued_in(later.id)
+            )
+        }
     } else {
         "only an admin can continue this group; /who lists the participants".to_owned()
     })

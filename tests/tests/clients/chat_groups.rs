@@ -110,7 +110,7 @@ fn the_benchmark_compares_group_keys_with_pairwise_encryption() {
     assert!(figure("/pairwise/next_message/uploaded_bytes") > 14 * 200, "{report}");
     // The device list, the prekeys, the key message and the message.
     assert_eq!(figure("/group_keys/first_message/requests"), 4, "{report}");
-    // The devices of each member, a bundle for each other device, and the message.
-    assert_eq!(figure("/pairwise/first_message/requests"), 5 + 14 + 1, "{report}");
+    // The devices of each member, a bundle for each other device and each backup device, and the message.
+    assert_eq!(figure("/pairwise/first_message/requests"), 5 + 14 + 5 + 1, "{report}");
     assert_eq!([figure("/group_keys/decrypted_by"), figure("/pairwise/decrypted_by")], [7, 7]);
 }

@@ -212,11 +212,14 @@ async fn what_devices_ask_and_answer_is_not_unread() {
         let listed = cluster.device(2, user, "asks").get("/v1/threads").await.expect(200);
         listed["threads"][0].clone()
     };
-    let asked = eventually("his phone asks for what it could not read", || async {
-        let summary = summary(&ann).await;
-        (summary["last_message"]["sender_id"] == ben.as_str()).then_some(summary)
+    // A control message is not a thread's preview.
+    let history = format!("/v1/threads/{}/messages", summary(&ann).await["id"].as_str().unwrap());
+    eventually("his phone asks for what it could not read", || async {
+        let page = cluster.device(2, &ann, "asks").get(&history).await.expect(200);
+        (page["messages"][0]["sender_id"] == ben.as_str()).then_some(())
     })
     .await;
+    let asked = summary(&ann).await;
     assert_eq!(asked["unread_count"], 0, "{asked}");
     his.leave();
 

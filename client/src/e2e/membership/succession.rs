@@ -12,7 +12,7 @@ use super::state::Authority;
 use crate::call::Caller;
 use crate::e2e::client::{E2e, E2eError, unless_rejected};
 use crate::e2e::key_store::now;
-use crate::endpoints::Members;
+use crate::endpoints::{self, Members};
 use crate::error::{ClientError, Problem};
 use crate::group_endpoints;
 use crate::store::StoreError;
@@ -167,10 +167,19 @@ impl<C: Caller> E2e<C> {
         listed: &Members,
         users: &[UserId],
     ) -> Result<ThreadId, E2eError> {
-        let Some(first) = self.key_store.sign_first_entry(&thread.0, users, Some(thread))? else {
+        let sign = |seed: ThreadId| {
             let title = "Link this device or restore your backup before you continue the group";
-            return Err(ClientError::Refused(Box::new(Problem::local(409, "not_linked", title))).into());
+            let unlinked = ClientError::Refused(Box::new(Problem::local(409, "not_linked", title)));
+            self.key_store.sign_first_entry(&seed.0, users, Some(thread))?.ok_or(E2eError::Client(unlinked))
         };
+        let mut first = sign(thread)?;
+        // The id of a continuation that this user has left, or that a restore has lost, would bring back its ended rights. The loop
+        // visits each stored group at most once.
+        while self.key_store.group(first.thread_id)? != Group::default()
+            && unless_rejected(endpoints::members(&self.caller, first.thread_id).await)?.is_none()
+        {
+            first = sign(first.thread_id)?;
+        }
         if group_endpoints::create_continuation(&self.caller, listed, users, &first).await? != first.thread_id {
             return Err(invalid_membership("The server returned another conversation"));
         }

@@ -29,7 +29,8 @@ impl Messenger {
     }
 
     /// Creates a signed group with the title and the verified, active members of another, and with this user as its admin. The
-    /// earlier group keeps its messages. A repeated call with the same members returns the same group.
+    /// earlier group keeps its messages. A repeated call with the same members returns the same group. Rules, bans and the maximum age
+    /// are not copied.
     ///
     /// # Errors
     /// `not_linked` if this device lacks the account key; `invalid_membership` unless the thread is a signed group; a request failed.
@@ -48,14 +49,14 @@ impl Messenger {
         if !thread.is_signed_group() {
             return Ok(None);
         }
-        let id = thread.to_string();
+        let (id, mut found) = (thread.to_string(), Vec::new());
         for requests in [false, true] {
             let mut query = ThreadQuery { cursor: None, limit: Some(100), requests };
             for _ in 0..PAGES_MAX {
                 let page = self.list_threads(&query).await?;
                 for listed in page.threads {
                     if listed.metadata["continues"] == id && self.continues(listed.info.thread.id, thread).await? {
-                        return Ok(Some(listed.info.thread.id));
+                        found.push((listed.info.thread.created_at, listed.info.thread.id));
                     }
                 }
                 query.cursor = page.next_cursor;
@@ -64,7 +65,8 @@ impl Messenger {
                 }
             }
         }
-        Ok(None)
+        // If two admins continued the group, every client chooses the earlier continuation.
+        Ok(found.into_iter().min().map(|(_, id)| id))
     }
 
     async fn continues(&self, later: ThreadId, earlier: ThreadId) -> Result<bool> {

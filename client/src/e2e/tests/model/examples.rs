@@ -265,3 +265,17 @@ fn the_highest_version_does_not_block_a_promotion() {
         trial.promote(ANN, "dan");
     });
 }
+
+#[test]
+fn a_continuation_that_a_server_restore_lost_does_not_get_its_id_again() {
+    check(|trial| {
+        trial.deactivate("ann");
+        trial.back_up_server();
+        trial.continue_group(BEN);
+        let lost = trial.truth.group_id;
+        trial.leave(BEN);
+        trial.restore_server();
+        trial.continue_group(BEN);
+        assert_ne!(trial.truth.group_id, lost);
+    });
+}
