@@ -37,7 +37,8 @@ class DeviceCalls:
     @native_call
     async def verified_number(self, user_id: str) -> str | None:
         """Return the number from `set_verified`. It differs from the current one if keys have changed since."""
-        return await self._client.verified_number(user_id)
+        number: str | None = await self._client.verified_number(user_id)
+        return number
 
     @native_call
     async def devices(self, user_id: str | None = None) -> list[DeviceInfo]:
