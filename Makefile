@@ -31,8 +31,8 @@ CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messeng
 SLOW_TESTS := $(CARGO) test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data test-encrypted-chats lint format wasm generate chaos chaos-long prove release release-pgo deb \
-  grow scale day build-measure bench bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
+.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data test-encrypted-chats test-accounts lint format wasm generate chaos chaos-long prove release release-pgo deb \
+  grow scale day build-measure bench bench-pressure bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' Makefile
@@ -105,6 +105,10 @@ test-cold: build ## test cold history while leaders die, shards split and an S3 
 	@.ci/servers
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
 	  -- cold:: --test-threads=1
+
+test-accounts: setup web ## check who can open an account against a model, in 10,000 generated sequences
+	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(SLOW_TESTS) --package messenger-service \
+	  -- generated_sequences_keep_each_account_with_its_person
 
 test-encrypted-chats: setup ## check devices, backups and signed groups against a model, in 10,000 generated sequences
 	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(CARGO) test --locked --lib --package messenger-client \
@@ -203,6 +207,10 @@ test-dist: setup ## build the release files from the unoptimized binary, and ins
 bench: $(if $(BINARY),,$(SHIPPED)) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
 	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
+
+bench-pressure: $(if $(BINARY)$(MESSENGER_BIN),,build) ## measure a cut-off node, overload, a reconnect storm and background work against their targets
+	@exec node/scripts/bench.py "$(or $(BINARY),$(MESSENGER_BIN),$(MESSENGER))" --results .bench/pressure.json $(if $(SET),--set $(SET)) \
+	  --parts $(or $(PARTS),cut-off overload-rest overload-socket overload-many storm webhooks offloading)
 
 bench-ldap: $(if $(BINARY),,$(SHIPPED)) ## measure the synchronization of a large LDAP directory and its effect on messages
 	@.ci/servers

@@ -18,6 +18,7 @@ use crate::report::{self, Played, Verdict};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
+use crate::sim::regions::round_trips;
 use crate::sim::{self, Story, cost, counts, day, regions, scale};
 use crate::workload::Seed;
 use clap::{Parser, Subcommand};
@@ -134,6 +135,17 @@ enum Commands {
         #[command(flatten)]
         options: regions::Options,
     },
+    /// Simulate three distant zones, and count the round trips of common requests
+    #[command(after_help = help::ROUND_TRIPS_HELP)]
+    RoundTrips(round_trips::Options),
+    /// Run the simulation of `round-trips` in this process
+    #[command(hide = true)]
+    SimulateRoundTrips {
+        /// Working directory
+        directory: PathBuf,
+        #[command(flatten)]
+        options: round_trips::Options,
+    },
     /// Simulate clusters of several sizes at the same load per node, and compare the work of a node
     #[command(after_help = help::SCALE_HELP)]
     Scale(scale::Options),
@@ -198,6 +210,10 @@ pub fn main() -> ExitCode {
         Commands::Regions(options) => regions::report(&options),
         Commands::SimulateRegions { directory, options } => {
             regions::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
+        }
+        Commands::RoundTrips(options) => round_trips::report(options),
+        Commands::SimulateRoundTrips { directory, options } => {
+            round_trips::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::Scale(options) => scale::report(&options),
         Commands::SimulateScale { directory, nodes, setup } => {

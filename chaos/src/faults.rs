@@ -69,6 +69,8 @@ pub enum MachineFault {
 pub enum Cut {
     /// Nothing passes, either way.
     Apart,
+    /// The same, for so long that the node must disconnect its devices.
+    Isolated,
     /// The node hears nobody, and is heard.
     Deaf,
     /// The node hears everybody, and is not heard.
@@ -139,7 +141,7 @@ pub async fn blow(cluster: &Cluster, fault: Fault<'_>, random: &mut StdRng, say:
         Fault::Network(links, cut) => {
             let others: Vec<u16> = all.into_iter().filter(|other| *other != node).collect();
             say(break_ways(links, node, &others, cut, random));
-            pause(random, if cut == Cut::OneWay { FOR_GOOD } else { LASTING }).await;
+            pause(random, if matches!(cut, Cut::OneWay | Cut::Isolated) { FOR_GOOD } else { LASTING }).await;
             links.mend();
         }
         Fault::Flood => flood(cluster, say),
@@ -223,7 +225,7 @@ async fn break_machine(
 pub fn break_ways(links: &Links, node: u16, others: &[u16], cut: Cut, random: &mut StdRng) -> String {
     let close = |from: u16, to: u16| links.change(from, to, |way| way.closed = true);
     match cut {
-        Cut::Apart => {
+        Cut::Apart | Cut::Isolated => {
             for other in others {
                 close(node, *other);
                 close(*other, node);

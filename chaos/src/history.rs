@@ -15,6 +15,7 @@ pub mod members;
 pub mod presence;
 pub mod receipts;
 pub mod search;
+pub mod starvation;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -261,6 +262,8 @@ pub struct Record {
     pub channel: channel::ChannelRecord,
     /// The final presence in a group with members on every node.
     pub presence: presence::Presence,
+    /// What a device on each node received of a steady series of messages.
+    pub witnesses: Vec<starvation::Witness>,
 }
 
 impl Record {

@@ -6,6 +6,7 @@
 //! cluster is whole: every node is ready, and every replica has applied what any had when the one before was over.
 
 use crate::actors::Stage;
+use crate::actors::starvation::StarvationActors;
 use crate::availability_probe::{self, AvailabilityProbe};
 use crate::conclusion::Conclusion;
 use crate::faults;
@@ -124,8 +125,12 @@ async fn record(
     faults: &Mutex<Vec<Struck>>,
     gaps: &mut Vec<Span>,
 ) -> Record {
-    let mut felt = Vec::new();
+    let (mut felt, mut observing) = (Vec::new(), None);
+    // They connect before the load starts, because a busy node may reject a handshake.
+    let witnesses = StarvationActors::connect(&testbed.cluster).await;
     let strike = async |stage: &Stage, threads: &Arc<[Thread]>| {
+        let load = stage.clone();
+        observing = Some(tokio::spawn(witnesses.observe(move |_| load.goes_on())));
         let probe = AvailabilityProbe::start(stage, "user-0", threads, PROBE_INTERVAL);
         strike(testbed, stage, plan, faults).await;
         println!("{:>7.1} s  fault injection finished; reading all data from every node", stage.clock.now().seconds());
@@ -136,6 +141,9 @@ async fn record(
     (record.waits, record.calm) =
         (availability_probe::waits(&felt), calm(&faults.lock().unwrap_or_else(PoisonError::into_inner)));
     record.sends.extend(felt);
+    if let Some(observing) = observing {
+        record.witnesses = observing.await.expect("the witnesses stop with the load");
+    }
     record
 }
 

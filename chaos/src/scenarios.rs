@@ -42,7 +42,7 @@ const SILENT: Option<Duration> = Some(Duration::from_secs(5));
 const CROWDED: Option<Duration> = Some(Duration::from_secs(10));
 
 /// Every fault.
-pub const KINDS: [Kind; 23] = [
+pub const KINDS: [Kind; 24] = [
     Kind { name: "kill", bound: GONE, fault: |_| Fault::KillOne },
     Kind { name: "kill-all", bound: None, fault: |_| Fault::KillAll },
     Kind { name: "restart", bound: GONE, fault: |_| Fault::Restart },
@@ -54,6 +54,7 @@ pub const KINDS: [Kind; 23] = [
     Kind { name: "broken-disk", bound: SILENT, fault: |_| Fault::Machine(MachineFault::BrokenDisk) },
     Kind { name: "clock", bound: SILENT, fault: |_| Fault::Machine(MachineFault::Clock) },
     Kind { name: "apart", bound: SILENT, fault: |testbed| Fault::Network(&testbed.links, Cut::Apart) },
+    Kind { name: "isolated", bound: SILENT, fault: |testbed| Fault::Network(&testbed.links, Cut::Isolated) },
     Kind { name: "deaf", bound: SILENT, fault: |testbed| Fault::Network(&testbed.links, Cut::Deaf) },
     Kind { name: "mute", bound: SILENT, fault: |testbed| Fault::Network(&testbed.links, Cut::Mute) },
     Kind { name: "one-way", bound: SILENT, fault: |testbed| Fault::Network(&testbed.links, Cut::OneWay) },
@@ -100,7 +101,7 @@ pub const SCENARIOS: [Scenario; 12] = [
     Scenario {
         name: "partition",
         about: "nodes are partitioned, in one or both directions",
-        kinds: &["apart", "deaf", "mute", "one-way"],
+        kinds: &["apart", "isolated", "deaf", "mute", "one-way"],
     },
     Scenario {
         name: "network",
@@ -133,6 +134,7 @@ pub const SCENARIOS: [Scenario; 12] = [
             "broken-disk",
             "clock",
             "apart",
+            "isolated",
             "deaf",
             "mute",
             "one-way",

@@ -4,6 +4,7 @@ mod addresses;
 mod budgets;
 mod cold;
 mod cut;
+mod cut_off;
 mod day;
 mod detour;
 mod failover;

@@ -20,10 +20,28 @@ use messenger_proto::ids::DeviceId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
+
+/// The username and idempotency key of the last registration that may be unfinished. It is global, because each call of
+/// `Messenger::register` creates a new [`Accounts`].
+fn unfinished() -> MutexGuard<'static, Option<(String, String)>> {
+    static UNFINISHED: Mutex<Option<(String, String)>> = Mutex::new(None);
+    UNFINISHED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Stores a registration as [`unfinished`] when it is dropped, which includes a cancelled call.
+struct PendingRegistration(Option<(String, String)>);
+
+impl Drop for PendingRegistration {
+    fn drop(&mut self) {
+        if self.0.is_some() {
+            *unfinished() = self.0.take();
+        }
+    }
+}
 
 /// Somebody new.
 #[derive(Clone, Default, Serialize)]
@@ -179,24 +197,47 @@ impl Accounts {
         *self.device_token.lock().unwrap_or_else(PoisonError::into_inner) = token;
     }
 
-    async fn sign_in(&self, path: &str, request: &impl Serialize) -> Result<SignedIn, ClientError> {
-        let WithDeviceToken { body, device_token } = self.post(path, request).await?;
+    async fn sign_in(&self, path: &str, key: &str, request: &impl Serialize) -> Result<SignedIn, ClientError> {
+        let WithDeviceToken { body, device_token } = self.post_with_key(path, key, request).await?;
         self.set_device_token(device_token);
         Ok(body)
     }
 
     async fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T, ClientError> {
+        self.post_with_key(path, &crate::fresh_key(), body).await
+    }
+
+    async fn post_with_key<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        key: &str,
+        body: &impl Serialize,
+    ) -> Result<T, ClientError> {
         let call = Call::new(Method::POST, path).body(to_json(body)?);
-        let call = call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?);
+        let call = call.header(IDEMPOTENCY_KEY, key_value(key)?);
         from_json(&self.rest.call_inspecting(call, |answer| self.store_challenge(answer)).await?)
     }
 
-    /// Makes an account, and signs in.
+    /// Creates an account and signs in. After a temporary failure, call it again to finish the same registration.
     ///
     /// # Errors
     /// [`ClientError`].
     pub async fn register(&self, new: &Registration) -> Result<SignedIn, ClientError> {
-        self.sign_in("/v1/auth/register", new).await
+        loop {
+            let earlier = unfinished().take_if(|(username, _)| *username == new.username);
+            let is_resumed = earlier.is_some();
+            let key = earlier.map_or_else(crate::fresh_key, |(_, key)| key);
+            let mut pending = PendingRegistration(Some((new.username.clone(), key.clone())));
+            let result = self.sign_in("/v1/auth/register", &key, new).await;
+            if !result.as_ref().is_err_and(ClientError::retryable) {
+                pending.0.take();
+            }
+            match result {
+                // The password or the address has changed, so this is another registration.
+                Err(error) if is_resumed && error.code() == "idempotency_key_reused" => {}
+                result => return result,
+            }
+        }
     }
 
     /// Signs in.
@@ -204,7 +245,8 @@ impl Accounts {
     /// # Errors
     /// [`ClientError`].
     pub async fn login(&self, credentials: &Credentials) -> Result<SignedIn, ClientError> {
-        self.sign_in("/v1/auth/login", &WithDeviceToken { body: credentials, device_token: self.device_token() }).await
+        let request = WithDeviceToken { body: credentials, device_token: self.device_token() };
+        self.sign_in("/v1/auth/login", &crate::fresh_key(), &request).await
     }
 
     /// Begins a sign-in by a provider, which sends the browser to `redirect_uri` in the end.

@@ -25,7 +25,7 @@ docs=$prefix/share/doc/messenger
 install -D -m 0644 -t "$docs/examples" deploy/prometheus/rules.yml deploy/grafana/dashboards/messenger.json
 install -D -m 0644 -t "$docs/examples/slack" deploy/slack/{sitecustomize.py,redirect.cjs}
 find docs -path docs/site -prune -o -type f -exec cp --parents --no-preserve=mode -t "$docs" {} +
-install -m 0644 -t "$docs" LICENSE {README,ARCHITECTURE,BENCHMARKS,CHAOS,SECURITY}.md
+install -m 0644 -t "$docs" LICENSE {README,ARCHITECTURE,BENCHMARKS,CHAOS,CONTRIBUTING,SECURITY}.md
 gzip -9n <CHANGELOG.md >"$docs/changelog.gz"
 
 .ci/npm web

@@ -7,6 +7,7 @@ The parts run one after another. If one fails or exceeds its time, the others st
 import argparse
 import contextlib
 import datetime
+import functools
 import json
 import math
 import os
@@ -29,6 +30,7 @@ import bench_counts
 import bench_endurance
 import bench_s3
 import bench_tables
+import pressure
 from bench_servers import (
     BenchError,
     Cluster,
@@ -280,10 +282,8 @@ def cost(run: Run) -> None:
             run.results["cost"]["baseline"] = cost_on_cluster(run, started)
 
 
-def webhooks(run: Run) -> None:
-    with run.cluster(3) as started:
-        load = ["--rounds", run.size(3, 1), "--clients", run.size(128, 2), "--warmup", "1s", "--seconds", run.seconds(4)]
-        run.results["webhooks"] = run.report("webhooks", "--data", started.directory, *load)
+def under_pressure(name: str, run: Run) -> None:
+    run.results[name] = pressure.measure(name, run.options, run.directory)
 
 
 def channel(run: Run) -> None:
@@ -365,21 +365,6 @@ def split(run: Run) -> None:
         run.results["split"] = {**result, "rest": rest, "during": during}
 
 
-def sends_while_offloading(run: Run, started: Cluster, messages: int) -> dict[str, list[Any]]:
-    at_rest = 10
-    windows: list[Any] = []
-    load = ["--pairs", run.size(500, 10), *PAIRS_ONLY, "--rate", run.size(1000, 30), "--connections", run.size(512, 8)]
-    target = ["--server", f"http://127.0.0.1:{started.port}", "--data", started.directory]
-    for report in run.reports("chat", *target, *load, "--warmup", run.seconds(5), "--seconds", "1s", "--rounds", 1000):
-        windows.append(report)
-        # The status is requested at rest too, because that takes processor time.
-        if bench_cold.status(started)["messages"] >= messages:
-            break
-        if len(windows) == at_rest:
-            started.operate("cold-history", "on", "--after", "10d")
-    return {"rest": windows[:at_rest], "during": windows[at_rest:]}
-
-
 def cold(run: Run) -> None:
     """Uses one shard on five nodes, so that two nodes can be replaced."""
     count, length = run.size(400, 32), 500
@@ -417,8 +402,6 @@ def cold(run: Run) -> None:
         bench_cold.postpone_erasures(started)
         result["local_bytes"] = compacted_bytes(started)
         run.results["cold"] = result
-        bench_cold.recall(started)
-        result |= sends_while_offloading(run, started, count * old)
 
 
 def scale(run: Run) -> None:
@@ -512,7 +495,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "endurance": (endurance, 2700),
     "backup": (backup, 900),
     "cost": (cost, 300),
-    "webhooks": (webhooks, 400),
+    **{name: (functools.partial(under_pressure, name), 480) for name in pressure.PARTS},
     "channel": (channel, 300),
     "inbox": (inbox, 180),
     "streams": (streams, 90),
@@ -545,6 +528,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--resume", action="store_true", help="keep the raw results of parts that are not run again")
     parser.add_argument("--update", action="store_true", help="write the tables into the documents")
     parser.add_argument("--quick", action="store_true", help="use tiny sizes, to test this script")
+    parser.add_argument("--set", nargs="+", type=pressure.setting, default=[], metavar="NAME=NUMBER", help="sizes of the parts under pressure")
     return parser.parse_args()
 
 

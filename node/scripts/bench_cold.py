@@ -95,17 +95,6 @@ def offload(cluster: Cluster, age: str, messages: int) -> None:
     wait("offloading", is_done, 600)
 
 
-def recall(cluster: Cluster) -> None:
-    """Does not wait until the segments are deleted, which nodes postpone for minutes after they start."""
-
-    def is_done() -> bool:
-        time.sleep(1)
-        return bool(status(cluster)["messages"] == 0)
-
-    cluster.operate("cold-history", "off")
-    wait("recalling", is_done, 600)
-
-
 def postpone_erasures(cluster: Cluster) -> None:
     """Returns to the default interval between erasures, and waits until the current one has ended."""
     for path in cluster.directory.glob("node-*/node.toml"):

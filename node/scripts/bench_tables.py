@@ -147,16 +147,93 @@ def counts(results: Any) -> str:
     return table(["Per message", *columns], rows)
 
 
-def webhooks(results: Any) -> str:
-    def row(number: int, of: Any) -> list[object]:
-        events = of["with"]
-        before, during = of["without"]["p99_ms"], events["sends"]["p99_ms"]
-        return [number, ms(before), ms(during), f"{during / before:.2f}", ms(events["delay"]["p99_ms"]), events["messages"] - events["received"]]
+def verdict(figure: str, is_met: bool) -> str:
+    return figure if is_met else f"{figure} (**missed**)"
 
-    of = results["webhooks"]
-    head = ["Round", "Send p99 without webhooks", "With webhooks", "Ratio", "Event delay p99", "Missing events"]
-    rows = [row(number, each) for number, each in enumerate(of["rounds"], 1)]
-    return f"{table(head, rows, 0)}\n\nThe median ratio is {of['p99_ratio']:.2f}, at {of['top_per_s'] / 2:,.0f} sends a second."
+
+def codes(sends: Any) -> str:
+    return ", ".join(f"{count:,} `{code}`" for code, count in sorted(sends["errors"].items())) or "0"
+
+
+def percentiles(sends: Any) -> str:
+    return f"{ms(sends['p50_ms'])}, {ms(sends['p99_ms'])}"
+
+
+def finished(seconds: float | None) -> str:
+    return verdict("unfinished", False) if seconds is None else f"{seconds:.1f} s"
+
+
+def against_targets(columns: dict[str, list[tuple[str, str, object]]]) -> str:
+    """Each column lists the same measurements, as name, target and result."""
+    rows = [[*cells[0][:2], *(cell[2] for cell in cells)] for cells in zip(*columns.values(), strict=True)]
+    return table(["Measurement", "Target", *columns], rows) if rows else ""
+
+
+def cut_off(results: Any) -> str:
+    def row(name: str, seconds: float | None) -> tuple[str, str, object]:
+        figure = f"over {of['settings']['seconds']} s" if seconds is None else f"{seconds:.1f} s"
+        return name, "15 s", verdict(figure, seconds is not None and seconds <= 15)
+
+    of = results["cut-off"]
+    names = {"sockets_s": "Until all sockets are closed", "streams_s": "Until all event streams are closed"}
+    names |= {"received_s": "Until all SDKs receive through another node"}
+    return against_targets({"Result": [row(name, of[key]) for key, name in names.items()]})
+
+
+def overload(results: Any) -> str:
+    def column(of: Any) -> list[tuple[str, str, object]]:
+        busy, quiet = of["busy"], of["quiet"]
+        accepted, succeeded = of["accepted_per_s"] / of["capacity_per_s"], quiet["accepted"] / quiet["sent"]
+        missing = busy["without_retry_after"] + quiet["without_retry_after"]
+        has_headers = of["settings"]["transport"] == "rest"
+        return [
+            ("Accepted sends, against capacity", "80%", verdict(f"{accepted:.0%}", accepted >= 0.8)),
+            ("Quiet users' sends that succeed", "99%", verdict(f"{succeeded:.1%} of {quiet['sent']:,}", succeeded >= 0.99)),
+            ("429 and 503 without `Retry-After`", "0", verdict(f"{missing:,}", missing == 0) if has_headers else "no headers"),
+            ("Capacity per second", "", of["capacity_per_s"]),
+            ("Offered by busy users per second", "", of["offered_per_s"]),
+            ("Cores used", "", f"{of['cores']:.2f}"),
+            ("Quiet users' p50, p99", "", percentiles(quiet)),
+            ("Quiet users' failures", "", codes(quiet)),
+            ("Busy users' failures", "", codes(busy)),
+        ]
+
+    names = {"overload-rest": "REST", "overload-socket": "Sockets", "overload-many": "REST, many busy users"}
+    return against_targets({name: column(results[key]) for key, name in names.items() if key in results})
+
+
+def storm(results: Any) -> str:
+    of = results["storm"]
+    whole, half = (of[phase]["p50_ms"] / of["before"]["p50_ms"] for phase in ("during", "first_half"))
+    rows = [
+        ("Bystanders' median send, against before", "3 times", verdict(f"{whole:.2f} times", whole <= 3)),
+        ("The same until half of the devices have caught up", "", f"{half:.2f} times"),
+        ("Send p50, p99 before", "", percentiles(of["before"])),
+        ("Send p50, p99 during the storm", "", percentiles(of["during"])),
+        ("Failed sends", "", codes(of["during"])),
+        (f"Until all {of['settings']['devices']:,} devices have caught up", "", finished(of["caught_up_s"])),
+        ("Retried connections", "", of["retries"]),
+        ("Replayed messages", "", of["replayed"]),
+    ]
+    return against_targets({"Result": rows})
+
+
+def background(results: Any) -> str:
+    def column(of: Any) -> list[tuple[str, str, object]]:
+        times = of["during"]["p99_ms"] / of["without"]["p99_ms"]
+        is_valid = of["without"]["accepted"] >= 0.99 * of["without"]["sent"]
+        return [
+            ("Send p99, against none", "2 times", verdict(f"{times:.2f} times", times <= 2) if is_valid else "invalid: sends failed with none"),
+            ("Send p50, p99 with none", "", percentiles(of["without"])),
+            ("The same, only before the work", "", percentiles(of["before"])),
+            ("Send p50, p99 during the work", "", percentiles(of["during"])),
+            ("Sends during the work", "", f"{of['during']['sent']:,} at {of['rate']:,.0f} a second"),
+            ("Failed sends", "", codes(of["during"])),
+            ("Backlog when the sends end", "", f"{of['backlog']:,} of {of['total']:,}"),
+            ("Time to drain it", "", finished(of["drained_s"])),
+        ]
+
+    return against_targets({key.capitalize(): column(results[key]) for key in ("webhooks", "offloading") if key in results})
 
 
 def channel(results: Any) -> str:
@@ -212,9 +289,6 @@ def cold(results: Any) -> str:
         ["Copied to replace a node, with nothing offloaded", size(before)],
         ["The same with 90% offloaded", f"{size(after)} ({after / before:.1%})"],
     ]
-    if "during" in of:
-        rest, during = (p99(of[phase], "send", statistics.median) for phase in ("rest", "during"))
-        rows += [["Send p99 at rest, median window", ms(rest)], ["The same while offloading", f"{ms(during)} ({during / rest:.2f} times)"]]
     return table([f"{of['messages']:,} messages in {of['threads']:,} threads", "Result"], rows)
 
 
@@ -310,7 +384,7 @@ def sizing(results: Any) -> str:
 def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
-    chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, webhooks)
+    chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
     for make in (*chat, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:

@@ -72,12 +72,14 @@ BEYOND_SCHEMAS = {
     "must be a message id or an RFC 3339 timestamp",
     # The words of a search query.
     "must contain a letter, a digit or an emoji",
+    "is required unless a filter is set",
     "must have at most 64 words; in scripts without spaces, each character counts as a word",
     # A letter of any script, and ids but `.`, `..` and `me`.
     "must contain a letter or a digit",
     "must be user ids, separated by commas",
     # Query parameters of GraphQL that contain JSON.
     "must be a JSON object",
+    "must be an origin such as https://chat.example.org",
     # The description declares a provider id as any string.
     "must be 1-32 characters from a-z 0-9 - _",
     "must be scim, ldap, or the id of a provider under [accounts.providers]",

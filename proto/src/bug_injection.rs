@@ -47,11 +47,13 @@ pub enum Bug {
     NoticeNotForwarded,
     /// The rows of old messages are dropped although their segment was not stored.
     DropBeforeUpload,
+    /// A node that is cut off keeps its realtime connections.
+    CutOffKeepsDevices,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -70,6 +72,7 @@ impl Bug {
         Self::LeaseNeverExpires,
         Self::NoticeNotForwarded,
         Self::DropBeforeUpload,
+        Self::CutOffKeepsDevices,
     ];
 
     /// Its name.
@@ -94,6 +97,7 @@ impl Bug {
             Self::LeaseNeverExpires => "lease-never-expires",
             Self::NoticeNotForwarded => "notice-not-forwarded",
             Self::DropBeforeUpload => "drop-before-upload",
+            Self::CutOffKeepsDevices => "cut-off-keeps-devices",
         }
     }
 

@@ -197,6 +197,17 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
+    /// Deletes the [`ClaimKey`] of a rejected request, so that its key can be used with another body. It has no effect on the
+    /// record of an executed command, or on the claim of another body.
+    pub struct ReleaseKey {
+        /// The id of the claim.
+        1 => id: CommandId,
+        /// The body that it was claimed for.
+        2 => body_hash: u64,
+    }
+}
+
+crate::wire_struct! {
     /// To a user's shard, before a thread's is asked to make one: from now on that one is told what changes of the user's
     /// access. Since version 7.
     pub struct BeginThread { 1 => user: UserId, 2 => thread: ThreadId }

@@ -163,6 +163,7 @@ features! {
     }
     11 => {
         ColdCompression: "New segments of cold history are compressed.",
+        ColdParts: "Cold history offloads a block with several small commands, so that sends wait less.",
         ObjectGenerations: "Progress and heartbeat objects change their names regularly, for buckets that limit the versions of a key.",
         BackupTimelines: "A continuous backup detects nodes that have returned to an earlier state, and starts from a new backup.",
         RestoreNotes: "A cluster records the point in time that it restores, so a repeated command selects the same one.",
@@ -171,7 +172,18 @@ features! {
         Scrub: "The cluster regularly checks files, cold history and backups, and repairs them from intact copies. It deletes an old segment only if the replacement is intact.",
         RestoreConfirmation: "A restored cluster deletes no files and applies no maximum age until `messenger cluster confirm-restore`.",
         BackupDevice: "A user's encrypted backup receives messages while the user has no device.",
+        WorkspaceSearch: "Search covers public channels that the user has not joined, and accepts filters without a word.",
+        ClaimLinks: "Admins can invite imported people with personal links.",
+        MergedImports: "An import merges a public channel into the existing one of the same name.",
+        AccessChanges: "Owners are notified of relinks and can undo them, and admins review the relinks and password resets of a former admin.",
         Succession: "A group or channel without an active admin gets a successor, including existing ones.",
+        PassiveMembers: "Receipt counts do not wait for bots, or for deactivated or suspended members.",
+        ZoneWitnesses: "Between regions, a read through a node without a replica of the shard saves a round trip.",
+        KeyRelease: "Creating a one-to-one thread takes fewer round trips between nodes.",
+        ReplyCounts: "A new reply thread stores its number of deleted replies.",
+        WebhookPages: "Webhook events and successful deliveries are stored in pages, which reduces the writes of each message.",
+        PresenceMembers: "A connecting device looks up its contacts with one query per shard instead of one per thread.",
+        UnfollowedReads: "Reading a reply thread clears its mentions of everyone, even for a member who does not follow it.",
     }
 }
 

@@ -184,6 +184,8 @@ crate::wire_struct! {
         2 => state: DeliveryState,
         3 => delivered_at: Option<Millis>,
         4 => read_at: Option<Millis>,
+        /// A current member whom the receipt counts do not wait for.
+        5 [PassiveMembers] => passive: bool,
     }
 }
 

@@ -34,6 +34,16 @@ impl<R: Routed> Reach for R {
     }
 }
 
+impl Reach for message_search::SearchMessages {
+    fn slots(&self) -> impl Iterator<Item = Slot> {
+        self.threads.iter().copied().map(Slot::of_thread)
+    }
+
+    fn is_shard_wide(&self) -> bool {
+        self.public.is_some() && !self.is_explicit
+    }
+}
+
 macro_rules! names_slots {
     ($($request:ty => |$this:pat_param| $slots:expr;)*) => {
         $(impl Reach for $request {
@@ -49,7 +59,7 @@ names_slots! {
     ActivityQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     SummariesQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     ResumeQuery => |query| query.threads.iter().map(|from| Slot::of_thread(from.thread));
-    message_search::SearchMessages => |query| query.threads.iter().copied().map(Slot::of_thread);
+    crate::privacy::PresenceMembersQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     crate::replies::FollowedQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     unread::UnreadQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     crate::activity::ActivityItemsQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
@@ -124,6 +134,7 @@ shard_wide! {
     profile::PeopleDirectoryQuery,
     crate::channel_names::NameInUseQuery,
     accounts::AccountsQuery,
+    crate::access_changes::OpenAccessChangesQuery,
     crate::people::ProvisionedQuery,
     crate::account_upgrade::UnindexedUsernamesQuery,
     crate::account_upgrade::OutdatedTotpQuery,
@@ -149,6 +160,7 @@ shard_wide! {
 
     // The sender of a claim chooses its slot, and the command does not name it.
     ClaimKey,
+    crate::command::ReleaseKey,
     member_snapshot::TellAccess,
     member_snapshot::RefreshMembers,
     restore::LoadRows,

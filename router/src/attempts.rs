@@ -7,6 +7,7 @@
 
 use crate::admission::Pass;
 use crate::directory::{Destination, RouteCell};
+use crate::effects::PendingWrite;
 use crate::forward::Shared;
 use crate::metric_names as names;
 use crate::retry::{AttemptResult, RetryState, Verdict};
@@ -104,7 +105,9 @@ impl Shared {
             let Some(until) = retry.begin(sent_at) else {
                 return Err(refuse(retry.give_up()));
             };
+            let write = PendingWrite::of(call);
             let result = self.attempt(node, *to, call, until).await;
+            write.end(&result);
             if let Verdict::Done(outcome) = settle(retry, &route, node, sent_at, result) {
                 return outcome;
             }
@@ -133,7 +136,7 @@ impl Shared {
 pub(crate) fn request(to: Destination, call: ShardCall, until: Instant) -> ShardRequest {
     let remaining = until.saturating_duration_since(Instant::now()).as_millis();
     let deadline_ms = u32::try_from(remaining).unwrap_or(u32::MAX).max(1);
-    ShardRequest { shard: to.shard, known_shards: to.known_shards, deadline_ms, call }
+    ShardRequest { shard: to.shard, known_shards: to.known_shards, deadline_ms, call, witness: None }
 }
 
 /// Draws the conclusions from an attempt.

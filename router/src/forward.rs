@@ -8,6 +8,7 @@
 
 use crate::admission::{Gate, Limits};
 use crate::directory::{Directory, SlotWatch};
+use crate::effects::{Effect, ReportedError};
 use crate::subscribe::{self, Interest, Subscription, Topic};
 use crate::transport::ShardTransport;
 use messenger_erased::{BoxFuture, Opaque, boxed};
@@ -160,7 +161,7 @@ impl Router {
                     earlier => {
                         let may_be_done = earlier.is_some_and(|outcome| is_unknown(&outcome));
                         let again = self.command(slot, command, deadline).await;
-                        again.map_err(|refusal| if may_be_done { still_unknown(refusal) } else { refusal })
+                        again.map_err(|refusal| if may_be_done { refusal.after(Effect::Change) } else { refusal })
                     }
                 });
             }
@@ -169,7 +170,7 @@ impl Router {
     }
 
     /// Sets [`Command::nonce`], unless an earlier attempt has set it.
-    fn with_nonce(&self, mut command: Command) -> Command {
+    pub(crate) fn with_nonce(&self, mut command: Command) -> Command {
         if command.nonce == 0 && self.version().has(Feature::CommandNonces) {
             command.nonce = rand::random_range(1..=u32::MAX);
         }
@@ -364,16 +365,6 @@ fn may_succeed_yet(refusal: &Refusal) -> bool {
 
 fn is_unknown(outcome: &CommandOutcome) -> bool {
     matches!(outcome, CommandOutcome::Refused(refusal) if refusal.code == ErrorCode::OutcomeUnknown)
-}
-
-/// A refusal that says that nothing was done, of what may have been done before.
-fn still_unknown(refusal: Refusal) -> Refusal {
-    match refusal.code {
-        ErrorCode::Unavailable | ErrorCode::Overloaded => {
-            Refusal::new(ErrorCode::OutcomeUnknown, "the request timed out and may have taken effect")
-        }
-        _ => refusal,
-    }
 }
 
 /// An answer of another kind than the call.

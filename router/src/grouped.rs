@@ -9,14 +9,17 @@ use crate::directory::Destination;
 use crate::forward::{Router, Shared, mismatch, replied};
 use crate::retry::RetryState;
 use crate::weight;
+use futures_util::future::join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt};
-use messenger_proto::command::Command;
+use messenger_erased::{BoxFuture, boxed};
+use messenger_proto::command::{Command, CommandResult};
 use messenger_proto::ephemeral::{AskPresence, PresenceAnswer, PresenceCall};
 use messenger_proto::error::Refusal;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, UserId};
 use messenger_proto::query::{Query, QueryResult};
-use messenger_proto::request::{CommandHeader, Operation, Replied, ShardQuery};
-use messenger_proto::rpc::{ShardCall, ShardOutcome};
+use messenger_proto::request::{CommandHeader, Operation, Replied, Routed, ShardQuery};
+use messenger_proto::rpc::{CommandOutcome, CommandRun, ShardCall, ShardOutcome};
 use messenger_proto::slot::Slot;
 use messenger_proto::wire::Wire;
 use tokio::time::Instant;
@@ -106,6 +109,52 @@ impl Router {
         let groups = self.shared.call_grouped(keys, slot_of, |keys| ShardCall::Command(command(keys)), deadline).await;
         let done = |outcome| if matches!(outcome, ShardOutcome::Reply(_)) { Ok(()) } else { Err(mismatch()) };
         groups.into_iter().map(|group| group.and_then(done)).collect()
+    }
+
+    /// Executes internal operations with one concurrent call per shard, and returns their results in the same order. The operations
+    /// must be idempotent and independent of each other. The caller retries any that its shard rejects temporarily.
+    pub async fn run_all<O: Operation + Routed>(
+        &self,
+        ops: Vec<O>,
+        deadline: Instant,
+    ) -> Vec<Result<Replied<O::Reply>, Refusal>> {
+        let commands =
+            ops.into_iter().map(|op| (op.slot(), self.with_nonce(CommandHeader::INTERNAL.with(op)))).collect();
+        self.command_all(commands, deadline).await.into_iter().map(replied::<O>).collect()
+    }
+
+    fn command_all(&self, commands: Vec<(Slot, Command)>, deadline: Instant) -> BoxFuture<'_, Vec<CommandResult>> {
+        boxed(async move {
+            let version = self.version();
+            let may_group = commands.len() > 1
+                && version.has(Feature::PipelinedSends)
+                && commands.iter().all(|(_, command)| command.op.since() <= version);
+            if !may_group {
+                return join_all(commands.into_iter().map(|(slot, command)| self.command(slot, command, deadline)))
+                    .await;
+            }
+            let keys: Vec<(usize, Slot)> = commands.iter().map(|(slot, _)| *slot).enumerate().collect();
+            let call = |keys: Vec<(usize, Slot)>| {
+                ShardCall::Run(CommandRun {
+                    commands: keys.into_iter().map(|(index, _)| commands[index].1.clone()).collect(),
+                })
+            };
+            let mut results = vec![Err(mismatch()); commands.len()];
+            for group in self.shared.call_grouped(keys, |key| key.1, call, deadline).await {
+                let outcomes = match group.result {
+                    Ok(ShardOutcome::Run(run)) if run.outcomes.len() == group.keys.len() => run.outcomes,
+                    Ok(_) => continue,
+                    Err(refusal) => vec![CommandOutcome::Refused(refusal); group.keys.len()],
+                };
+                for ((index, _), outcome) in group.keys.into_iter().zip(outcomes) {
+                    results[index] = match outcome {
+                        CommandOutcome::Reply(reply) => Ok(reply),
+                        CommandOutcome::Refused(refusal) => Err(refusal),
+                    };
+                }
+            }
+            results
+        })
     }
 
     /// Queries the presence of users at the leaders of their shards. For `published`, see [`AskPresence`].

@@ -1,4 +1,4 @@
-//! The nearest replica of a shard, at which a node subscribes in a cluster of more than six nodes.
+//! The nearest replica of a shard, at which a node subscribes in a cluster of several regions or more than six nodes.
 //!
 //! Events then cross zones only in the Raft log, and a node receives them over fewer, fuller streams.
 //!
@@ -27,9 +27,10 @@ pub(crate) enum Distance {
 }
 
 impl Shared {
-    /// Whether subscriptions use the nearest replica.
+    /// Whether subscriptions use the nearest replica. A source in another region would add round trips to every connection.
     pub(crate) fn prefers_nearest(&self) -> bool {
-        self.directory.node_count() > SMALL_CLUSTER_NODES_MAX && self.directory.version().has(Feature::ZoneLocalStreams)
+        let is_spread = self.directory.node_count() > SMALL_CLUSTER_NODES_MAX || !self.directory.round_trip.is_zero();
+        is_spread && self.directory.version().has(Feature::ZoneLocalStreams)
     }
 
     pub(crate) fn distance(&self, node: NodeId) -> Distance {

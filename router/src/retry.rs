@@ -6,6 +6,7 @@
 //! [`ATTEMPTS_MAX`], and but for redirects the third and later ones wait.
 
 use crate::backoff::Backoff;
+use crate::effects::Effect;
 use crate::route::RouteFeedback;
 use crate::transport::CallError;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -159,10 +160,19 @@ impl RetryState {
 
     /// A run that met a split is repeated whole in the new shard, which keeps its commands in order. That shard deduplicates any
     /// that ran before the split.
-    fn weigh_run(&mut self, run: RunOutcome) -> ShardOutcome {
+    fn weigh_run(&mut self, mut run: RunOutcome) -> ShardOutcome {
         let has_moved =
             |outcome: &CommandOutcome| matches!(outcome, CommandOutcome::Refused(why) if why.is_wrong_shard());
         if !run.outcomes.iter().any(has_moved) {
+            // A temporary refusal concerns only this attempt, and an earlier one may have executed the command.
+            for outcome in &mut run.outcomes {
+                if let CommandOutcome::Refused(refusal) = outcome
+                    && self.may_have_had_effects
+                    && Effect::Change.contradicts(refusal.code, false)
+                {
+                    refusal.code = ErrorCode::OutcomeUnknown;
+                }
+            }
             return ShardOutcome::Run(run);
         }
         self.may_have_had_effects |= !run.outcomes.iter().all(has_moved);

@@ -70,7 +70,7 @@ impl Shared {
     }
 
     /// Whether the shard has split since the destination's slot table, or `None` if it did not respond. Adopts the split.
-    async fn has_split(&self, mut to: Destination, deadline: Instant) -> Option<bool> {
+    pub(crate) async fn has_split(&self, mut to: Destination, deadline: Instant) -> Option<bool> {
         let call = ShardCall::Query(ExtentQuery {}.into());
         let mut retry = self.history(&call, deadline);
         let outcome = self.persist(&mut to, &call, &mut retry).await;

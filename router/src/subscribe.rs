@@ -18,6 +18,7 @@ use futures_util::stream::{self, BoxStream};
 use messenger_erased::{BoxFuture, Opaque, boxed};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{NodeId, ShardId};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -44,6 +45,7 @@ pub struct Interest {
 pub(crate) struct SharedTopics {
     wanted: Mutex<Wanted>,
     pub(crate) news: Notify,
+    has_source: AtomicBool,
 }
 
 impl SharedTopics {
@@ -64,6 +66,12 @@ impl Interest {
         self.topics.news.notify_one();
         // An error says that the subscription is gone, and nobody listens any more.
         let _ = self.in_force.clone().wait_for(|covered| *covered >= stamp).await;
+    }
+
+    /// Whether the subscription currently has an open stream from a replica.
+    #[must_use]
+    pub fn has_source(&self) -> bool {
+        self.topics.has_source.load(Ordering::Relaxed)
     }
 
     /// Takes a topic away; a few more of its events may arrive.
@@ -178,13 +186,15 @@ impl Sources {
     }
 
     fn adopt(&mut self, node: NodeId, stream: ShardStream, since: Instant) -> Current {
+        self.service.topics.has_source.store(true, Ordering::Relaxed);
         let reopened = std::mem::replace(&mut self.opened, true);
         let nearer = boxed(open_nearer(self.service.shared.clone(), self.service.shard, node));
         Current { source: Source::new(&self.service, node, stream, reopened), since, nearer }
     }
 
-    /// Chooses the next source after `node`. After a sound one, that is the local replica, or above six nodes the nearest other one.
+    /// Chooses the next source after `node`. After a sound one, that is the local replica, or the nearest if that is preferred.
     fn left(&mut self, node: Option<NodeId>, sound: bool) {
+        self.service.topics.has_source.store(false, Ordering::Relaxed);
         let shared = &self.service.shared;
         self.failures = if sound { 0 } else { self.failures.saturating_add(1) };
         self.turn = if sound && self.service.is_placed(shared.transport.local()) {
@@ -221,7 +231,7 @@ impl Service {
 
 impl Shared {
     /// The nodes to hear the shard from: this one if it can, then the others, in an order that differs from node to node
-    /// and from shard to shard, so that sources share the load. Above six nodes, those in this node's zone precede the rest.
+    /// and from shard to shard, so that sources share the load. With [`Self::prefers_nearest`], this node's zone comes first.
     pub(crate) fn sources(&self, shard: ShardId) -> Vec<NodeId> {
         let local = self.transport.local();
         let mut sources = self.directory.replicas(shard);

@@ -51,11 +51,11 @@ pub async fn finds_self(device: &Device, query: &str) -> bool {
     page["users"].as_array().is_some_and(|users| users.iter().any(|found| found["user_id"] == device.user))
 }
 
-/// Waits for the `nth` mail to an address, counted from 1, and returns its code. Notices about second factors do not count.
+/// Waits for the `nth` mail to an address, counted from 1, and returns its code. Security notices do not count.
 #[must_use]
 pub fn mailed_code(cluster: &Cluster, address: &str, nth: usize) -> String {
     let mails = (1..=usize::MAX).map(|position| cluster.mail_to(address, position));
-    let mail = mails.filter(|mail| !mail.contains("Two-factor sign-in changed")).nth(nth - 1).expect("it arrives");
+    let mail = mails.filter(|mail| mail.contains("ode is ")).nth(nth - 1).expect("it arrives");
     let (_, rest) = mail.split_once("ode is ").expect("the mail has a code");
     rest.split_whitespace().next().expect("the code is a word").to_owned()
 }

@@ -16,6 +16,7 @@ pub mod presence;
 pub mod receipts;
 pub mod reconnects;
 pub mod search;
+pub mod starvation;
 
 pub use self::audience::Audience;
 

@@ -61,6 +61,16 @@ Exit status:
   2  invalid command line, no C compiler, or the simulation aborted
   4  a target was missed";
 
+pub(super) const ROUND_TRIPS_HELP: &str = "\
+Examples:
+  messenger-chaos round-trips
+  messenger-chaos round-trips --round-trip-ms 300 --zone-nodes 2
+
+Exit status:
+  0  all requests met their budgets
+  2  invalid command line, no C compiler, or a request failed
+  4  a request exceeded its budget";
+
 pub(super) const SCALE_HELP: &str = "\
 Examples:
   messenger-chaos scale

@@ -43,6 +43,12 @@ impl Displays {
         state.online.extend(contacts.iter().map(|contact| ((user.to_owned(), contact.clone()), false)));
     }
 
+    /// The contacts that a user displays.
+    #[must_use]
+    pub fn contacts_of(&self, user: &str) -> Vec<String> {
+        self.lock().online.keys().filter(|(viewer, _)| viewer == user).map(|(_, contact)| contact.clone()).collect()
+    }
+
     /// Whether a user has an open connection.
     #[must_use]
     pub fn is_connected(&self, user: &str) -> bool {

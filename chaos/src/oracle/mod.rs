@@ -25,6 +25,7 @@ pub mod receipts_told;
 pub mod replicas;
 pub mod search;
 pub mod sequence;
+pub mod starvation;
 pub mod unknown;
 pub mod waits;
 
@@ -50,7 +51,7 @@ impl fmt::Display for Violation {
 pub type Check = fn(&Record) -> Vec<String>;
 
 /// Every invariant, by name.
-pub const INVARIANTS: [(&str, Check); 23] = [
+pub const INVARIANTS: [(&str, Check); 24] = [
     ("an acknowledged message is stored exactly once, on every node", durable::check),
     ("seq has no gaps, and every node tells the same history", sequence::check),
     ("what ended before another began comes before it", order::check),
@@ -73,6 +74,7 @@ pub const INVARIANTS: [(&str, Check); 23] = [
     ("a search returns only what its user may read, and finally finds every message", search::check),
     ("what somebody insists on is accepted", progress::check),
     (presence::PROMISE, presence::check),
+    (starvation::PROMISE, starvation::check),
     (waits::PROMISE, waits::check),
 ];
 

@@ -10,6 +10,7 @@ mod leaders;
 mod play;
 mod presence;
 mod splits;
+mod starvation;
 mod storage;
 
 use crate::history::Tick;
@@ -207,6 +208,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         within: MINUTE,
         size: SMALL,
         play: |play| Box::pin(cold::upload_fails(play)),
+    },
+    Scene {
+        bug: Bug::CutOffKeepsDevices,
+        mistake: "a node that is cut off keeps its devices connected",
+        promise: oracle::starvation::PROMISE,
+        within: MINUTE,
+        size: SMALL,
+        play: |play| Box::pin(starvation::follower_is_cut_off(play)),
     },
 ];
 

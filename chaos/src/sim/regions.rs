@@ -6,6 +6,8 @@
 
 mod load;
 mod measure;
+mod requests;
+pub mod round_trips;
 
 use super::launch::Place;
 use crate::report::Verdict;

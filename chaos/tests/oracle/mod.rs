@@ -244,3 +244,17 @@ fn a_wrong_presence_is_a_violation_only_for_a_connected_viewer() {
     displays.show("ann", "bob", false);
     assert!(violations().is_empty());
 }
+
+#[test]
+fn a_silent_connection_is_a_violation_only_while_most_nodes_deliver() {
+    use messenger_chaos::history::starvation::{Beat, Witness};
+    let violations = |others: Beat, released_at: usize| {
+        let own = (0..20).map(|number| if number == released_at { Beat::Released } else { Beat::Silent }).collect();
+        let witnesses =
+            (1..).zip([own, vec![others; 20], vec![others; 20]]).map(|(node, beats)| Witness { node, beats });
+        oracle::judge(&Record { witnesses: witnesses.collect(), ..sound() }).len()
+    };
+    assert_eq!(violations(Beat::Received, 15), 0);
+    assert_eq!(violations(Beat::Received, 16), 1);
+    assert_eq!(violations(Beat::Silent, 16), 0);
+}

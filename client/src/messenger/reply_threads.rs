@@ -25,7 +25,7 @@ pub struct ReplyThread {
     /// The root. It is `None` after `set_following` and `mark_replies_read`, and if this device lacks the message.
     #[serde(skip)]
     pub root: Option<Message>,
-    /// The number of replies, including deleted ones.
+    /// The number of replies, without deleted ones.
     pub reply_count: u64,
     /// The newest reply.
     #[serde(default, with = "shown_option")]

@@ -48,14 +48,22 @@ impl Messenger {
         records.into_iter().map(|record| Message::load(self.key_store(), record)).collect()
     }
 
-    /// Searches the user's readable threads on the server.
+    /// A non-member cannot retrieve a thread's kind, but can search it if it is a public channel.
+    async fn is_encrypted_for_search(&self, thread: ThreadId) -> Result<bool> {
+        match self.kind_of(thread).await {
+            Err(error) if error.code() == "not_a_member" && !self.key_store().was_encrypted(thread)? => Ok(false),
+            kind => Ok(kind? == Encryption::E2e),
+        }
+    }
+
+    /// Searches the user's readable threads and public channels on the server.
     ///
     /// # Errors
     /// `not_searchable` if the query names an encrypted thread; `readable_not_allowed`; the request failed.
     pub async fn search(&self, query: &SearchQuery) -> Result<SearchPage> {
         self.ensure_usable(Encryption::Server)?;
         if let Some(thread) = query.thread_id
-            && self.kind_of(thread).await? == Encryption::E2e
+            && self.is_encrypted_for_search(thread).await?
         {
             let message = "the server cannot search an encrypted thread; search the stored messages instead";
             return Err(Error::new(ErrorKind::InvalidRequest, "not_searchable", message));

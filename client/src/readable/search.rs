@@ -16,7 +16,7 @@ use std::ops::Range;
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct SearchQuery {
-    /// Words that must all match. `"two words"` is a phrase, and `word*` a prefix.
+    /// Words that must all match. `"two words"` is a phrase, and `word*` a prefix. It can be empty if a filter is set.
     pub q: String,
     /// Searches only this thread.
     pub thread_id: Option<ThreadId>,

@@ -91,6 +91,12 @@ async fn answer(node: Node, mut request: Request<Incoming>) -> Answer {
     if path == "/readyz" {
         return Response::new(body("ready"));
     }
+    if path == "/v1/auth/register"
+        && let Some(Fault::Refuse(status, code)) = node.rest_fault()
+    {
+        node.memory.lock().unwrap().keys.extend(key);
+        return problem(status, code);
+    }
     let Some(who) = who else { return problem(401, "unauthenticated") };
     match (&method, segments.as_slice()) {
         (&Method::POST, ["v1", "threads"]) => match node.rest_fault() {

@@ -1,5 +1,6 @@
 //! Tests of the client against the fake cluster, over real sockets.
 
+mod registration;
 mod released_names;
 
 use crate::testing::{FakeCluster, Fault, NOW, THREAD, encoded, minted};
@@ -267,6 +268,20 @@ async fn a_draining_node_is_left_for_another() {
     }
     let all = cluster.servers();
     assert_eq!(servers, [all.at(0).to_string(), all.at(1).to_string()]);
+}
+
+#[tokio::test]
+async fn handshakes_and_sends_recover_from_overload() {
+    let cluster = FakeCluster::start(2).await;
+    cluster.fault(Fault::Refuse(503, "unavailable"));
+    cluster.fault(Fault::Refuse(503, "overloaded"));
+    cluster.fault(Fault::Refuse(503, "overloaded"));
+    let mut live = live(cluster.servers());
+    connected(&mut live).await;
+    cluster.fault(Fault::Refuse(503, "overloaded"));
+    live.send(thread(), draft(1, "hi")).await.unwrap();
+    assert_eq!(cluster.memory().messages.len(), 1);
+    assert!(cluster.memory().faults.is_empty());
 }
 
 #[tokio::test]

@@ -56,6 +56,7 @@ config:
   accounts:
     registration: invitation
     # ldap: see docs/operating/organization/ldap.md, and list the Secret with its files in `extraSecrets`
+    # two_factor: { origins: ["android:apk-key-hash:HASH"], android_packages: [com.example.chat] } # see docs/apps/two-factor.md
     # scim: { link: verified_email } # see docs/operating/organization/scim.md
   log:
     format: json

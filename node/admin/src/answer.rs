@@ -5,8 +5,9 @@
 //! Invariants: a parameter that is not known is refused, and so is one that is given twice: an operator who mistypes a
 //! filter must not take everything for what was asked.
 
-use axum::extract::Query;
+use axum::extract::{Query, Request};
 use axum::http::{Uri, header};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -15,6 +16,7 @@ use messenger_base::api::time;
 use messenger_base::traces;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, UserId};
+use messenger_router::effects::{self, ReportedError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::str::FromStr;
@@ -78,6 +80,14 @@ pub(super) fn with_path(mut response: Response, path: &str) -> Response {
         Some(Pathless(error)) => Problem(error).answer(Some(path)),
         None => response,
     }
+}
+
+/// Middleware that corrects an error which denies the request's effect.
+pub(super) async fn guard_effects(request: Request, next: Next) -> Response {
+    let (response, effect) = effects::observe(|| next.run(request)).await;
+    let Some(Pathless(error)) = response.extensions().get::<Pathless>() else { return response };
+    let corrected = error.clone().after(effect);
+    if corrected.code() == error.code() { response } else { Problem(corrected).into_response() }
 }
 
 /// A whole answer.
@@ -196,6 +206,23 @@ mod tests {
 
     fn asked(query: &str) -> Asked {
         Asked::of(&format!("/admin/x?{query}").parse().unwrap()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn an_error_after_a_write_does_not_deny_it() {
+        use effects::Effect;
+        use tower::ServiceExt;
+        for (effect, code) in [(Effect::None, ErrorCode::Unavailable), (Effect::Change, ErrorCode::OutcomeUnknown)] {
+            let handler = move || async move {
+                effect.record();
+                Problem(ApiError::new(ErrorCode::Unavailable, "no leader"))
+            };
+            let routes: axum::Router =
+                axum::Router::new().fallback(handler).layer(axum::middleware::from_fn(guard_effects));
+            let response = routes.oneshot(Request::new(axum::body::Body::empty())).await.unwrap();
+            assert_eq!(response.extensions().get::<Refused>().unwrap().0, code);
+            assert!(response.headers().contains_key(header::RETRY_AFTER));
+        }
     }
 
     #[test]

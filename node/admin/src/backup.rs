@@ -23,7 +23,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::Role;
 use messenger_base::operator_api::{BackupSource, BackupSplit, Hidden};
-use messenger_erased::Opaque;
+use messenger_erased::{Opaque, boxed};
 use messenger_gateway::routing::{get, post};
 use messenger_machine::split;
 use messenger_machine::tables::{Direction, Tables};
@@ -31,6 +31,8 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{LogIndex, ShardId};
 use messenger_proto::restore::{Whole, chain};
 use messenger_proto::wire::Wire;
+use messenger_raft::background::{Background, WorkKind};
+use messenger_raft::blocking;
 use messenger_raft::group::replica::Replica;
 use messenger_raft::store::GroupTables;
 use messenger_service::cluster::backup::chunks::{Chunk, ChunkName, Chunker};
@@ -151,25 +153,41 @@ fn elsewhere() -> Problem {
     .into()
 }
 
-/// How fast a shard is read.
+/// The rate limit and the admission control of one read of a shard.
 pub(super) struct Pace {
     bytes_per_second: u64,
     begun: Instant,
     read: u64,
+    background: Background,
+    runtime: Handle,
+    /// When the reader last stopped waiting.
+    resumed_at: Instant,
 }
 
 impl Pace {
-    /// That of one of [`READS`] that are read at once: each gets its part.
+    /// The pace of one of [`READS`] concurrent reads, which share the rate equally.
     pub(super) fn of(context: &AdminContext) -> Self {
         let bytes_per_second = (context.read_bytes_per_second.get() / READS as u64).max(1);
-        Self { bytes_per_second, begun: Instant::now(), read: 0 }
+        let (background, now) = (context.background.clone(), Instant::now());
+        Self { bytes_per_second, begun: now, read: 0, background, runtime: Handle::current(), resumed_at: now }
     }
 
-    /// Waits until so much more may have been read.
+    /// Charges the read of `bytes`, and blocks until the next read may start.
     pub(super) fn keep(&mut self, bytes: u64) {
+        // A simulation has one thread, which cannot wait for a task.
+        if !blocking::is_here() {
+            let (background, paused_at) = (self.background.clone(), Instant::now());
+            background.charge(WorkKind::Backup, self.resumed_at.elapsed());
+            // A task is canceled when the runtime shuts down, whereas a timer on this thread would panic.
+            let admitted = self.runtime.spawn(boxed(async move { background.admit(WorkKind::Backup).await }));
+            let _ = self.runtime.block_on(admitted);
+            // The reader must not exceed its rate later to make up for this wait.
+            self.begun += paused_at.elapsed();
+        }
         self.read += bytes;
         let due = Duration::from_micros(self.read.saturating_mul(1_000_000) / self.bytes_per_second);
         std::thread::sleep(due.saturating_sub(self.begun.elapsed()));
+        self.resumed_at = Instant::now();
     }
 }
 
@@ -275,8 +293,10 @@ impl Reading {
         })
     }
 
-    fn send(&self, frame: &ShardFrame) -> io::Result<()> {
+    fn send(&mut self, frame: &ShardFrame) -> io::Result<()> {
         let sent = self.runtime.block_on(timeout(TAKEN_WITHIN, self.out.send(Ok(encode(frame)))));
+        // Waiting for the client is not work.
+        self.pace.resumed_at = Instant::now();
         match sent {
             Ok(Ok(())) => Ok(()),
             Ok(Err(_)) => Err(io::Error::other("the client disconnected")),

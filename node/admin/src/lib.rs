@@ -127,6 +127,8 @@ pub struct AdminContext {
     pub reads: Arc<Semaphore>,
     /// Bytes of rows that are read for a backup in a second.
     pub read_bytes_per_second: Setting<u64>,
+    /// The admission control that those reads pass.
+    pub background: messenger_raft::background::Background,
 }
 
 impl AdminContext {
@@ -201,8 +203,10 @@ async fn ready(State(state): State<AdminState>) -> impl IntoResponse {
     match state.status.why_not_ready() {
         None => {
             let lines = std::iter::once("ready".to_owned()).chain(state.status.troubles());
-            (StatusCode::OK, lines.map(|line| line + "\n").collect())
+            lines.map(|line| line + "\n").collect::<String>().into_response()
         }
-        Some(why) => (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n")),
+        Some(why) => {
+            (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, "1")], format!("{why}\n")).into_response()
+        }
     }
 }

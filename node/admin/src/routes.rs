@@ -13,7 +13,7 @@ use super::{
 };
 use axum::Router;
 use axum::extract::FromRef;
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::MethodRouter;
 use messenger_base::auth::Role;
 use messenger_erased::Opaque;
@@ -89,7 +89,8 @@ const FEATURES: &[&[Route]] = &[
 /// The routes that take a credential.
 pub(super) fn guarded(shared: &Shared) -> Router<Shared> {
     let add = |router: Router<Shared>, Route { path, methods, role, recorded }: &'static Route| {
-        let methods = methods().layer(from_fn_with_state(*role, admit));
+        let methods: MethodRouter<Shared> = methods().layer(from_fn(super::answer::guard_effects));
+        let methods = methods.layer(from_fn_with_state(*role, admit));
         let context = shared.state.context.clone();
         let methods = if *recorded { methods.layer(from_fn_with_state((context, *path), record)) } else { methods };
         router.route(path, methods)

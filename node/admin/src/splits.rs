@@ -108,8 +108,7 @@ async fn begin(
         return Err(conflict(format!("shard {} is splitting; {advice}", oldest.parent)));
     }
     context.meta.decide(MetaCommand::BeginSplit(BeginSplit { parent, at, automatic: false }), deadline).await?;
-    let unknown = |_| ApiError::new(ErrorCode::OutcomeUnknown, "The split began, but its state could not be read.");
-    let record = context.meta.record(deadline).await.map_err(unknown)?;
+    let record = context.meta.record(deadline).await?;
     let split = record.split_at(parent, at);
     let split = split.ok_or_else(|| conflict(format!("the split of shard {parent} was cancelled")))?;
     json(&SplitRow::new(split, if record.splits.contains(&split) { SplitState::Done } else { SplitState::Preparing }))

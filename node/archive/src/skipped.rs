@@ -72,6 +72,8 @@ pub enum Reason {
     UnderlineDropped,
     ReplyBroadcastDropped,
     BookmarkDropped,
+    ChannelMerged,
+    ChannelNameTaken,
 }
 
 impl Reason {
@@ -119,6 +121,10 @@ impl Reason {
             Self::ChannelRenamed => {
                 "These channels have the same name as a channel of another team, so their team's name was added."
             }
+            Self::ChannelMerged => "These channels were merged into the existing public channels of the same name.",
+            Self::ChannelNameTaken => {
+                "These channels got a number, because a public channel that they cannot be merged into has their name."
+            }
             Self::ChannelMadePrivate => {
                 "These channels were public only within a closed team, so they were imported as private channels."
             }
@@ -163,7 +169,9 @@ impl Reason {
             Self::InactiveMember => {
                 "These members are bots, or are deactivated, external or deleted, so this import did not add them."
             }
-            Self::MemberNotAdded => "These users were not added, because an earlier import set the thread's members.",
+            Self::MemberNotAdded => {
+                "These users were not added, because an earlier import set the thread's members, or the channel is closed to them."
+            }
             Self::SettingsKept => {
                 "These channels keep their visibility and archived state, which differ from the export."
             }

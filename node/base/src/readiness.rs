@@ -17,6 +17,8 @@ pub enum Phase {
     Ready,
     /// It does, but can do little with them: no shard that it has a replica of has a leader.
     Leaderless,
+    /// It accepts requests but no realtime connections, because it cannot deliver events.
+    CutOff,
     /// It is not ready, because its configuration lacks these features, which the cluster uses.
     Misconfigured(Features),
     /// No more: its leaders move away and it will end.
@@ -25,6 +27,8 @@ pub enum Phase {
 
 /// What a node says of itself that is cut off, or left with a minority.
 const LEADERLESS: &str = "no shard has a known leader";
+/// Why a node that is cut off is not ready.
+const CUT_OFF: &str = "the node is cut off from its peers: no shard has a known leader, or some shards are unreachable";
 
 /// Why a node that lacks these features is not ready, and the remedy.
 fn misconfigured(missing: Features) -> String {
@@ -92,6 +96,18 @@ impl Readiness {
         }
     }
 
+    /// Records whether a node that is serving is cut off.
+    pub fn cut_off(&self, is_cut_off: bool) {
+        self.0.phase.send_if_modified(|phase| {
+            let next = match *phase {
+                Phase::Ready | Phase::Leaderless if is_cut_off => Phase::CutOff,
+                Phase::CutOff if !is_cut_off => Phase::Ready,
+                other => other,
+            };
+            std::mem::replace(phase, next) != next
+        });
+    }
+
     /// Records which of the cluster's features a node lacks that has finished starting.
     pub fn lacks(&self, missing: Features) {
         let changed = self.0.phase.send_if_modified(|phase| {
@@ -124,7 +140,7 @@ impl Readiness {
     /// Whether it has started, has all features that the cluster uses, and is not draining.
     #[must_use]
     pub fn is_serving(&self) -> bool {
-        matches!(*self.0.phase.borrow(), Phase::Ready | Phase::Leaderless)
+        matches!(*self.0.phase.borrow(), Phase::Ready | Phase::Leaderless | Phase::CutOff)
     }
 
     /// Whether it lacks a feature that the cluster uses.
@@ -140,6 +156,7 @@ impl Readiness {
             Phase::Starting => Some((*self.0.waits_for.borrow()).into()),
             Phase::Ready => None,
             Phase::Leaderless => Some(LEADERLESS.into()),
+            Phase::CutOff => Some(CUT_OFF.into()),
             Phase::Misconfigured(missing) => Some(misconfigured(missing)),
             Phase::Draining => Some("the node is draining".into()),
         }
@@ -175,6 +192,8 @@ mod tests {
         assert_eq!(readiness.why_not(), None);
         readiness.draining();
         readiness.ready();
+        readiness.cut_off(true);
+        readiness.cut_off(false);
         assert!(readiness.why_not().is_some());
         assert_eq!(*readiness.subscribe().borrow(), Phase::Draining);
     }

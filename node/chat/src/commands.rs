@@ -28,7 +28,7 @@ const HELP: &str = "  /who           list the participants and who has read your
   /delete        delete your last message
   /react emoji   react to the last message
   /history [n]   show the last n messages again
-  /search words  search this conversation
+  /search words  search this conversation; filters: from:name, has:link, has:file
   /search-all    search all conversations; the words that follow are sent to the server
   /threads       list your conversations and message requests
   /backup        keep an encrypted backup of your messages on the cluster; /backup end deletes it

@@ -6,11 +6,14 @@
 //! thread was seen as encrypted; an excerpt is one line of printable text.
 
 use super::conversation::Conversation;
+use super::names;
 use super::view::{Style, title};
 use messenger_client::e2e::{Record, RecordKind};
 use messenger_client::messenger::Result;
 use messenger_client::readable::SearchQuery;
 use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::message_search::Has;
+use messenger_proto::url_text::has_link;
 use std::ops::Range;
 
 /// The number of results from the server, and of results from this device.
@@ -26,6 +29,32 @@ struct Hit {
     sender: UserId,
     created_at: String,
     excerpt: String,
+}
+
+/// A search as the user typed it.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Typed<'a> {
+    words: String,
+    /// The name after `from:`.
+    from: Option<&'a str>,
+    has: Option<Has>,
+}
+
+impl<'a> Typed<'a> {
+    /// Separates the filters from the words. A filter inside quotes is text.
+    fn parse(line: &'a str) -> Self {
+        let (mut typed, mut words, mut is_quoted) = (Self::default(), Vec::new(), false);
+        for word in line.split(' ') {
+            match word.split_once(':').filter(|_| !is_quoted) {
+                Some(("from", name)) if !name.is_empty() => typed.from = Some(name.trim_start_matches('@')),
+                Some(("has", "link")) => typed.has = Some(Has::Link),
+                Some(("has", "file" | "attachment")) => typed.has = Some(Has::Attachment),
+                _ => words.push(word),
+            }
+            is_quoted ^= word.matches('"').count() % 2 == 1;
+        }
+        Self { words: words.join(" ").trim().to_owned(), ..typed }
+    }
 }
 
 /// Returns the part of a text around its first match, with the matches emphasized. Matches are byte ranges.
@@ -88,9 +117,33 @@ impl Conversation {
         Ok(format!("{stored}\n{}", readable.unwrap_or_else(failed)))
     }
 
-    async fn on_device(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String> {
-        let mut hits = Vec::new();
-        for record in self.messenger.key_store().search(words, thread, usize::MAX)? {
+    /// Whether a stored message passes the filters. The name is compared with those already known, so no request reveals it.
+    fn passes(&self, record: &Record, typed: &Typed<'_>) -> Result<bool> {
+        let (sender, key_store) = (&record.sender, self.messenger.key_store());
+        let is_sender = |name: &str| match name {
+            "me" => sender == key_store.user(),
+            _ => name == sender.as_str() || name.to_lowercase() == self.view.names.of(sender).to_lowercase(),
+        };
+        Ok(typed.from.is_none_or(is_sender)
+            && match typed.has {
+                Some(Has::Link) => has_link(&record.text),
+                Some(Has::Attachment) => !key_store.files(record.thread, record.id)?.is_empty(),
+                None => true,
+            })
+    }
+
+    async fn on_device(&mut self, line: &str, thread: Option<ThreadId>) -> Result<String> {
+        let (typed, mut hits) = (Typed::parse(line), Vec::new());
+        let words = typed.words.as_str();
+        let records = self.messenger.key_store().search(words, thread, usize::MAX)?;
+        if thread.is_none() && typed.from.is_some() {
+            let senders: Vec<&UserId> = records.iter().map(|record| &record.sender).collect();
+            self.view.names.learn(self.messenger.rest(), senders.into_iter()).await;
+        }
+        for record in records {
+            if !self.passes(&record, &typed)? {
+                continue;
+            }
             // The server searches readable threads.
             if record.kind == RecordKind::Encrypted || self.messenger.key_store().was_encrypted(record.thread)? {
                 hits.push(self.stored_hit(record, words)?);
@@ -116,8 +169,19 @@ impl Conversation {
         Ok(Hit { thread: record.thread, sender: record.sender, created_at: record.created_at, excerpt })
     }
 
-    async fn on_server(&mut self, words: &str, thread: Option<ThreadId>) -> Result<String> {
+    async fn on_server(&mut self, line: &str, thread: Option<ThreadId>) -> Result<String> {
+        let Typed { words, from, has } = Typed::parse(line);
         let mut query = SearchQuery::new(words);
+        query.has = has.map(|has| has.as_str().to_owned());
+        if from == Some("me") {
+            query.from = Some(self.messenger.key_store().user().clone());
+        } else if let Some(name) = from {
+            // A user with an external token may have no profile.
+            query.from = names::find(self.messenger.rest(), name).await?.or_else(|| UserId::new(name).ok());
+            if query.from.is_none() {
+                return Ok(self.view.notice(&format!("no user is named {}", title(name))));
+            }
+        }
         (query.thread_id, query.limit) = (thread, u32::try_from(RESULTS_MAX).ok());
         let page = self.messenger.search(&query).await?;
         let mut hits = Vec::new();
@@ -175,6 +239,19 @@ mod tests {
         let expected = format!("…{}İ \x1b[1;4mNeedle\x1b[0m{}…", "字".repeat(38), "b".repeat(114));
         assert_eq!(excerpt(Style { colours: true }, &text, found.as_slice()), expected);
         assert_eq!(excerpt(PLAIN, "a\nb\x1b[2J", &[]), "a b\u{fffd}[2J");
+    }
+
+    #[test]
+    fn filters_are_separated_from_words_outside_quotes() {
+        assert_eq!(
+            Typed::parse("from:@eve has:link"),
+            Typed { words: String::new(), from: Some("eve"), has: Some(Has::Link) }
+        );
+        let words = "\"sent from:eve\"  at 10:30";
+        assert_eq!(
+            Typed::parse(&format!("{words} has:file")),
+            Typed { words: words.into(), from: None, has: Some(Has::Attachment) }
+        );
     }
 
     proptest! {

@@ -36,7 +36,6 @@ use messenger_base::readiness::Phase;
 use messenger_erased::Opaque;
 use messenger_proto::ephemeral::Ephemeral;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::feature::Feature;
 use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::secret_rotation::TicketKeys;
@@ -44,7 +43,6 @@ use messenger_proto::thread_id::ClusterSecret;
 use messenger_router::Router;
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
-use messenger_service::access::revocations::Decides;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
 use messenger_service::accounts::flows::AccountContext;
@@ -118,6 +116,7 @@ pub const DEADLINE: Duration = Duration::from_secs(5);
 struct Inner {
     parts: GatewayParts,
     admission: Admission,
+    rejected: middleware::shed::Rejected,
     metrics: GatewayMetrics,
     compressor: Compressor,
     events: OnceLock<Box<dyn EventSource>>,
@@ -138,6 +137,7 @@ impl GatewayState {
         let (sender, hook) = (parts.webhook_sender.clone(), parts.send_hook.clone());
         let interactions = Interactions::new(parts.router.clone(), sender, hook, Arc::clone(&parts.clock));
         Self(Opaque::new(Inner {
+            rejected: middleware::shed::Rejected::default(),
             parts,
             admission,
             metrics,
@@ -239,11 +239,6 @@ impl GatewayState {
         Instant::now() + self.0.parts.deadline
     }
 
-    /// Who decides whether a write is carried out whose device may have been deleted: shards do from version 7 on.
-    fn decides_writes(&self) -> Decides {
-        if self.router().has(Feature::ShardRevocation) { Decides::Shard } else { Decides::Gateway }
-    }
-
     fn body_time(&self) -> Duration {
         self.0.parts.admission.body_time
     }
@@ -307,6 +302,10 @@ impl GatewayState {
 
     fn admission(&self) -> &Admission {
         &self.0.admission
+    }
+
+    fn rejected(&self) -> &middleware::shed::Rejected {
+        &self.0.rejected
     }
 
     fn rates(&self) -> &Rates {

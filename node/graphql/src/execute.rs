@@ -14,6 +14,7 @@ use crate::{document, failure};
 use async_graphql::parser::types::OperationType;
 use async_graphql::{Request, Response, ServerError, Value, Variables};
 use futures_util::stream::{self, BoxStream, StreamExt};
+use messenger_base::api::effects::{self, Effect};
 use messenger_base::api::error::ApiError;
 use messenger_gateway::routes::graphql::{self as rest, GraphqlRequest};
 use messenger_gateway::routes::guest_access;
@@ -161,7 +162,7 @@ impl Prepared {
         if let Err(rejection) = check_guest(&run, &roots).await {
             return Err(if is_mutation { reject_mutation(&run, &roots, rejection) } else { rejection });
         }
-        let response = Box::pin(run.api.schema.execute(attach(request, &run))).await;
+        let (response, effect) = effects::observe(|| Box::pin(run.api.schema.execute(attach(request, &run)))).await;
         let is_valid = run.state().is_valid;
         if !is_valid {
             let rejection = Rejection::Invalid(response.errors);
@@ -176,7 +177,7 @@ impl Prepared {
                 .await
                 .map_err(|it| Rejection::Denied(it.into()))?;
         }
-        Ok(finish(&run, &roots, response))
+        Ok(finish(&run, &roots, response, effect))
     }
 
     /// Runs a subscription. It has failed once an outcome has no data.
@@ -198,7 +199,7 @@ impl Prepared {
             let _held_until_the_end = &reservation;
             let is_valid = run.state().is_valid;
             if is_valid {
-                finish(&run, &roots, response)
+                finish(&run, &roots, response, Effect::None)
             } else {
                 Rejection::Invalid(response.errors).into_outcome(&run)
             }
@@ -233,12 +234,13 @@ fn record_skipped(run: &Run, roots: &[Node]) {
     }
 }
 
-fn finish(run: &Run, roots: &[Node], response: Response) -> Outcome {
+fn finish(run: &Run, roots: &[Node], response: Response, effect: Effect) -> Outcome {
     let size = run.end_result();
     let (data, errors, reservation) = match size.overflow {
         Some(overflow) => (None, vec![failure::of_operation(overflow)], None),
         None => (plan::complete(roots, response.data), response.errors, Some(size.reservation)),
     };
+    let errors: Vec<_> = errors.into_iter().map(|error| failure::after(error, effect)).collect();
     let errors = failure::render(&errors, run.client.trace, run.api.gateway.now());
     Outcome { data: Some(data.unwrap_or(Value::Null)), errors, reservation }
 }

@@ -6,6 +6,7 @@
 
 use async_graphql::ServerError;
 use axum::http::{HeaderMap, header};
+use messenger_base::api::effects::{Effect, ReportedError};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::trace::TraceId;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -54,6 +55,14 @@ impl From<Failure> for async_graphql::Error {
 /// An error that is not about one field.
 pub(crate) fn of_operation(error: ApiError) -> ServerError {
     ServerError { source: Some(Arc::new(error)), ..ServerError::new("", None) }
+}
+
+/// Corrects an error that denies the effect of its operation.
+pub(crate) fn after(error: ServerError, effect: Effect) -> ServerError {
+    let Some(cause) = error.source::<ApiError>().cloned() else { return error };
+    // A root field has accounted for its own effect, and keeps a cause such as `rate_limited` after the changes of earlier fields.
+    let effect = if error.path.len() == 1 { effect.min(Effect::Preparation) } else { effect };
+    ServerError { source: Some(Arc::new(cause.after(effect))), ..error }
 }
 
 /// The JSON of the first errors. An error that no resolver raised is a mistake in the request.
@@ -123,4 +132,22 @@ fn graphql_name(path: &str) -> String {
         other => other,
     };
     format!("{name}{rest}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use async_graphql::PathSegment;
+
+    #[test]
+    fn after_a_change_only_a_root_field_keeps_a_named_temporary_cause() {
+        let corrected = |code, depth| {
+            let path = vec![PathSegment::Field("field".into()); depth];
+            let error = after(ServerError { path, ..of_operation(ApiError::new(code, "")) }, Effect::Change);
+            error.source::<ApiError>().unwrap().code()
+        };
+        let (unknown, limited) = (ErrorCode::OutcomeUnknown, ErrorCode::RateLimited);
+        assert_eq!([0, 1, 2].map(|depth| corrected(ErrorCode::Unavailable, depth)), [unknown; 3]);
+        assert_eq!([0, 1, 2].map(|depth| corrected(limited, depth)), [unknown, limited, unknown]);
+    }
 }

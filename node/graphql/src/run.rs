@@ -11,7 +11,7 @@ use async_graphql::{Context, Name};
 use messenger_base::api::error::ApiError;
 use messenger_gateway::routes::graphql::{self as rest, Client};
 use messenger_proto::error::ErrorCode;
-use messenger_service::access::rates::{Charged, Class, Standing};
+use messenger_service::access::rates::{Charged, Class, Standing, Turn};
 use messenger_service::actor::Actor;
 use messenger_service::moderation::audit::{Ending, Kind, Payload, Record, Target};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -144,13 +144,20 @@ impl Run {
         outcome
     }
 
-    /// Applies the rate limit and the scope of the REST operation `id`. A running subscription waits for the rate limit,
-    /// because failing would end it.
-    pub(crate) async fn admit(&self, id: &str) -> Result<(), ApiError> {
-        let class = rest::class_of(id)?;
-        let pace = || rest::rates(&self.api.gateway).pace(class, Some(&self.client.identity), self.client.address);
-        pace().await;
-        while let Err(error) = self.charge(class) {
+    /// Applies admission control, the rate limit and the scope of the REST operation `id`. A running subscription retries the first
+    /// two, because failing would end it.
+    pub(crate) async fn admit(&self, id: &str) -> Result<Turn, ApiError> {
+        let (class, rates) = (rest::class_of(id)?, rest::rates(&self.api.gateway));
+        let turn = loop {
+            rates.pace(class, Some(&self.client.identity), self.client.address).await;
+            let entered = async {
+                self.charge(class)?;
+                rest::enter(&self.api.gateway, &self.client, class).await
+            };
+            let error = match entered.await {
+                Ok(turn) => break turn,
+                Err(error) => error,
+            };
             let pause = Duration::from_secs(failure::retry_after(&error).unwrap_or(1).max(1));
             let can_wait = {
                 let state = self.state();
@@ -160,14 +167,14 @@ impl Run {
                 return Err(error);
             }
             sleep(pause).await;
-            pace().await;
-        }
-        rest::authorize(&self.api.gateway, &self.client, id).await
+        };
+        rest::authorize(&self.api.gateway, &self.client, id).await?;
+        Ok(turn)
     }
 
     /// Admits the REST read `id`, and waits until fewer than [`READS_MAX`] reads are in flight.
-    pub(crate) async fn begin_read(&self, id: &str) -> Result<SemaphorePermit<'_>, Failure> {
-        let turn = self.reads.acquire().await.map_err(ApiError::internal)?;
+    pub(crate) async fn begin_read(&self, id: &str) -> Result<(SemaphorePermit<'_>, Turn), Failure> {
+        let permit = self.reads.acquire().await.map_err(ApiError::internal)?;
         let (overflow, until) = {
             let state = self.state();
             (state.result.overflow.clone(), state.reads_until)
@@ -180,8 +187,7 @@ impl Run {
                 ApiError::new(ErrorCode::Unavailable, "The operation timed out before this field was read.").into()
             );
         }
-        self.admit(id).await?;
-        Ok(turn)
+        Ok((permit, self.admit(id).await?))
     }
 
     /// Restarts the time for reads, after a mutation field.

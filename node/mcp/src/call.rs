@@ -5,6 +5,7 @@
 //! Invariants: a tool runs only after the REST operation that it stands for is admitted.
 
 use crate::tools::{self, Effect, Entry};
+use messenger_base::api::effects;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_base::metric_names as names;
@@ -85,11 +86,16 @@ impl Call {
         outcome
     }
 
-    /// Applies the rate limit, the scope and the guest rule of the REST operation `id`.
-    pub(crate) async fn admit(&self, id: &str) -> Result<(), ApiError> {
+    /// Applies the rate limit of the REST operation `id`, and returns its class.
+    async fn limit(&self, id: &str) -> Result<Class, ApiError> {
         let class = rest::class_of(id)?;
         rest::rates(&self.gateway).pace(class, Some(&self.client.identity), self.client.address).await;
-        self.charge(class)?;
+        self.charge(class).map(|()| class)
+    }
+
+    /// Applies the rate limit, the scope and the guest rule of the REST operation `id`.
+    pub(crate) async fn admit(&self, id: &str) -> Result<(), ApiError> {
+        self.limit(id).await?;
         rest::authorize(&self.gateway, &self.client, id).await
     }
 
@@ -102,8 +108,13 @@ impl Call {
             }
         };
         self.state().has_effects = pending.is_some();
-        let outcome = match self.admit(tool.operation).await {
-            Ok(()) => (tool.run)(self, arguments).await,
+        let admitted = async {
+            let class = self.limit(tool.operation).await?;
+            let turn = rest::enter(&self.gateway, &self.client, class).await?;
+            rest::authorize(&self.gateway, &self.client, tool.operation).await.map(|()| turn)
+        };
+        let outcome = match admitted.await {
+            Ok(_turn) => effects::guard(|| (tool.run)(self, arguments)).await,
             Err(error) => Err(error),
         };
         let mut state = self.state();

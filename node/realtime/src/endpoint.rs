@@ -78,10 +78,7 @@ impl Realtime {
             settled: false,
         };
         self.registrations().opened(registration, &endpoint.mailbox);
-        // A drain that began before the registration has not seen this mailbox.
-        if self.is_draining() {
-            endpoint.mailbox.close(CloseReason::Draining);
-        }
+        self.close_if_dismissing(&endpoint.mailbox);
         self.registrations().register(id).await;
         endpoint
     }
@@ -101,7 +98,8 @@ impl Endpoint {
                 self.check_at = Instant::now();
             }
             if self.unchecked.is_some() || self.check_at <= Instant::now() {
-                let is_confirmed = self.check().await?;
+                let Some(checked) = self.mailbox.unless_closed(Box::pin(self.check())).await else { continue };
+                let is_confirmed = checked?;
                 self.check_at = Instant::now() + CHECK_EVERY;
                 if let Some(request) = self.unchecked.take().filter(|_| is_confirmed) {
                     return Ok(request);
@@ -113,6 +111,11 @@ impl Endpoint {
                 () = sleep_until(self.check_at) => {}
             }
         }
+    }
+
+    /// Runs `work`, or returns `None` as soon as [`Self::next`] has a reason to close the connection.
+    pub async fn unless_closed<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        self.mailbox.unless_closed(work).await
     }
 
     /// Returns whether the credential is known to be valid. The result usually comes from the node's cache.

@@ -9,6 +9,7 @@
 #![forbid(unsafe_code)]
 
 pub mod ack;
+mod dismissal;
 pub mod encode;
 mod endpoint;
 pub mod ephemeral;
@@ -22,6 +23,7 @@ mod shard_checks;
 mod signals;
 mod socket;
 mod ticks;
+mod turns;
 
 pub use self::endpoint::Endpoint;
 pub use self::ephemeral::routing::Streams;
@@ -35,8 +37,9 @@ use self::hub::Hub;
 use self::mailbox::CloseReason;
 use self::presence::shown_users::ShownUsers;
 use self::presence::silent::Silent;
-use self::presence::{Leads, PresencePublisher, greeting};
+use self::presence::{Leads, PresencePublisher};
 use self::registry::Registrations;
+use self::socket::UnavailableShards;
 use axum::extract::Request;
 use messenger_base::auth::{Clock, Identity};
 use messenger_base::rpc::gossip::Gossip;
@@ -51,22 +54,14 @@ use messenger_proto::rpc::{ForgetDevice, NoticeCall, RegisterConnection, Session
 use messenger_proto::slot::Slot;
 use messenger_router::Router;
 use messenger_service::access::bearers::Bearers;
-use messenger_service::access::rates::Rates;
+use messenger_service::access::rates::{Priority, Rates, Turn};
 use messenger_service::access::revocations::{Lapses, Revocations};
 use messenger_service::actor::Actor;
 use messenger_service::integrations::send_hook::SendHook;
 use messenger_service::moderation::audit::Audit;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
-use tokio::time::timeout;
+use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio_util::task::TaskTracker;
-
-/// Sessions of a node that read from storage at a time; each holds some 200 KiB, and a message more of each shard that it
-/// asks at once, a dozen at most. Questions to a shard that does not answer are not counted, and end with their deadline.
-const RESUMES_MAX: usize = 128;
-/// How long what devices sent last may take when a node drains, and then their last acknowledgements.
-const LAST: Duration = Duration::from_secs(2);
 
 /// What the realtime side is made of.
 pub struct RealtimeParts {
@@ -96,6 +91,8 @@ pub struct RealtimeParts {
     pub gossip: Gossip,
     /// The shard streams that the node serves.
     pub streams: Streams,
+    /// The file that preserves last-seen times over a restart.
+    pub last_seen_file: Option<std::path::PathBuf>,
     /// Connections at a time, at most.
     pub sockets_max: usize,
     /// Connections' patience.
@@ -113,12 +110,12 @@ struct Inner {
     relay: Relay,
     publisher: PresencePublisher,
     shown_users: Arc<Mutex<ShownUsers>>,
-    greetings: Semaphore,
     silent: Silent,
+    unavailable: UnavailableShards,
     registrations: Registrations,
-    resumes: Arc<Semaphore>,
     seats: Room,
-    draining: watch::Sender<bool>,
+    /// Why the node keeps no connections, if so.
+    dismissal: watch::Sender<Option<CloseReason>>,
     tasks: TaskTracker,
     lapses: Lapses,
 }
@@ -132,18 +129,15 @@ impl Realtime {
         let (relay, heard) =
             Relay::new(parts.router.clone(), Arc::clone(&parts.caller), parts.node, parts.streams.clone());
         let hub = Hub::new(parts.router.clone(), relay.clone());
-        let (clock, leads) = (Arc::clone(&parts.clock), Arc::clone(&parts.leads));
-        let publisher =
-            PresencePublisher::start(parts.gossip.clone(), parts.router.clone(), relay.clone(), clock, leads);
-        let (shown_users, greetings) = (Arc::default(), Semaphore::new(greeting::GREETINGS));
+        let publisher = PresencePublisher::start(&parts, relay.clone());
+        let shown_users = Arc::default();
         messenger_erased::spawn(Show::new(hub.clone(), publisher.clone(), Arc::clone(&shown_users)).run(heard));
         messenger_erased::spawn(presence::watch::watch(
             parts.router.clone(),
             parts.gossip.clone(),
             Arc::downgrade(&shown_users),
         ));
-        let (resumes, seats) = (Arc::new(Semaphore::new(RESUMES_MAX)), Room::new(parts.sockets_max));
-        let draining = watch::Sender::new(false);
+        let seats = Room::new(parts.sockets_max);
         let open = registrations.clone();
         parts.revocations.listen(move |user, device| open.doubt(user, device));
         Self(Opaque::new(Inner {
@@ -153,12 +147,11 @@ impl Realtime {
             relay,
             publisher,
             shown_users,
-            greetings,
             silent: Silent::default(),
+            unavailable: UnavailableShards::default(),
             registrations,
-            resumes,
             seats,
-            draining,
+            dismissal: watch::Sender::new(None),
             tasks: TaskTracker::new(),
             lapses: Lapses::watch(),
         }))
@@ -255,24 +248,6 @@ impl Realtime {
         SendersAnswer { senders: self.audit().senders(query, self.now()) }
     }
 
-    /// Closes every connection with 1001, spread over `spread`, and finishes what they sent and acknowledged. Those that are
-    /// being opened are closed at once, and new ones are the gateway's to refuse.
-    pub async fn drain(&self, spread: Duration) {
-        self.0.draining.send_replace(true);
-        let mailboxes = self.0.registrations.mailboxes();
-        let pause = spread / u32::try_from(mailboxes.len().max(1)).unwrap_or(u32::MAX);
-        let started = tokio::time::Instant::now();
-        for (n, mailbox) in (0..).zip(mailboxes) {
-            mailbox.close(CloseReason::Draining);
-            tokio::time::sleep_until(started + pause.saturating_mul(n)).await;
-        }
-        self.0.tasks.close();
-        if timeout(LAST, self.0.tasks.wait()).await.is_err() {
-            tracing::warn!("timed out waiting for in-flight device requests during shutdown");
-        }
-        self.0.acks.flush(LAST).await;
-    }
-
     /// Closes every connection whose token would not be believed any more, with 4401.
     pub fn disown(&self) {
         for mailbox in self.0.registrations.mailboxes() {
@@ -287,20 +262,16 @@ impl Realtime {
         self.0.seats.resize(sockets_max);
     }
 
+    /// Waits until the node admits one step of work for an open connection. Drop the turn before waiting for the client or for
+    /// another turn. Cancel-safe.
+    pub async fn turn(&self, priority: Priority, user: &UserId) -> Turn {
+        Box::pin(turns::wait(self.rates(), priority, user)).await
+    }
+
     /// How many connections are open.
     #[must_use]
     pub fn connections(&self) -> usize {
         self.0.registrations.count()
-    }
-
-    fn is_draining(&self) -> bool {
-        *self.0.draining.borrow()
-    }
-
-    /// Ready once the node drains.
-    async fn drains(&self) {
-        // The sender is there as long as we are.
-        let _ = self.0.draining.subscribe().wait_for(|draining| *draining).await;
     }
 
     fn seat(&self) -> Option<OwnedSemaphorePermit> {
@@ -381,8 +352,8 @@ impl Realtime {
         self.0.shown_users.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn greetings(&self) -> &Semaphore {
-        &self.0.greetings
+    fn unavailable(&self) -> &UnavailableShards {
+        &self.0.unavailable
     }
 
     fn silent(&self) -> &Silent {
@@ -391,10 +362,6 @@ impl Realtime {
 
     fn registrations(&self) -> &Registrations {
         &self.0.registrations
-    }
-
-    fn resumes(&self) -> &Arc<Semaphore> {
-        &self.0.resumes
     }
 
     fn shard_of_thread(&self, thread: ThreadId) -> ShardId {

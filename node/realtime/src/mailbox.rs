@@ -85,6 +85,8 @@ impl Mail {
 pub enum CloseReason {
     /// The node is going away.
     Draining,
+    /// The node cannot deliver events.
+    CutOff,
     /// Skipped messages are available again, and the next connection replays them.
     Rewound,
     /// A newer connection of the device took its place.
@@ -135,6 +137,8 @@ pub struct Mailbox {
     pub(crate) id: MailboxId,
     inner: Mutex<Inner>,
     wake: Notify,
+    /// Separate from `wake`, so that waiting for a close consumes no signal for mail.
+    closed: Notify,
     owner: Option<Owner>,
     /// Whether its owner may go on is to be asked.
     doubted: AtomicBool,
@@ -332,6 +336,20 @@ impl Mailbox {
     pub fn close(&self, reason: CloseReason) {
         self.lock().close.get_or_insert(reason);
         self.wake.notify_one();
+        self.closed.notify_waiters();
+    }
+
+    /// Runs `work`, or returns `None` as soon as the session must close, so that an unreachable shard cannot delay the close.
+    pub async fn unless_closed<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let closed = self.closed.notified();
+        if self.closing().is_some() {
+            return None;
+        }
+        tokio::select! {
+            biased;
+            result = work => Some(result),
+            () = closed => None,
+        }
     }
 
     /// Has the session ask whether its owner may go on, before anything else.

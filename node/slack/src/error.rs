@@ -6,6 +6,7 @@
 
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use messenger_base::api::effects::{Effect, ReportedError};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::trace::TraceId;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -107,6 +108,13 @@ impl From<Refusal> for SlackError {
     }
 }
 
+impl ReportedError for SlackError {
+    fn after(self, effect: Effect) -> Self {
+        let corrected = self.cause.as_deref().map(|cause| cause.clone().after(effect));
+        corrected.filter(|cause| cause.code() != self.native_code()).map_or(self, Self::from)
+    }
+}
+
 impl IntoResponse for SlackError {
     fn into_response(self) -> Response {
         let mut body = json!({ "ok": false, "error": self.code });
@@ -152,6 +160,13 @@ mod tests {
         assert_eq!(status_and_delay(ApiError::new(ErrorCode::Unavailable, "")), (503, Some("1".into())));
         assert_eq!(status_and_delay(ApiError::new(ErrorCode::OutcomeUnknown, "")), (200, None));
         assert_eq!(status_and_delay(ApiError::new(ErrorCode::NotAMember, "")), (200, None));
+    }
+
+    #[test]
+    fn a_temporary_error_after_a_change_is_fatal() {
+        let after = |code| SlackError::from(ApiError::new(code, "")).after(Effect::Change).code();
+        let codes = [ErrorCode::Unavailable, ErrorCode::RateLimited, ErrorCode::NotAMember];
+        assert_eq!(codes.map(after), ["fatal_error", "fatal_error", "not_in_channel"]);
     }
 
     #[test]

@@ -21,6 +21,8 @@ use tokio::time::sleep;
 pub const PARENT_ENV: &str = "MESSENGER_STOP_WITH_STDIN";
 /// How long a draining node still answers, with 503, before its listener closes.
 const NOTICE: Duration = Duration::from_secs(1);
+/// The longest time over which connections are closed. The shipped deployments allow a minute for the whole shutdown.
+const CLOSE_WITHIN: Duration = Duration::from_secs(15);
 
 /// The signals that end a node.
 pub struct Signals {
@@ -68,9 +70,11 @@ async fn end_of_stdin() {
 /// Takes a node from serving to nothing.
 pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShipping>) {
     tracing::info!("draining");
+    // The devices of a single node have nowhere to go, so a slow drain would only lengthen their outage.
+    let within = if node.host.record().borrow().present().count() > 1 { CLOSE_WITHIN } else { NOTICE };
     let rest = async {
         // Whoever asks meanwhile is told to go elsewhere, and whoever watches sees it coming.
-        tokio::join!(serving.drain(), sleep(NOTICE));
+        tokio::join!(serving.drain(within), sleep(NOTICE));
         serving.stop().await;
     };
     Leaders::new(node.host.clone(), node.transport.clone()).hand_over(&node.readiness, rest).await;

@@ -9,6 +9,7 @@ use super::node::Node;
 use super::reload::{Believed, InForce, use_encryption_keys};
 use super::secured::Secured;
 use crate::control::account_upgrade::AccountUpgrade;
+use crate::control::cut_off::CutOffWatch;
 use crate::control::name_upgrade::NameUpgrade;
 use crate::control::node_stats::StatsSource;
 use crate::control::sessions::{Caller, Others};
@@ -24,7 +25,7 @@ use messenger_base::metric_names;
 use messenger_base::traces::Exporting;
 use messenger_erased::{Opaque, spawn};
 use messenger_gateway::middleware::cors::Origins;
-use messenger_gateway::server::{Balancers, ServeLimits, serve};
+use messenger_gateway::server::{Balancers, ServeLimits, Shedder, serve};
 use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages};
 use messenger_raft::metric_names::SEND_PHASE_SECONDS;
 use messenger_raft::{blocking, send_phase};
@@ -46,8 +47,6 @@ use tokio::task::JoinHandle;
 use tokio::time::interval;
 use tokio_util::sync::CancellationToken;
 
-/// Over how long a draining node sends its devices away.
-const DRAIN_SPREAD: Duration = Duration::from_secs(2);
 /// Between two foldings of the metrics' samples.
 const UPKEEP_EVERY: Duration = Duration::from_secs(5);
 /// How long the last records of writes may take.
@@ -115,6 +114,7 @@ pub fn start(
     spawn(stop.clone().run_until_cancelled_owned(shared.name_upgrade(node).follow()));
     spawn(stop.clone().run_until_cancelled_owned(shared.ldap_schedule(node)));
     update_led_shards(node, &stop);
+    watch_for_cuts(node, &realtime, &stop);
     spawn(stop.clone().run_until_cancelled_owned(shared.share_rates(node)));
     spawn(stop.clone().run_until_cancelled_owned(node.meta.clone().follow_relays()));
     spawn(stop.clone().run_until_cancelled_owned(gossip::follow(node.transport.clone())));
@@ -127,6 +127,7 @@ pub fn start(
     let client_limits = ServeLimits {
         hsts: hsts(config),
         balancers: Balancers::of(&shared.rates),
+        shedder: Shedder::of(&gateway),
         ..ServeLimits::new(node.limits.connections.clone())
     };
     let tasks = vec![
@@ -152,6 +153,17 @@ pub fn start(
         settings: Arc::clone(&node.settings),
     };
     Ok(Serving { realtime, audit, in_force, traces, stop, tasks })
+}
+
+fn watch_for_cuts(node: &Node, realtime: &Realtime, stop: &CancellationToken) {
+    let watch = CutOffWatch {
+        transport: node.transport.clone(),
+        links: node.links.clone(),
+        router: node.router.clone(),
+        realtime: realtime.clone(),
+        readiness: node.readiness.clone(),
+    };
+    spawn(stop.clone().run_until_cancelled_owned(watch.run()));
 }
 
 fn update_led_shards(node: &Node, stop: &CancellationToken) {
@@ -225,6 +237,7 @@ impl Shared {
         let others = Others { transport: node.transport.clone(), router: node.router.clone() };
         let authenticator = Arc::new(Authenticator::new(keys, Arc::clone(&clock)));
         let rates = Rates::new(&config.rate_limits, &config.proxies, Arc::clone(&clock));
+        rates.govern(node.limits.background.clone());
         let (believed, router) = (Arc::clone(&authenticator), node.router.clone());
         let providers = Providers::read(config.accounts.as_ref()).map_err(BootError::Config)?;
         let ldap = config.accounts.as_ref().and_then(|accounts| accounts.ldap.as_deref());
@@ -268,6 +281,7 @@ impl Shared {
                 subscribers: node.handler.subscribers().clone(),
                 is_served: Arc::new(move |shard| source.accepts_subscribers(shard)),
             },
+            last_seen_file: Some(config.node.data_dir.join("last-seen")),
             sockets_max: config.limits.connections as usize,
             tuning: Tuning::default(),
         });
@@ -370,6 +384,7 @@ impl Shared {
             host: node.host.clone(),
             reads: Arc::new(Semaphore::new(READS)),
             read_bytes_per_second: node.limits.move_bytes_per_second.clone(),
+            background: node.limits.background.clone(),
         }
     }
 }
@@ -403,8 +418,8 @@ impl Serving {
     }
 
     /// Sends devices elsewhere, spread over time.
-    pub async fn drain(&self) {
-        self.realtime.drain(DRAIN_SPREAD).await;
+    pub async fn drain(&self, within: Duration) {
+        self.realtime.drain(within).await;
     }
 
     /// Lets requests under way finish, and ends.

@@ -88,7 +88,9 @@ fn lines(phase: Phase, why_not: Option<&str>) -> String {
     match phase {
         Phase::Starting => format!("STATUS=starting: {status}"),
         // A misconfigured node has started: systemd reloads a service only after that.
-        Phase::Ready | Phase::Leaderless | Phase::Misconfigured(_) => format!("READY=1\nSTATUS={status}"),
+        Phase::Ready | Phase::Leaderless | Phase::CutOff | Phase::Misconfigured(_) => {
+            format!("READY=1\nSTATUS={status}")
+        }
         Phase::Draining => format!("STOPPING=1\nSTATUS={status}"),
     }
 }

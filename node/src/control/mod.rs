@@ -6,6 +6,7 @@
 
 pub(crate) mod account_upgrade;
 pub(crate) mod backups;
+pub(crate) mod cut_off;
 pub(crate) mod digest_window;
 pub(crate) mod failure_detector;
 pub(crate) mod file_claim;

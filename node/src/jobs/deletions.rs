@@ -7,6 +7,7 @@
 use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::users::deletion;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,8 +22,8 @@ pub(crate) const POLICY: Policy = Policy {
 };
 
 /// Runs a job of the kind [`messenger_proto::leaving::ERASE_USER`].
-pub(crate) async fn run(cross: Arc<RouterCross>, task: Task) -> Result<(), Failure> {
+pub(crate) async fn run(cross: Arc<RouterCross>, work: BulkWork, task: Task) -> Result<(), Failure> {
     let JobSubject::User(subject) = task.subject else { return Err(Failure::for_good("the deletion job has no user")) };
     let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
-    deletion::erase(&router, &subject.user).await.map_err(Failure::new)
+    deletion::erase(&router, &work, &subject.user).await.map_err(Failure::new)
 }

@@ -8,7 +8,9 @@ use messenger_proto::job::JobSubject;
 use messenger_proto::link_previews::{LINK_PREVIEWS, LinksQuery};
 use messenger_proto::polls::ERASE_VOTES;
 use messenger_proto::wire::Wire;
+use messenger_raft::background::WorkKind;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::messages::link_previews::Previewer;
 use messenger_service::messages::polls;
 use std::sync::Arc;
@@ -25,18 +27,18 @@ const PREVIEW_POLICY: Policy = Policy {
 
 /// Adds both kinds.
 pub(crate) fn register(kinds: Kinds, cross: &Arc<RouterCross>, previewer: Previewer) -> Kinds {
-    let (erasing, fetching) = (Arc::clone(cross), Arc::clone(cross));
-    kinds.with(ERASE_VOTES, super::deletions::POLICY, move |task| erase_votes(Arc::clone(&erasing), task)).with(
+    let (work, fetching) = (BulkWork::new(kinds.background(), WorkKind::Erasure), Arc::clone(cross));
+    kinds.with(ERASE_VOTES, super::deletions::POLICY, super::bulk(cross, &work, erase_votes)).with(
         LINK_PREVIEWS,
         PREVIEW_POLICY,
         move |task| preview(Arc::clone(&fetching), previewer.clone(), task),
     )
 }
 
-async fn erase_votes(cross: Arc<RouterCross>, task: Task) -> Result<(), Failure> {
+async fn erase_votes(cross: Arc<RouterCross>, work: BulkWork, task: Task) -> Result<(), Failure> {
     let JobSubject::Thread(subject) = task.subject else { return Err(Failure::for_good("the job has no thread")) };
     let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
-    polls::erase_votes(&router, subject.thread).await.map_err(Failure::new)
+    polls::erase_votes(&router, &work, subject.thread).await.map_err(Failure::new)
 }
 
 async fn preview(cross: Arc<RouterCross>, previewer: Previewer, task: Task) -> Result<(), Failure> {

@@ -23,13 +23,18 @@ mod user_groups;
 
 use messenger_admin::jobs::{CHECK, check};
 use messenger_base::config::LinkPreviewsConfig;
+use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::asset::{ASSET, PROCESS_ASSET, RELEASED_ASSETS};
+use messenger_proto::channel_wake::{WAKE_CHANNEL, WakePage};
 use messenger_proto::export::EXPORT;
 use messenger_proto::leaving::ERASE_USER;
 use messenger_proto::mail::MAIL;
 use messenger_proto::push::PushPlatform;
 use messenger_proto::wake::{READ_ELSEWHERE, WAKE, WAKE_MEMBER, WITHDRAW, push_kind};
-use messenger_raft::group::jobs::kinds::{Kinds, Policy};
+use messenger_proto::wire::Wire;
+use messenger_raft::background::WorkKind;
+use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::files::media::Media;
 use messenger_service::integrations::webhooks::Webhooks;
 use messenger_service::messages::link_previews::Previewer;
@@ -61,14 +66,17 @@ pub(crate) fn kinds(
     let kinds = user_groups::register(kinds, &cross);
     let kinds = messages::register(kinds, &cross, Previewer::new(previews, media.clone()));
     let kinds = imports::register(kinds, mails.clone(), webhooks.sender().clone(), media.clone(), scratch);
-    tasks::register(kinds, &mails, webhooks.sender().clone())
+    let kinds = tasks::register(kinds, &mails, webhooks.sender().clone());
+    let [erasure, export, notifications] = [WorkKind::Erasure, WorkKind::Export, WorkKind::Notifications]
+        .map(|kind| BulkWork::new(kinds.background(), kind));
+    register_mail(kinds, mails)
         .with(WAKE, wake::WAKE_POLICY, {
             let pushes = pushes.clone();
             move |task| pushes.clone().wake(task)
         })
-        .with(messenger_proto::channel_wake::WAKE_CHANNEL, wake::WAKE_POLICY, {
+        .with(WAKE_CHANNEL, wake::WAKE_POLICY, {
             let pushes = pushes.clone();
-            move |task| pushes.clone().wake_channel(task)
+            move |task| wake_channel(pushes.clone(), notifications.clone(), task)
         })
         .with(WAKE_MEMBER, wake::WAKE_POLICY, {
             let pushes = pushes.clone();
@@ -80,19 +88,7 @@ pub(crate) fn kinds(
         })
         .with(READ_ELSEWHERE, wake::WAKE_POLICY, move |task| pushes.clone().read_elsewhere(task))
         .with(CHECK, Policy { attempts: 2, ..Policy::default() }, |task| async move { check(&task) })
-        .with(messenger_proto::administration::INVITE_MAIL, mail::POLICY, {
-            let mails = mails.clone();
-            move |task| messenger_service::notifications::invite_mail::send(mails.clone(), task)
-        })
-        .with(messenger_proto::mail::FACTOR_MAIL, mail::POLICY, {
-            let mails = mails.clone();
-            move |task| messenger_service::notifications::factor_mail::send(mails.clone(), task)
-        })
-        .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
-        .with(EXPORT, exports::POLICY, {
-            let cross = Arc::clone(&cross);
-            move |task| exports::run(Arc::clone(&cross), task)
-        })
+        .with(EXPORT, exports::POLICY, bulk(&cross, &export, exports::run))
         .with(ASSET, assets::POLICY, {
             let (cross, media) = (Arc::clone(&cross), media.clone());
             move |task| assets::tend(Arc::clone(&cross), media.clone(), task)
@@ -110,7 +106,44 @@ pub(crate) fn kinds(
                 (Arc::clone(&cross), Arc::new(messenger_service::channels::DefaultsLookup::default()));
             move |task| channels::run(Arc::clone(&cross), Arc::clone(&lookup), task)
         })
-        .with(ERASE_USER, deletions::POLICY, move |task| deletions::run(Arc::clone(&cross), task))
+        .with(ERASE_USER, deletions::POLICY, bulk(&cross, &erasure, deletions::run))
+}
+
+/// The runner of a kind whose steps pass admission control.
+fn bulk<R, F>(cross: &Arc<RouterCross>, work: &BulkWork, run: R) -> impl Fn(Task) -> F + use<R, F>
+where
+    R: Fn(Arc<RouterCross>, BulkWork, Task) -> F,
+{
+    let (cross, work) = (Arc::clone(cross), work.clone());
+    move |task| run(Arc::clone(&cross), work.clone(), task)
+}
+
+/// Notifies a page of a channel's members. Most messages have only a first page, which is not slowed.
+async fn wake_channel(pushes: Pushes, work: BulkWork, task: Task) -> Result<(), Failure> {
+    let is_bulk = WakePage::decode_from(task.payload.clone()).is_ok_and(|page| page.after.is_some());
+    let page = Box::pin(pushes.wake_channel(task));
+    if is_bulk { work.step(|_| page).await } else { page.await }
+}
+
+fn register_mail(kinds: Kinds, mails: Mails) -> Kinds {
+    kinds
+        .with(messenger_proto::administration::INVITE_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notifications::invite_mail::send(mails.clone(), task)
+        })
+        .with(messenger_proto::claims::CLAIM_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notifications::invite_mail::send_claim(mails.clone(), task)
+        })
+        .with(messenger_proto::mail::FACTOR_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notifications::factor_mail::send(mails.clone(), task)
+        })
+        .with(messenger_proto::access_changes::ACCESS_MAIL, mail::POLICY, {
+            let mails = mails.clone();
+            move |task| messenger_service::notifications::access_mail::send(mails.clone(), task)
+        })
+        .with(MAIL, mail::POLICY, move |task| mails.clone().send(task))
 }
 
 #[cfg(test)]

@@ -12,10 +12,12 @@ use messenger_proto::ids::UserId;
 use messenger_proto::job::JobSubject;
 use messenger_proto::task::{COMPLIANCE_EXPORT, EXPIRE_TASK, TASK_CALLBACK, THREAD_EXPORT, TaskRef, USER_BATCH};
 use messenger_proto::wire::Wire;
+use messenger_raft::background::WorkKind;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
 use messenger_router::Router;
 use messenger_service::accounts::flows::batch;
 use messenger_service::accounts::{Accounts, Providers};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::integrations::tasks::{self, Halt, Run};
 use messenger_service::integrations::webhooks::{CALLBACK_POLICY, WebhookSender};
 use messenger_service::moderation::compliance::plan;
@@ -39,23 +41,31 @@ pub(crate) const POLICY: Policy = Policy {
 
 /// Adds the kinds that all tasks share, and those of thread exports, user batches and compliance exports.
 pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Kinds {
+    let [export, import] = [WorkKind::Export, WorkKind::Import].map(|kind| BulkWork::new(kinds.background(), kind));
     kinds
-        .with(THREAD_EXPORT, POLICY, {
-            let cross = Arc::clone(&mails.cross);
-            move |job| run(Arc::clone(&cross), job, thread_exports::count)
-        })
+        .with(
+            THREAD_EXPORT,
+            POLICY,
+            super::bulk(&mails.cross, &export, |cross, work, job| {
+                run(cross, job, |run| thread_exports::count(run, work))
+            }),
+        )
         .with(USER_BATCH, POLICY, {
             let mails = mails.clone();
             move |job| {
-                let accounts = accounts(&mails);
-                run(Arc::clone(&mails.cross), job, |run| async move { batch::run_task(run, accounts?).await })
+                let (accounts, work) = (accounts(&mails), import.clone());
+                run(Arc::clone(&mails.cross), job, |run| async move { batch::run_task(run, accounts?, work).await })
             }
         })
         .with(COMPLIANCE_EXPORT, POLICY, {
             let mails = mails.clone();
             move |job| {
-                let accounts = accounts(&mails);
-                run(Arc::clone(&mails.cross), job, |run| async move { Box::pin(plan::run_task(run, accounts?)).await })
+                let (accounts, work) = (accounts(&mails), export.clone());
+                run(
+                    Arc::clone(&mails.cross),
+                    job,
+                    |run| async move { Box::pin(plan::run_task(run, accounts?, work)).await },
+                )
             }
         })
         .with(TASK_CALLBACK, CALLBACK_POLICY, {

@@ -179,6 +179,8 @@ crate::wire_struct! {
         48 => two_factor: Option<Box<crate::two_factor::TwoFactor>>,
         /// The shard sets it. Use [`Account::is_bot`], which also covers older accounts.
         920 [AccountKinds] => kind: Option<crate::account_kind::AccountKind>,
+        /// Use [`Account::import_record`], which also covers older accounts.
+        1150 [ClaimLinks] => import: Option<Box<crate::claims::ImportRecord>>,
     }
 }
 
@@ -282,6 +284,9 @@ crate::wire_enum! {
         9 => Unlink(UnlinkName),
         /// Only [`ChangeAccount::names`] changes. Since version 8.
         10 => Names(OnlyNames),
+        /// Replaces the link of an unclaimed account.
+        1150 [ClaimLinks] => ClaimLink(crate::claims::ClaimLink),
+        1151 [ClaimLinks] => Imported(crate::claims::ImportedPerson),
     }
 }
 

@@ -306,7 +306,15 @@ crate::wire_struct! {
         2 => blocks: Vec<ColdBlock>,
         /// The segment has no further blocks.
         3 => is_last: bool,
+        /// Offloads only this part of the command's single block, if the preceding parts are offloaded.
+        4 [ColdParts] => part: Option<BlockPart>,
     }
+}
+
+crate::wire_struct! {
+    /// Consecutive messages of a block, and the checksum that they would have as a separate block.
+    #[derive(Copy)]
+    pub struct BlockPart { 1 => first: Seq, 2 => last: Seq, 3 => checksum: [u8; 16] }
 }
 
 crate::wire_struct! {
@@ -357,7 +365,11 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// See [`SegmentBlocksQuery`]. They are in order of offset.
-    pub struct SegmentBlocks { 1 => blocks: Vec<ColdBlock> }
+    pub struct SegmentBlocks {
+        1 => blocks: Vec<ColdBlock>,
+        /// Those blocks of which only the first parts are offloaded.
+        2 [ColdParts] => partial: Vec<BlockSpan>,
+    }
 }
 
 crate::wire_struct! {
@@ -402,7 +414,12 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// A referenced block, and its number of messages.
     #[derive(Copy)]
-    pub struct StoredBlock { 1 => block: ColdBlock, 2 => messages: u32 }
+    pub struct StoredBlock {
+        1 => block: ColdBlock,
+        2 => messages: u32,
+        /// The last message of the stored content, if the block's span covers only its first parts.
+        3 [ColdParts] => content_last: Option<Seq>,
+    }
 }
 
 crate::wire_struct! {

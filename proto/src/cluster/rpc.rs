@@ -9,12 +9,14 @@ mod gossip;
 mod leases;
 mod notices;
 mod revocations;
+mod witness;
 
 pub use self::connections::{CallEndpoint, Handover, LocateUser, PushFrame};
 pub use self::gossip::{GossipExchange, LedShard, NodeReport, Overload, ReportVersion};
 pub use self::leases::{LeaseOutcome, LeaseUpdate};
 pub use self::notices::{KnownPresence, NoticeCall, Notices, NumberedNotice, ReplayNotices};
 pub use self::revocations::{ForgetDevice, ForgetUser, Holders, HoldersQuery};
+pub use self::witness::{Witness, WitnessAnswer, WitnessQuery};
 
 use crate::audit::{AuditQuery, SendersQuery};
 use crate::command::{Command, CommandResult, Reply};
@@ -43,6 +45,8 @@ crate::wire_struct! {
         /// The number of shards in the caller's slot table. A shard that has split since rejects requests about all of its slots.
         /// Since version 8.
         4 => known_shards: u32,
+        /// Only for a query. A leader that ignores it confirms its leadership with heartbeats.
+        5 [Compatible] => witness: Option<Witness>,
     }
 }
 
@@ -200,6 +204,8 @@ crate::wire_enum! {
         811 => CallEndpoint(CallEndpoint),
         /// Requests the node's [`crate::secret_rotation::KnownSigningSecret`].
         920 [SecretRotation] => SigningSecret(crate::secret_rotation::SigningSecretQuery),
+        /// Requests a witness for a query that the caller is about to send. The response is a [`WitnessAnswer`].
+        960 [ZoneWitnesses] => Witness(WitnessQuery),
     }
 }
 

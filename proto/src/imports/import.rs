@@ -46,7 +46,15 @@ crate::wire_struct! {
         50 => channel: Option<ChannelSettings>,
         /// Another command follows with more members of the channel. Since version 9.
         51 => has_more: bool,
+        /// The title under which a channel becomes public, with the permit for that name.
+        1150 [MergedImports] => name: Option<Box<crate::channel_names::NamePermit>>,
     }
+}
+
+crate::wire_struct! {
+    /// Adds up to 250 users to the channel into which an import merges another, if it is still public and not archived. Former
+    /// members and banned users are skipped.
+    pub struct AddImportedMembers { 1 => thread: ThreadId, 2 => members: Vec<UserId> }
 }
 
 crate::wire_struct! {
@@ -177,6 +185,8 @@ crate::wire_struct! {
         53 => strangers: Vec<UserId>,
         /// The `roots` of the query that the thread has; see [`ImportedMessage::audience`].
         54 => roots: Vec<MessageId>,
+        /// The thread is a public channel that no import created, that is not archived, and that has no maximum age.
+        1150 [MergedImports] => accepts_merge: bool,
     }
 }
 

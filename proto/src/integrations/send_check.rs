@@ -4,7 +4,7 @@
 //! Must not know: the content of the messages.
 
 use crate::error::Refusal;
-use crate::ids::{ClientSeq, CommandId, DeviceId, ThreadId, UserId};
+use crate::ids::{ClientSeq, CommandId, DeviceId, Millis, ThreadId, UserId};
 use crate::replies::Audience;
 
 crate::wire_struct! {
@@ -16,6 +16,8 @@ crate::wire_struct! {
         4 => sends: Vec<PlannedSend>,
         /// If set, the recipients are checked too: the mentions, the root, and the other user of a 1:1 thread.
         940 [Compatible] => audience: Option<Box<Audience>>,
+        /// When the device's token was issued. If set, the thread accepts no text with a token that is revoked or suspended.
+        941 [Compatible] => issued_at: Option<Millis>,
     }
 }
 

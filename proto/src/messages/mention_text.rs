@@ -18,6 +18,8 @@ const EVERYONE: [&str; 3] = ["all", "here", "channel"];
 const AT_SIGNS: [char; 2] = ['@', '＠'];
 /// The maximum number of characters in a handle.
 const HANDLE_MAX: usize = 32;
+/// The maximum number of mentions that precede another in a list such as `@ann/@bob`.
+const LISTED_MAX: usize = 20;
 
 /// The byte ranges of one `@[name](id)`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -139,6 +141,41 @@ fn is_address(before: &str, after: &str) -> bool {
 
 /// Whether an `@` after this text can start a mention. Underscores before it can be emphasis.
 fn starts_mention(before: &str) -> bool {
+    starts_word(before) || continues_list(before)
+}
+
+/// Whether a text ends with mentions that are each followed by a slash, as in `@ann/@Bob Lee/`. Any other slash belongs to a path.
+#[must_use]
+pub fn continues_list(before: &str) -> bool {
+    std::iter::successors(before_listed(before), |text| before_listed(text)).take(LISTED_MAX).any(starts_word)
+}
+
+/// Removes a mention and a slash from the end of a text.
+fn before_listed(text: &str) -> Option<&str> {
+    let text = text.strip_suffix('/')?;
+    let text = text.strip_suffix(' ').unwrap_or(text);
+    // Emphasis can end after the mention, as in `**@ann**/`.
+    let text = (0..3).fold(text, |text, _| text.strip_suffix(['*', '_', '~']).unwrap_or(text));
+    let is_span = text.ends_with(')');
+    let mut recent = text.char_indices().rev().take(NAME_MAX + ID_MAX + "@[]()".len());
+    let (at, sign) =
+        recent.find(|&(at, c)| if is_span { text[at..].starts_with("@[") } else { AT_SIGNS.contains(&c) })?;
+    let is_mention =
+        if is_span { span_at(text, at)?.whole.end == text.len() } else { is_name(&text[at + sign.len_utf8()..]) };
+    is_mention.then_some(&text[..at])
+}
+
+/// Whether a text has the form of a username, or of a full name of up to four words.
+fn is_name(text: &str) -> bool {
+    let is_part = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_alphanumeric() || "_'’-".contains(c));
+    let (dotted, rest) = text.rsplit_once('.').unwrap_or(("", text));
+    let mut words = rest.splitn(4, ' ');
+    dotted.chars().all(|c| is_spaced(c) || "._-".contains(c))
+        && words.next().is_some_and(is_part)
+        && words.all(|word| is_part(word) && !word.starts_with(char::is_lowercase))
+}
+
+fn starts_word(before: &str) -> bool {
     let follows_word = before.chars().rev().take(4).find(|c| *c != '_').is_some_and(is_spaced);
     !follows_word && !before.ends_with(['@', '＠', '/', '='])
 }
@@ -165,11 +202,20 @@ fn scan(text: &str) -> (Audience, Vec<Vec<&str>>) {
                 }
                 span.map(|span| &rest[span.whole.end..])
             }
-            _ => starts_url(before, rest).then(|| &rest[bare_url(rest, &["]("]).len()..]),
+            _ => {
+                (starts_url(before, rest) && !is_listed_name(text, at)).then(|| &rest[bare_url(rest, &["]("]).len()..])
+            }
         };
         at = after.map_or(at + first.len_utf8(), |after| text.len() - after.len());
     }
     (audience, handles)
+}
+
+/// Whether the dot at an offset is in a username that resembles a host, as in `@ann.lee/@bob`.
+fn is_listed_name(text: &str, at: usize) -> bool {
+    let Some(ending) = text[at..].strip_prefix('.') else { return false };
+    let next = ending.trim_start_matches(|c: char| c.is_ascii_lowercase()).strip_prefix('/');
+    next.is_some_and(|next| next.starts_with(AT_SIGNS) && continues_list(&text[..text.len() - next.len()]))
 }
 
 fn is_word(c: char) -> bool {
@@ -269,6 +315,7 @@ mod tests {
             ("田中@ops.example", &["ops.example"]),
             ("田中@営業部.jp", &["営業部.jp"]),
             ("ann＠ops", &[]),
+            ("＠ops.eu/＠dev", &["ops.eu", "dev"]),
         ] {
             assert_eq!(handles_of(text).concat(), expected, "{text}");
         }
@@ -308,6 +355,10 @@ mod tests {
             "请@X看",
             "@X님",
             "ฝาก@Xครับ",
+            "@ops/@X",
+            "**@ops**/@X",
+            "@ann.lee/@X",
+            "@Ann Lee/@[Bob @ home](bob) /@X",
         ];
         let other = [
             "me@X",
@@ -319,6 +370,11 @@ mod tests {
             "ops+@X.example",
             "mailto:?to=@X",
             "a/@X",
+            "a/@b/@X",
+            "@ann see a/@X",
+            "@ann Social.example/@X",
+            "@田中さんsocial.example/@X",
+            "ann@social.example/@X",
             "@X-hands",
             "@[@X](bob)",
             "https://social.example/search?q=@X",

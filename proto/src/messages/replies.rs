@@ -109,7 +109,7 @@ impl SendExtras {
 }
 
 crate::wire_struct! {
-    /// The replies under a root, including deleted ones.
+    /// The replies under a root. A stored count includes deleted replies, and the count in a response does not.
     #[derive(Copy)]
     pub struct ReplySummary { 1 => count: u64, 2 => last: MessageId }
 }
@@ -168,7 +168,7 @@ crate::wire_struct! {
     /// The unread messages of a thread that concern a user in particular.
     #[derive(Copy, Default)]
     pub struct Attention {
-        /// Messages that mention the user, including replies in followed reply threads.
+        /// Messages and replies that mention the user.
         1 => mentions: u32,
         /// Replies in followed reply threads.
         2 => replies: u32,

@@ -3,6 +3,7 @@
 //! Owns: their commands, queries and limits.
 //! Must not know: the protocols of the directories.
 
+pub mod access_changes;
 pub mod deactivation;
 pub mod group_sync;
 pub mod guests;

@@ -4,6 +4,7 @@
 //! Must not know: who may repair an account, or how identities are matched.
 //! Invariants: a repair never reactivates an account.
 
+use crate::access_changes::{AccessAction, AccessUndo, RecordedLink};
 use crate::accounts::{LinkedIdentity, NameId};
 use crate::ids::UserId;
 use crate::people::{Person, Source};
@@ -38,13 +39,22 @@ crate::wire_struct! {
         9 => signs_out: bool,
         /// Deactivates the account as an admin does.
         10 => deactivates: bool,
+        /// Records the change, and notifies the owner.
+        11 [AccessChanges] => action: Option<Box<AccessAction>>,
+        12 [AccessChanges] => undo: Option<Box<AccessUndo>>,
     }
 }
 
 impl RepairAccount {
-    /// The approximate size of the entry, in bytes.
+    /// The approximate size of all its entries, in bytes.
     #[must_use]
     pub fn entry_size(&self) -> usize {
-        self.entry.as_ref().map_or(0, |entry| entry.person.size())
+        let links = self.action.iter().flat_map(|action| action.added.iter().chain(&action.removed));
+        let recorded = links.filter_map(|link| match link {
+            RecordedLink::Directory(entry) => Some(entry),
+            RecordedLink::Provider(_) => None,
+        });
+        let restored = self.undo.iter().flat_map(|undo| &undo.entries);
+        self.entry.iter().chain(recorded).chain(restored).map(|entry| entry.person.size()).sum()
     }
 }

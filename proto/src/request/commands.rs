@@ -19,6 +19,7 @@ macro_rules! command_table {
             8 => IndexMembership(IndexMembership) -> Option<MemberSnapshot>, Core, user;
             9 => Meta(MetaCommand) -> Done, Core, for_shard;
             10 => ClaimKey(ClaimKey) -> Done, Core, for_shard;
+            1210 => ReleaseKey($crate::command::ReleaseKey) -> Done, KeyRelease, for_shard;
             11 => UpdateThread(UpdateThread) -> ThreadReply, Core, thread, |op| {
                 of_change(op.title.as_ref()) + of_change(op.description.as_ref()) + of_change(op.picture.as_ref())
                     + $crate::metadata::size_of(op.metadata.as_ref())
@@ -110,6 +111,7 @@ macro_rules! command_table {
             706 => CreatePeople($crate::people::CreatePeople) -> Done, Provisioning, for_shard, |op| op.people.iter().map(|one| BASE + 2 * one.person.size()).sum::<usize>();
             701 => SetDeactivated($crate::deactivation::SetDeactivated) -> Done, Deactivation, user;
             920 => SetAccountKind($crate::account_kind::SetAccountKind) -> Done, AccountKinds, user;
+            911 => KeepAccessChange($crate::access_changes::KeepAccessChange) -> Done, AccessChanges, user;
             910 => RepairAccount($crate::repair::RepairAccount) -> Done, AccountRepair, user, |op| BASE + 2 * op.entry_size();
             430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, TwoFactor, user;
             431 => ChangeFactors($crate::two_factor::ChangeFactors) -> Done, TwoFactor, user, |_| BASE + 2_048;
@@ -170,6 +172,7 @@ macro_rules! command_table {
             293 => ImportAccount($crate::import::ImportAccount) -> Done, Imports, user, |_| BASE;
             294 => RecordImportedAuthors($crate::import::RecordImportedAuthors) -> Done, Imports, for_shard, |op| op.users.len() * ITEM;
             540 => AnnounceImport($crate::import::AnnounceImport) -> Done, QuietImports, thread;
+            1150 => AddImportedMembers($crate::import::AddImportedMembers) -> Done, MergedImports, thread, |op| op.members.len() * ITEM;
             541 => MarkImportedGuest($crate::import::MarkImportedGuest) -> Done, QuietImports, user;
             770 => MakeGuest($crate::guests::MakeGuest) -> Done, Guests, user;
             771 => PromoteGuest($crate::guests::PromoteGuest) -> Done, Guests, user;

@@ -31,6 +31,7 @@ macro_rules! query_table {
             645 => Links($crate::link_previews::LinksQuery) -> Links($crate::link_previews::MessageLinks), LinkPreviews, message;
             820 => Stream($crate::streams::StreamQuery) -> Stream($crate::streams::StoredStream), Streams, message;
             40 => Privacy(PrivacyQuery) -> Privacy(PrivacyAnswer), Core, for_shard, |query| query.users.len() * ITEM;
+            1040 => PresenceMembers($crate::privacy::PresenceMembersQuery) -> PresenceMembers($crate::privacy::PresenceMembers), PresenceMembers, for_shard, |query| query.threads.len() * ITEM;
             20 => Devices(DevicesQuery) -> Devices(DevicesAnswer), Core, user;
             202 => DeviceList(DeviceListQuery) -> DeviceList(DeviceList), DeviceLists, thread;
             21 => KeyCounts(KeyCountsQuery) -> KeyCounts(KeyCounts), Core, user;
@@ -78,6 +79,8 @@ macro_rules! query_table {
             705 => HeldNames($crate::people::HeldNamesQuery) -> HeldNames($crate::people::HeldNames), Provisioning, for_shard, |query| query.names.len() * ITEM;
             701 => Provisioned($crate::people::ProvisionedQuery) -> Provisioned($crate::people::ProvisionedPage), Provisioning, for_shard;
             740 => ScimUsers($crate::scim::ScimUsersQuery) -> ScimUsers($crate::scim::ScimUsers), Scim, for_shard;
+            911 => AccessChanges($crate::access_changes::AccessChangesQuery) -> AccessChanges($crate::access_changes::AccessHistory), AccessChanges, user;
+            912 => OpenAccessChanges($crate::access_changes::OpenAccessChangesQuery) -> OpenAccessChanges($crate::access_changes::OpenAccessChanges), AccessChanges, for_shard;
             950 => ScimUsersAmong($crate::scim::ScimUsersAmong) -> ScimUsersAmong($crate::user_groups::MemberPage), AtomicGroupEdits, for_shard, |query| query.users.len() * ITEM;
             150 => Data(DataQuery) -> Data(DataAnswer), PrivateData, user;
             170 => Push(PushQuery) -> Push(PushAnswer), Push, user;
@@ -89,7 +92,7 @@ macro_rules! query_table {
             970 => UncheckedAssets($crate::asset_repair::UncheckedAssetsQuery) -> UncheckedAssets($crate::asset_repair::UncheckedAssets), AssetRepair, for_shard;
             163 => ReleasedAssets(ReleasedAssetsQuery) -> ReleasedAssets(ReleasedAssetsAnswer), Files, thread;
             237 => SearchMessages($crate::message_search::SearchMessages) -> SearchMessages($crate::message_search::SearchMessagesAnswer), ReadableThreads, for_shard, |query| {
-                query.threads.len() * ITEM + query.criteria.text.len()
+                (query.threads.len() + query.public.as_ref().map_or(0, |public| public.blocked.len())) * ITEM + query.criteria.text.len()
             };
             238 => ReadableThreads($crate::message_search::ReadableThreadsQuery) -> ReadableThreads($crate::message_search::ReadableThreads), ReadableThreads, user;
             240 => Unread(UnreadQuery) -> Unread(UnreadAnswer), UnreadCounts, for_shard, |query| query.threads.len() * ITEM;

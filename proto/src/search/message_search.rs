@@ -25,7 +25,7 @@ crate::wire_struct! {
     /// The conditions that a message must meet.
     #[derive(Default)]
     pub struct Criteria {
-        /// Words, phrases and prefixes, as the user typed them.
+        /// Words, phrases and prefixes, as the user typed them. From version 11 it can be empty, which matches every message.
         1 => text: String,
         2 => sender: Option<UserId>,
         /// Only messages with a greater id.
@@ -92,6 +92,16 @@ crate::wire_struct! {
         6 => after: Option<Rank>,
         /// From 1 to [`crate::limits::PAGE_MAX`].
         7 => limit: u32,
+        /// If set, public channels require no membership, and a search that is not explicit covers all of them.
+        8 [WorkspaceSearch] => public: Option<PublicAccess>,
+    }
+}
+
+crate::wire_struct! {
+    /// What a shard needs to show its public channels to a user who has not joined them.
+    pub struct PublicAccess {
+        /// The users whom the viewer blocks, sorted. The shard knows the block lists only of members.
+        1 => blocked: Vec<UserId>,
     }
 }
 

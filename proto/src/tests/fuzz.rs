@@ -141,7 +141,7 @@ fn a_send() -> Vec<u8> {
     };
     let mut bytes = batch.to_wire();
     let call = ShardCall::Command(command);
-    bytes.extend(ShardRequest { shard: ShardId(1), known_shards: 0, deadline_ms: 9, call }.to_wire());
+    bytes.extend(ShardRequest { shard: ShardId(1), known_shards: 0, deadline_ms: 9, call, witness: None }.to_wire());
     bytes
 }
 

@@ -1,12 +1,12 @@
 //! Separate privacy settings for last seen, online status and read receipts.
 //!
-//! Owns: the command that changes them, and how they combine with the `presence` setting.
+//! Owns: the command that changes them, how they combine with the `presence` setting, and the query for who shares presence.
 //! Must not know: where the settings are enforced.
 //! Invariants: `presence` is `nobody` exactly when both parts of it are hidden, so a hidden part is recorded only with
 //! `everyone`. Repeating the current `presence` alone changes neither part: a client that does not know the parts cannot reveal one by
 //! saving the settings that it read.
 
-use crate::ids::UserId;
+use crate::ids::{ThreadId, UserId};
 use crate::model::{PresenceAudience, SearchAudience};
 use crate::profile::PrivacySettings;
 
@@ -18,6 +18,22 @@ crate::wire_code! {
 crate::wire_struct! {
     /// A user who hides one part of their presence and shows the other.
     pub struct PartlyHidden { 1 => user: UserId, 2 => part: PresencePart }
+}
+
+crate::wire_struct! {
+    /// To the shard of `threads`: the first `limit` other users who have accepted one of them, and so share presence with `viewer`.
+    /// Channels and threads that `viewer` cannot see are skipped.
+    pub struct PresenceMembersQuery { 1 => viewer: UserId, 2 => threads: Vec<ThreadId>, 3 => limit: u32 }
+}
+
+crate::wire_struct! {
+    /// The response to [`PresenceMembersQuery`]. Each user appears only in the first of their threads.
+    pub struct PresenceMembers { 1 => threads: Vec<ThreadUsers> }
+}
+
+crate::wire_struct! {
+    /// Some members of a thread.
+    pub struct ThreadUsers { 1 => thread: ThreadId, 2 => users: Vec<UserId> }
 }
 
 crate::wire_struct! {

@@ -69,6 +69,9 @@ pub struct Match {
 const STARS: [char; 2] = ['*', '＊'];
 
 impl Query {
+    /// The query of a search that has only filters. It matches every text with a score of 0, so the newest message comes first.
+    pub const ANY: Self = Self { clauses: Vec::new() };
+
     /// Parses words, `"phrases"` and `prefixes*`. A phrase without a closing quote extends to the end.
     ///
     /// # Errors
@@ -136,11 +139,9 @@ impl Clause {
         };
         let mut terms = self.exact.iter().chain(&self.prefix).enumerate();
         terms.next().filter(|(index, term)| is_match(*index, term, first))?;
-        let (tokens, mut end) = (analysis.tokens(), first.source.end);
+        let mut end = first.source.end;
         for (index, term) in terms {
-            let position = first.position.checked_add(term.offset)?;
-            let following = tokens[tokens.partition_point(|token| token.position < position)..].iter();
-            let mut there = following.take_while(|token| token.position == position);
+            let mut there = analysis.tokens_at(first.position.checked_add(term.offset)?);
             end = end.max(there.find(|token| is_match(index, term, token))?.source.end);
         }
         Some(first.source.start..end)

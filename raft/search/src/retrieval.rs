@@ -94,7 +94,8 @@ impl Snapshot {
                 }
                 let id = MessageId(u128::from(id_high.get_val(doc)) << 64 | u128::from(id_low.get_val(doc)));
                 let rank = Rank { score, id };
-                if worst.is_some_and(|worst| rank >= worst) || !request.includes(rank) {
+                let is_marker = score == 0 && id == schema::MARKER_ID;
+                if is_marker || worst.is_some_and(|worst| rank >= worst) || !request.includes(rank) {
                     continue;
                 }
                 let candidate = Candidate { thread: lists.thread(), seq: Seq(seq.get_val(doc)) };
@@ -154,14 +155,6 @@ struct Lists<'a> {
 impl<'a> Lists<'a> {
     /// Returns `None` if no document of the segment can match.
     fn open(segment: &SegmentReader, request: &Request<'a>) -> Result<Option<Self>, IndexError> {
-        let (index, mut threads, mut lists) = (segment.inverted_index(THREAD)?, Vec::new(), Vec::new());
-        for thread in request.threads {
-            if let Some(list) = postings(&index, &schema::thread_key(*thread), IndexRecordOption::Basic)? {
-                threads.push(*thread);
-                lists.push(list);
-            }
-        }
-        let Some(of_threads) = Union::of(lists) else { return Ok(None) };
         let (words, mut clauses) = (segment.inverted_index(WORDS)?, Vec::new());
         for clause in &request.query.clauses {
             let is_phrase = clause.exact.len() > 1;
@@ -171,7 +164,7 @@ impl<'a> Lists<'a> {
             let Some(lists) = lists.collect::<io::Result<Option<Vec<_>>>>()? else { return Ok(None) };
             clauses.push((clause, lists));
         }
-        let mut filters = vec![Some(of_threads)];
+        let mut filters = Vec::new();
         let sender = request.criteria.sender.as_ref().map(schema::sender_label);
         for label in sender.as_deref().into_iter().chain(request.criteria.has.map(schema::has_label)) {
             let list = postings(&*segment.inverted_index(LABELS)?, label, IndexRecordOption::Basic)?;
@@ -180,8 +173,18 @@ impl<'a> Lists<'a> {
         for prefix in request.query.clauses.iter().filter_map(|clause| clause.prefix.as_ref()) {
             filters.push(Union::of(expand(segment, &prefix.text)?));
         }
-        let filters = filters.into_iter().collect::<Option<Vec<_>>>();
-        Ok(filters.map(|filters| Self { clauses, filters, threads, starts: Vec::new(), positions: Vec::new() }))
+        let Some(mut filters) = filters.into_iter().collect::<Option<Vec<_>>>() else { return Ok(None) };
+        // There can be thousands of threads, so they are looked up only in a segment that has all other terms.
+        let (index, mut threads, mut lists) = (segment.inverted_index(THREAD)?, Vec::new(), Vec::new());
+        for thread in request.threads {
+            if let Some(list) = postings(&index, &schema::thread_key(*thread), IndexRecordOption::Basic)? {
+                threads.push(*thread);
+                lists.push(list);
+            }
+        }
+        let Some(of_threads) = Union::of(lists) else { return Ok(None) };
+        filters.insert(0, of_threads);
+        Ok(Some(Self { clauses, filters, threads, starts: Vec::new(), positions: Vec::new() }))
     }
 
     /// Moves to the first document from `target` on that is in all lists.

@@ -17,6 +17,7 @@ use crate::query::length_class;
 use messenger_proto::ids::{MessageId, Seq, ThreadId, UserId};
 use messenger_proto::message_search::Has;
 use messenger_proto::slot::Slot;
+use messenger_proto::url_text::has_link;
 use messenger_text::{Analysis, Kind};
 use tantivy::TantivyDocument;
 use tantivy::schema::{BytesOptions, FAST, Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions};
@@ -33,6 +34,9 @@ const FIRST_COLUMN: u32 = 5;
 
 /// The number of characters in the longest term of [`STARTS`].
 pub(crate) const START_CHARS_MAX: usize = 3;
+
+/// The id in a [`marker`], which no message has.
+pub(crate) const MARKER_ID: MessageId = MessageId(0);
 
 /// One text of a message.
 #[derive(Debug, Clone, Copy)]
@@ -75,7 +79,7 @@ impl Document<'_> {
 
 /// A document that matches no query. Its key records that a thread is indexed up to an event.
 pub(crate) fn marker(thread: ThreadId, seq: Seq) -> TantivyDocument {
-    numbered(thread, seq, MessageId(0), "")
+    numbered(thread, seq, MARKER_ID, "")
 }
 
 /// A marker which also records that the message's text is missing from the index.
@@ -124,16 +128,6 @@ pub(crate) fn sender_label(sender: &UserId) -> Vec<u8> {
 
 pub(crate) fn has_label(has: Has) -> &'static [u8] {
     has.as_str().as_bytes()
-}
-
-/// Whether a text contains an HTTP or HTTPS URL.
-fn has_link(text: &str) -> bool {
-    text.match_indices("://").any(|(at, separator)| {
-        let before = &text.as_bytes()[..at];
-        let is_scheme = |scheme: &[u8]| before[at.saturating_sub(scheme.len())..].eq_ignore_ascii_case(scheme);
-        (is_scheme(b"http") || is_scheme(b"https"))
-            && text[at + separator.len()..].starts_with(|char: char| !char.is_whitespace())
-    })
 }
 
 pub(crate) fn schema() -> Schema {

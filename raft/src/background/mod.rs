@@ -1,6 +1,7 @@
 //! Admission control for a node's background work.
 //!
-//! Shard leaders report how long each send waited for its log entry. While sends are delayed, the [`budget`] lowers the share of
+//! Shard leaders report how long each send waited for its log entry, and the node's queue of client requests reports each one that
+//! waited or was slow. While requests are delayed, the [`budget`] lowers the share of
 //! background work to a minimum. An import, for example, passes each command to [`Background::run`], which waits until imports are
 //! within their budget, runs it, and charges the time that it took.
 //!
@@ -38,10 +39,28 @@ pub enum WorkKind {
     Index,
     /// Offloading, rewriting and recalling cold history.
     ColdHistory,
+    /// Removal of expired and deleted data.
+    Erasure,
+    /// Exports.
+    Export,
+    /// Backups.
+    Backup,
+    /// Push notifications.
+    Notifications,
 }
 
 impl WorkKind {
-    const ALL: [Self; 5] = [Self::Webhooks, Self::Directory, Self::Import, Self::Index, Self::ColdHistory];
+    const ALL: [Self; 9] = [
+        Self::Webhooks,
+        Self::Directory,
+        Self::Import,
+        Self::Index,
+        Self::ColdHistory,
+        Self::Erasure,
+        Self::Export,
+        Self::Backup,
+        Self::Notifications,
+    ];
 
     fn label(self) -> &'static str {
         match self {
@@ -50,6 +69,10 @@ impl WorkKind {
             Self::Import => "import",
             Self::Index => "index",
             Self::ColdHistory => "cold_history",
+            Self::Erasure => "erasure",
+            Self::Export => "export",
+            Self::Backup => "backup",
+            Self::Notifications => "notifications",
         }
     }
 }
@@ -69,12 +92,38 @@ struct Shared {
 struct State {
     budget: Budget,
     updated_at: Option<Instant>,
+    transit: Duration,
 }
 
 impl Default for State {
     fn default() -> Self {
-        Self { budget: Budget::new(), updated_at: None }
+        Self { budget: Budget::new(), updated_at: None, transit: Duration::ZERO }
     }
+}
+
+static APPLIED_MESSAGES: AtomicU64 = AtomicU64::new(0);
+
+pub(crate) fn count_applied_messages(count: usize) {
+    APPLIED_MESSAGES.fetch_add(count as u64, Ordering::Relaxed);
+}
+
+/// The number of messages that the replicas of this process have applied. It is zero in simulations, which share a process.
+#[must_use]
+pub fn applied_messages() -> u64 {
+    if blocking::is_here() { 0 } else { APPLIED_MESSAGES.load(Ordering::Relaxed) }
+}
+
+/// Runs a future, and returns its output and the time spent polling it. That time is zero in a simulation.
+pub async fn measured<T>(work: impl Future<Output = T>) -> (T, Duration) {
+    let (mut work, mut spent) = (std::pin::pin!(work), Duration::ZERO);
+    let output = std::future::poll_fn(|context| {
+        let began = Instant::now();
+        let polled = work.as_mut().poll(context);
+        spent += began.elapsed();
+        polled
+    })
+    .await;
+    (output, spent)
 }
 
 fn cores() -> u32 {
@@ -87,6 +136,11 @@ impl Background {
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner).budget.set_minimum(percent);
     }
 
+    /// Sets the time that a command spends between regions, which [`Self::run`] does not charge.
+    pub fn set_transit(&self, transit: Duration) {
+        self.0.state.lock().unwrap_or_else(PoisonError::into_inner).transit = transit;
+    }
+
     /// Reports the sends of a log entry, as waiting times with the number of sends that had each.
     pub(crate) fn record_sends(&self, waits: impl Iterator<Item = (Duration, usize)>, round_trip: Duration) {
         let (mut all, mut delayed) = (0, 0);
@@ -96,6 +150,12 @@ impl Background {
         }
         self.0.sends.fetch_add(all, Ordering::Relaxed);
         self.0.delayed_sends.fetch_add(delayed, Ordering::Relaxed);
+    }
+
+    /// Reports a client request of this node.
+    pub fn record_request(&self, is_delayed: bool) {
+        self.0.sends.fetch_add(1, Ordering::Relaxed);
+        self.0.delayed_sends.fetch_add(is_delayed.into(), Ordering::Relaxed);
     }
 
     /// Brings the budget up to date, and passes it to `act`.
@@ -134,7 +194,9 @@ impl Background {
         self.admit(kind).await;
         let began = Instant::now();
         let result = step.await;
-        self.charge(kind, began.elapsed());
+        let (took, transit) = (began.elapsed(), self.0.state.lock().unwrap_or_else(PoisonError::into_inner).transit);
+        // A step takes up to two round trips; a local one takes none.
+        self.charge(kind, took.checked_sub(transit).or(took.checked_sub(transit / 2)).unwrap_or(took));
         result
     }
 

@@ -307,7 +307,8 @@ impl Host {
         let reader = self.inner.parts.store.reader(group)?;
         let (tail, outbox) = (Tail::new(self.inner.parts.tail_bytes), Outbox::new(reader.clone()));
         let jobs = Jobs::new(reader.clone(), self.inner.parts.jobs.clone());
-        let rules = ShardRules { tail: tail.clone(), news: Arc::default() };
+        let rules =
+            ShardRules { tail: tail.clone(), news: Arc::default(), background: jobs.kinds.background().clone() };
         let news = Arc::clone(&rules.news);
         self.inner.search.rescan(shard);
         let hook = Arc::new(ShardHook {

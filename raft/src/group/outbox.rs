@@ -18,7 +18,7 @@ use super::proposer::Proposer;
 
 use crate::store::GroupReader;
 use dispatcher::Dispatcher;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
 use member_updates::MemberUpdates;
 use messenger_proto::command::{IndexMembership, Op, OutboxBarrier};
 use messenger_proto::error::Refusal;
@@ -26,6 +26,7 @@ use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::member_snapshot::MemberSnapshot;
 use messenger_proto::request::CommandHeader;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{Notify, watch};
 
 /// Why it is not certain that something arrived at another shard. It is tried again, whatever this says.
@@ -69,6 +70,9 @@ async fn record(proposer: &Proposer, op: impl Into<Op>) -> Recorded {
     }
 }
 
+/// The result of delivering a membership change: the snapshot of a new member, if there is one.
+pub type Delivered = Result<Option<MemberSnapshot>, NotArrived>;
+
 /// The way to other shards' leaders.
 pub trait CrossShard: Send + Sync + 'static {
     /// The user's shard: changes for one shard arrive or fail together. `None` while it is not known.
@@ -77,7 +81,12 @@ pub trait CrossShard: Send + Sync + 'static {
     /// Has a change of membership applied at the user's shard, and returns what that says of a new member.
     ///
     /// Resolves to an error when that is not certain; the caller tries again.
-    fn deliver(&self, change: IndexMembership) -> BoxFuture<'_, Result<Option<MemberSnapshot>, NotArrived>>;
+    fn deliver(&self, change: IndexMembership) -> BoxFuture<'_, Delivered>;
+
+    /// Delivers changes for one shard, in a single call if possible. Returns one result per change, in the same order.
+    fn deliver_all(&self, changes: Vec<IndexMembership>) -> BoxFuture<'_, Vec<Delivered>> {
+        Box::pin(join_all(changes.into_iter().map(|change| self.deliver(change))))
+    }
 
     /// The thread's shard; `None` while it is not known.
     fn shard_of_thread(&self, thread: ThreadId) -> Option<ShardId>;
@@ -160,10 +169,11 @@ impl Outbox {
         self,
         proposer: Proposer,
         cross: Arc<dyn CrossShard>,
+        round_trip: Duration,
         leads: impl Fn() -> bool + Send + Sync,
         stopped: impl Future<Output = ()> + Send,
     ) {
-        let dispatcher = Dispatcher::new(&self, &proposer, cross.as_ref());
+        let dispatcher = Dispatcher::new(&self, &proposer, cross.as_ref(), round_trip);
         let member_updates = MemberUpdates::new(&self, &proposer, cross.as_ref());
         tokio::select! {
             () = dispatcher.run(&leads) => {}

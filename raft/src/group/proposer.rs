@@ -505,7 +505,7 @@ mod tests {
         admission.shed(Some(Limit::Disk));
         let admits =
             |op: Op| admission.admit_commands(&[messenger_proto::request::CommandHeader::INTERNAL.with(op)], 1).is_ok();
-        assert!(admits(CommitBlocks { segment: SegmentId(1), blocks: Vec::new(), is_last: true }.into()));
+        assert!(admits(CommitBlocks { segment: SegmentId(1), blocks: Vec::new(), is_last: true, part: None }.into()));
         assert!(!admits(RecallBlocks { blocks: Vec::new(), is_awaited: false }.into()));
     }
 

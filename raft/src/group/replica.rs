@@ -164,7 +164,7 @@ impl Replica {
             // A value or the sender's end: both mean stop.
             let _ = stopped.changed().await;
         };
-        self.0.outbox.clone().work(self.0.proposer.clone(), cross, leads, stopped)
+        self.0.outbox.clone().work(self.0.proposer.clone(), cross, self.0.quiescence.round_trip(), leads, stopped)
     }
 
     /// Jobs wait until a restore is complete. They would use up their attempts on shards that are still loading, and would find the

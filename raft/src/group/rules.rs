@@ -5,7 +5,9 @@
 //! Invariants: a batch that can't be decoded was never proposed by this program: it stops the node rather than letting
 //! replicas differ.
 
+use super::jobs::timed_entry;
 use super::tail::Tail;
+use crate::background::{Background, WorkKind};
 use crate::store::{LogPosition, Machine, Outcome};
 use bytes::Bytes;
 use messenger_machine::cold::offloaded_bytes;
@@ -56,6 +58,7 @@ pub(super) struct ShardRules {
     pub(super) tail: Tail,
     /// For the hook that runs once the rows of a batch are there.
     pub(super) news: Arc<BatchEffects>,
+    pub(super) background: Background,
 }
 
 impl Machine for ShardRules {
@@ -79,7 +82,13 @@ impl Machine for ShardRules {
         }
         let outputs = Outputs { replies: has_caller, live_events: self.tail.has_subscribers() };
         let offloaded_before = offloaded_bytes(tables, &batch.commands)?;
-        let applied = messenger_machine::apply_for(tables, position.index, &batch, outputs)?;
+        let (applied, webhook_time) =
+            timed_entry(&batch.commands, || messenger_machine::apply_for(tables, position.index, &batch, outputs));
+        let applied = applied?;
+        // A follower cannot slow these commands, so charging it would only starve the webhooks of the shards that it leads.
+        if let Some(time) = webhook_time.filter(|_| has_caller) {
+            self.background.charge(WorkKind::Webhooks, time);
+        }
         let offloaded = offloaded_bytes(tables, &batch.commands)?.saturating_sub(offloaded_before);
         self.news.offloaded.fetch_add(offloaded, Ordering::Relaxed);
         if applied.omitted != Omitted::default() {

@@ -61,13 +61,14 @@ impl Job {
         now: Millis,
         can_wait: bool,
     ) -> Result<Attempt, TableError> {
+        let (threads, is_truncated) = rows::searched_threads(&self.reader.view(), message)?;
         let (snapshot, behind) = {
             let state = self.search.state();
             // A rebuild also loses the threads that were fully indexed at the first attempt.
             if std::mem::replace(&mut self.withdrawals, state.withdrawals) != state.withdrawals {
                 self.targets = None;
             }
-            (state.snapshot.clone(), state.backlog.behind(self.shard, &message.threads))
+            (state.snapshot.clone(), state.backlog.behind(self.shard, &threads))
         };
         // The rows must not be older than the snapshot, which lacks the threads that a split has removed.
         let local = self.reader.view();
@@ -85,8 +86,8 @@ impl Job {
         targets.retain(|(thread, _)| behind.contains(thread));
 
         let limit = message.limit.clamp(1, PAGE_MAX) as usize;
-        let SearchMessages { criteria, threads, after, .. } = message;
-        let request = Request { query: &self.query, criteria, threads, after: *after, limit: limit + 1 };
+        let SearchMessages { criteria, after, .. } = message;
+        let request = Request { query: &self.query, criteria, threads: &threads, after: *after, limit: limit + 1 };
         let access = ViewerAccess::new(&view, message, now)?;
         let mut page = Page {
             tables: &view,
@@ -117,6 +118,7 @@ impl Job {
                 page.partial = true;
             }
         }
+        page.partial |= is_truncated;
         page.finish(limit).map(Attempt::Found)
     }
 }

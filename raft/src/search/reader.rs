@@ -49,7 +49,8 @@ pub(crate) struct IndexReader<'a> {
 impl IndexReader<'_> {
     fn begin(&self, message: &SearchMessages) -> Result<Box<Waiting>, Refusal> {
         let invalid = |error| Refusal::new(ErrorCode::InvalidRequest, format!("the search query {error}"));
-        let query = Query::parse(&message.criteria.text).map_err(invalid)?;
+        let text = &message.criteria.text;
+        let query = if text.is_empty() { Query::ANY } else { Query::parse(text).map_err(invalid)? };
         let job = Job::new(self.search.clone(), self.shard, self.rows.clone(), query);
         let begun = Instant::now();
         let patience = begun + CATCH_UP_MAX.min(self.deadline.saturating_duration_since(begun) / 2);

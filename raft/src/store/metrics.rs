@@ -24,7 +24,9 @@ pub(super) fn batch(tasks: usize, bytes: usize) {
 pub(super) fn applied(entries: usize, events: &[Event], omitted_messages: usize, took: Duration) {
     let is_message =
         |event: &&Event| matches!(event, Event::Thread(ThreadEvent { body: ThreadEventBody::Message(_), .. }));
-    SendPhase::Apply.record_many(took, events.iter().filter(is_message).count() + omitted_messages);
+    let messages = events.iter().filter(is_message).count() + omitted_messages;
+    SendPhase::Apply.record_many(took, messages);
+    crate::background::count_applied_messages(messages);
     metrics::histogram!(APPLY_ENTRIES).record(entries as f64);
     metrics::histogram!(APPLY_SECONDS).record(took);
 }

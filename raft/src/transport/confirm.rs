@@ -69,7 +69,8 @@ pub(super) fn is_confirmation(body: &Bytes) -> bool {
         })
 }
 
-fn is_majority(nodes: &BTreeSet<u64>, configurations: &[BTreeSet<u64>]) -> bool {
+/// Whether `nodes` include a majority of every configuration.
+pub(crate) fn is_majority(nodes: &BTreeSet<u64>, configurations: &[BTreeSet<u64>]) -> bool {
     let has = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() > voters.len() / 2;
     !configurations.is_empty() && configurations.iter().all(has)
 }

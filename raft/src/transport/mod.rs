@@ -48,6 +48,7 @@ pub use agreements::Agreements;
 pub use codec::{Append, AppendResult};
 pub(crate) use codec::{decode_append, encode_append};
 pub use config::TransportConfig;
+pub(crate) use confirm::is_majority;
 pub use confirm::still_leads;
 pub use discovery::DiscoveryConfig;
 pub use identity::{Mismatch, Peer, Peers};

@@ -55,6 +55,7 @@ const LABELS: &[(Kind, &str)] = &[
     (Kind::Node(810), "node_push_frame"),
     (Kind::Node(811), "node_call_endpoint"),
     (Kind::Node(920), "node_signing_secret"),
+    (Kind::Node(960), "node_witness"),
     (Kind::MetaAppend, "meta_append"),
     (Kind::MetaHeartbeat, "meta_heartbeat"),
     (Kind::MetaConfirmation, "meta_read_confirmation"),

@@ -1,29 +1,81 @@
 //! Matching of notification keywords in the text of readable messages.
 //!
-//! A keyword matches where the [folded](fold) text contains it, and neither of its ends is inside a word. `deploy` matches `Deploy!`
-//! but not `deployment`, `izmir` matches `İzmir`, and `c++` matches `C++20` but not `c`.
+//! A keyword matches where a search for it as a phrase does, so `code red` matches `Code **red**`. Search ignores signs, but a word
+//! such as `c++` or `.net` must occur with them. A keyword also matches wherever the [folded](fold) text contains it as whole words.
 //!
 //! Owns: when a keyword matches, and the term under which it is indexed. The TypeScript SDK has the same rules for matching.
 //! Must not know: whose keywords they are, or where they are stored.
-//! Invariants: if a keyword matches a text, its [`Text::index_term`] is the term of one of the text's [`Text::words`].
+//! Invariants: if a keyword matches a text, its [`Text::index_term`] is one of the text's [`Text::terms`].
 
 use crate::characters::{self, Class, Kind};
 use crate::fold;
-use crate::tokens::KEYCAP;
+use crate::tokens::{Analysis, KEYCAP};
 use messenger_proto::message_filter::{Keyword, term};
+use std::collections::BTreeSet;
 
 fn is_word_part(char: char) -> bool {
     matches!(characters::class_of_folded(char), Class::Starts(Kind::Word | Kind::Character) | Class::Continues)
 }
 
-/// A folded text with single spaces.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Text(String);
+/// Whether a part of a keyword has signs that do more than separate its words.
+fn has_signs(part: &str) -> bool {
+    !part.starts_with(is_word_part) || !part.ends_with(is_word_part) || part.contains(['+', '#', '@', '&'])
+}
+
+/// A message's text or a keyword, prepared for matching.
+#[derive(Clone, Debug)]
+pub struct Text {
+    folded: Folded,
+    analysis: Analysis,
+    terms: BTreeSet<u64>,
+    index_term: Option<u64>,
+}
+
+impl PartialEq for Text {
+    fn eq(&self, other: &Self) -> bool {
+        self.folded == other.folded
+    }
+}
 
 impl Text {
     /// Normalizes a message's text or a keyword.
     #[must_use]
     pub fn new(text: &str) -> Self {
+        let (folded, analysis) = (Folded::new(text), Analysis::of(text));
+        let tokens = analysis.tokens().iter().map(|token| analysis.text(token));
+        let terms = folded.words().chain(tokens).map(term).collect();
+        let index_term = folded.words().max_by_key(|word| word.len()).map(term);
+        Self { folded, analysis, terms, index_term }
+    }
+
+    /// The terms of the text's words.
+    #[must_use]
+    pub fn terms(&self) -> &BTreeSet<u64> {
+        &self.terms
+    }
+
+    /// Whether a keyword matches the text. A keyword without a letter or digit matches nothing.
+    #[must_use]
+    pub fn contains(&self, keyword: &Self) -> bool {
+        let mut signed = keyword.folded.0.split(' ').filter(|part| has_signs(part));
+        keyword.index_term.is_some_and(|indexed| self.terms.contains(&indexed))
+            && (self.folded.contains(&keyword.folded.0)
+                || (self.analysis.has_phrase(&keyword.analysis) && signed.all(|part| self.folded.contains(part))))
+    }
+
+    /// The term under which a keyword is indexed: that of its longest word, which is likely its rarest.
+    #[must_use]
+    pub fn index_term(&self) -> Option<u64> {
+        self.index_term
+    }
+}
+
+/// A folded text with single spaces.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Folded(String);
+
+impl Folded {
+    fn new(text: &str) -> Self {
         let mut spaced = String::with_capacity(text.len());
         for char in text.chars() {
             match char {
@@ -31,6 +83,7 @@ impl Text {
                 _ if char.is_whitespace() || char == KEYCAP || characters::is_legal_sign(char) => spaced.push(' '),
                 // A Hangul vowel that stands alone, as in `ㅠㅠ`, would become part of the previous syllable.
                 '\u{314f}'..='\u{3163}' => spaced.extend([' ', char]),
+                '\u{2010}'..='\u{2015}' | '\u{2212}' => spaced.push('-'),
                 _ => spaced.push(char),
             }
         }
@@ -58,7 +111,7 @@ impl Text {
     }
 
     /// The words of the text, in order. In a script without spaces, each character with its marks is a word.
-    pub fn words(&self) -> impl Iterator<Item = &str> {
+    fn words(&self) -> impl Iterator<Item = &str> {
         let mut end = 0;
         std::iter::from_fn(move || {
             let start = end + self.0[end..].find(is_word_part)?;
@@ -67,13 +120,8 @@ impl Text {
         })
     }
 
-    /// Whether a keyword matches the text. A keyword without a letter or digit matches nothing.
-    #[must_use]
-    pub fn contains(&self, keyword: &Self) -> bool {
-        let keyword = keyword.0.as_str();
-        if !keyword.contains(is_word_part) {
-            return false;
-        }
+    /// Whether the text contains a folded keyword, neither of whose ends is inside a word.
+    fn contains(&self, keyword: &str) -> bool {
         // Occurrences can overlap, but no match starts inside a word, so the search resumes after the first word of each.
         let mut from = 0;
         while let Some(start) = self.0[from..].find(keyword).map(|offset| from + offset) {
@@ -83,12 +131,6 @@ impl Text {
             from = self.next_boundary(start);
         }
         false
-    }
-
-    /// The term under which a keyword is indexed: that of its longest word, which is likely its rarest.
-    #[must_use]
-    pub fn index_term(&self) -> Option<u64> {
-        self.words().max_by_key(|word| word.len()).map(term)
     }
 }
 

@@ -97,6 +97,23 @@ impl Analysis {
         &self.tokens
     }
 
+    /// The main token at a position, followed by its extra tokens.
+    pub fn tokens_at(&self, position: u32) -> impl Iterator<Item = &Token> {
+        let following = &self.tokens[self.tokens.partition_point(|token| token.position < position)..];
+        following.iter().take_while(move |token| token.position == position)
+    }
+
+    /// Whether the main tokens of `phrase` occur at the same distances. A phrase without tokens does not occur.
+    pub(crate) fn has_phrase(&self, phrase: &Self) -> bool {
+        let Some(start) = phrase.tokens.first().map(|token| phrase.text(token)) else { return false };
+        self.tokens.iter().filter(|first| self.text(first) == start).any(|first| {
+            phrase.tokens.iter().filter(|wanted| !wanted.is_extra).all(|wanted| {
+                let mut there = self.tokens_at(first.position.saturating_add(wanted.position));
+                there.any(|token| self.text(token) == phrase.text(wanted))
+            })
+        })
+    }
+
     /// The folded form of a token.
     #[must_use]
     pub fn text(&self, token: &Token) -> &str {

@@ -1,6 +1,7 @@
 //! Tests of the router through its public API.
 
 mod auto_split;
+mod effects;
 mod forward;
 mod growth;
 mod scatter;

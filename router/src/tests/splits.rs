@@ -3,6 +3,7 @@
 use super::support::*;
 use crate::{Router, SubscriptionItem, Topic};
 use futures_util::{FutureExt, StreamExt};
+use messenger_proto::command::{IndexMembership, Op};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, NodeId, ShardId, ThreadId, UserId};
 use messenger_proto::meta::{ClusterState, ShardPlacement};
@@ -224,4 +225,26 @@ async fn moved_topics_are_reset_only_after_the_child_confirms_them() {
     let mut source = fake.source().await;
     assert_eq!(source.settle().await.add_threads, [thread]);
     assert_eq!(subscription.next().await, Some(SubscriptionItem::Reset));
+}
+
+/// Changes for users of all shards.
+fn memberships() -> Vec<IndexMembership> {
+    let Op::IndexMembership(change) = command(1).op else { panic!("the fixture changes a membership") };
+    (0..40).map(|number| IndexMembership { user: UserId::new(&format!("u{number}")).unwrap(), ..change }).collect()
+}
+
+#[tokio::test(start_paused = true)]
+async fn operations_take_one_call_per_shard_and_are_regrouped_after_a_split() {
+    let (fake, router, _record) = after_split();
+    assert!(router.run_all(memberships(), in_secs(5)).await.iter().all(Result::is_ok));
+    assert_eq!(fake.world().done.len(), 3, "each shard has executed its share");
+
+    fake.world().calls.clear();
+    fake.script([refused(ErrorCode::Internal)]);
+    let results = router.run_all(memberships(), in_secs(5)).await;
+    assert_eq!((fake.called().len(), results.len()), (3, 40));
+    let failed = fake.world().calls[0].requests[0].shard;
+    for (change, result) in memberships().iter().zip(results) {
+        assert_eq!(result.is_err(), router.shard_of(Slot::of_user(&change.user)) == failed);
+    }
 }

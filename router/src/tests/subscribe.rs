@@ -1,7 +1,7 @@
 //! Tests of subscriptions.
 
 use super::support::*;
-use crate::{Interest, Router, Subscription, SubscriptionItem, Topic};
+use crate::{Interest, Reach, Router, Subscription, SubscriptionItem, Topic};
 use futures_util::StreamExt;
 use messenger_proto::ids::{NodeId, ShardId, ThreadId};
 use messenger_proto::meta::ClusterState;
@@ -326,4 +326,30 @@ async fn a_dropped_subscription_closes_its_stream_and_frees_who_waits() {
     drop(subscription);
     assert!(source.changes.recv().await.is_none());
     timeout(Duration::from_secs(1), adding).await.expect("nobody listens any more").unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subscription_reports_whether_it_has_a_source() {
+    let (fake, interest, _heard) = subscribed();
+    let source = fake.source().await;
+    assert!(interest.has_source());
+    fake.world().refuse_streams = true;
+    drop(source);
+    sleep(Duration::from_secs(1)).await;
+    assert!(!interest.has_source());
+    fake.world().refuse_streams = false;
+    let _source = fake.source().await;
+    assert!(interest.has_source());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_probe_distinguishes_an_unreachable_stream_from_a_shard_that_is_down() {
+    let fake = Fake::new(4);
+    let router = Router::new(fake.clone(), watch_of(state(4, &[&[1, 2, 3]])).1);
+    fake.lead(0, 1);
+    assert_eq!(router.probe(ShardId(0)).await, Reach::Stream);
+    fake.world().refuse_streams = true;
+    assert_eq!(router.probe(ShardId(0)).await, Reach::CallsOnly);
+    fake.world().leaders.clear();
+    assert_eq!(router.probe(ShardId(0)).await, Reach::Nothing);
 }

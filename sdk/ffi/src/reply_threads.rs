@@ -16,7 +16,7 @@ pub struct ReplyThread {
     pub root_id: String,
     /// Absent after `set_following` and `mark_replies_read`, and if this device lacks the message.
     pub root: Option<Message>,
-    /// Includes deleted replies.
+    /// Excludes deleted replies.
     pub reply_count: i64,
     pub last_reply_id: Option<String>,
     pub last_reply_at: Option<String>,

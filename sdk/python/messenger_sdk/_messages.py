@@ -282,7 +282,7 @@ class MessageCalls:
     @native_call
     async def search(
         self,
-        text: str,
+        text: str = "",
         *,
         thread_id: str | None = None,
         sender_id: str | None = None,

@@ -185,7 +185,7 @@ class Messenger:
         """Download and decrypt a file of up to `limit` bytes into memory."""
     def search_stored(self, text: str, *, thread_id: str | None = None, limit: int = 50) -> list[Message]:
         """Search the messages on this device, including encrypted ones. The newest match is first."""
-    def search(self, text: str, *, thread_id: str | None = None, sender_id: str | None = None, since: datetime | str | None = None, until: datetime | str | None = None, has: str | None = None, limit: int | None = None, cursor: str | None = None) -> SearchPage:
+    def search(self, text: str = '', *, thread_id: str | None = None, sender_id: str | None = None, since: datetime | str | None = None, until: datetime | str | None = None, has: str | None = None, limit: int | None = None, cursor: str | None = None) -> SearchPage:
         """Search readable threads. `since` and `until` are timezone-aware datetimes or message ids. `has` is `attachment` or `link`."""
     def threads(self, *, cursor: str | None = None, limit: int | None = None, requests: bool = False) -> ThreadPage:
         """Return a page of the user's threads, or of the message requests."""

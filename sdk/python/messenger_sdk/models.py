@@ -201,7 +201,7 @@ class ReplyThread:
     root: Message | None
     """`None` after `set_following` and `mark_replies_read`, and if this device lacks the message."""
     reply_count: int
-    """Includes deleted replies."""
+    """Excludes deleted replies."""
     last_reply_id: str | None
     last_reply_at: datetime | None
     following: bool

@@ -46,8 +46,11 @@ const SERVICE: Layers = &[
     ("access", &[]),
     ("accounts", &["notifications::mail"]),
     ("notifications::account_mail", &["notifications::mail", "accounts"]),
-    ("notifications::digest", &["notifications::mail", "notifications::account_mail", "accounts"]),
     ("notifications::factor_mail", &["notifications::mail", "notifications::account_mail"]),
+    (
+        "notifications::access_mail",
+        &["notifications::mail", "notifications::account_mail", "notifications::factor_mail"],
+    ),
     ("notifications::invite_mail", &["notifications::mail", "notifications::account_mail", "accounts"]),
     ("notifications::wake", &["notifications::push", "notifications::account_mail", "accounts"]),
     (
@@ -70,6 +73,7 @@ const SERVICE: Layers = &[
         ],
     ),
     ("cluster::scrub", &[USE_CASES, "files::media", "cluster::backup"]),
+    ("notifications::digest", &[USE_CASES, "notifications::mail", "notifications::account_mail", "accounts"]),
     ("notifications::mail_preferences", &[USE_CASES, "accounts", "notifications::mail"]),
     ("notifications::test_push", &[USE_CASES, "notifications::push"]),
     (

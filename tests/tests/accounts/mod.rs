@@ -3,6 +3,7 @@
 pub(crate) mod account_kinds;
 pub(crate) mod account_names;
 pub(crate) mod account_safety;
+pub(crate) mod asset_links;
 pub(crate) mod credentials;
 pub(crate) mod registration;
 pub(crate) mod secret_rotation;

@@ -182,6 +182,15 @@ async fn claims_in_the_forms_of_auth0_and_entra_sign_in_and_link_by_address() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_share_that_no_service_worker_handled_opens_the_web_client() {
+    let Some(world) = World::shared() else { return };
+    let http = Http::new(world.cluster.client_addr(1));
+    let headers = [("content-type", "multipart/form-data; boundary=b"), ("accept", "text/html")];
+    let answer = http.request(Method::POST, "/share", &headers, "--b--").await.expect("it responds");
+    assert_eq!((answer.status.as_u16(), answer.header("location")), (303, Some("./#share=failed")));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_response_in_a_form_is_redirected_to_the_same_page() {
     let Some(world) = World::shared() else { return };
     let started = world.post(1, "/v1/auth/oauth/posting/start", &json!({ "redirect_uri": HOME })).await.expect(200);

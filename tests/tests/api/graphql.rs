@@ -171,10 +171,11 @@ async fn edits_reactions_replies_and_search_are_readable() {
     let reply = json!({"mediaAttachments": [{"id": "a", "size": 3}], "replyTo": {"edits": edits}});
     assert_eq!(changed["sendMessage"]["message"], reply);
 
-    let search = r#"{ searchMessages(query: "cafe") { partial edges { node { id } highlights { start end } } } }"#;
+    let search = r#"query($from: ID) {
+        searchMessages(query: "cafe", from: $from) { partial edges { node { id } highlights { start end } } } }"#;
     let expected = json!({"partial": false, "edges": [{"node": {"id": id}, "highlights": [{"start": 2, "end": 6}]}]});
     eventually("the edit is found", || async {
-        (data(&bob, search, Value::Null).await["searchMessages"] == expected).then_some(())
+        (data(&bob, search, json!({"from": ann.user})).await["searchMessages"] == expected).then_some(())
     })
     .await;
     let encrypted = ann.one_to_one(&bob.user).await;

@@ -142,9 +142,16 @@ fn rest_of(cluster: &Cluster, user: &str) -> (Rest, LiveConfig) {
     (Rest::new(RestConfig::new(servers, token)), live)
 }
 
-async fn wait_indexed(rest: &Rest, words: &str) {
+/// The sender excludes the public channels of other tests on the shared cluster.
+fn search_from(sender: &str, words: &str) -> SearchQuery {
+    let mut query = SearchQuery::new(words);
+    query.from = Some(UserId::new(sender).expect("an id"));
+    query
+}
+
+async fn wait_indexed(rest: &Rest, sender: &str, words: &str) {
     eventually("the message is indexed", || async {
-        rest.search(&SearchQuery::new(words)).await.expect("a search").results.first().map(drop)
+        rest.search(&search_from(sender, words)).await.expect("a search").results.first().map(drop)
     })
     .await;
 }
@@ -171,7 +178,7 @@ async fn a_readable_chat_has_edits_search_and_files_and_a_new_device_shows_its_h
 
     let mut his = Talker::start_in(&cluster, 2, &ben, "phone", &["--readable", "--with", &ann, "--history", "3"]);
     his.sees("[2] b.txt");
-    wait_indexed(&rest_of(&cluster, &ben).0, "\"in 東京\"").await;
+    wait_indexed(&rest_of(&cluster, &ben).0, &ann, "\"in 東京\"").await;
     for line in [
         "/search cafe",
         "/edits",
@@ -224,7 +231,7 @@ async fn an_encrypted_chat_searches_and_shows_versions_from_the_device() {
     let target = ["--readable", "--with", &ben];
     assert!(piped(&cluster, cluster.client_addr(1), (&ann, "pc"), &target, "public plan\n").0);
     his.sees("wrote in another thread");
-    wait_indexed(&rest_of(&cluster, &ben).0, "plan").await;
+    wait_indexed(&rest_of(&cluster, &ben).0, &ann, "plan").await;
     for talker in [&mut hers, &mut his] {
         talker.types("/edits");
         talker.sees_at_the_end("original: secret plan");
@@ -334,8 +341,8 @@ async fn the_rust_client_sends_edits_and_reads_plain_text() {
     assert_eq!(his.unread().await.expect("counts").unread_count, 2);
     his.react(first, "👍").await.expect("a reaction");
     assert!(hers.full_message(first).await.expect("a message").reacted_at("👍", &ben).is_some());
-    wait_indexed(&his, "uno").await;
-    let found = his.search(&SearchQuery::new("uno")).await.expect("a search");
+    wait_indexed(&his, ann.as_str(), "uno").await;
+    let found = his.search(&search_from(ann.as_str(), "uno")).await.expect("a search");
     assert_eq!(found.results[0].highlights[0].bytes_in("😀 uno"), Some(5..8));
 }
 

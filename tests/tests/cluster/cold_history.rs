@@ -23,10 +23,18 @@ fn fails(cluster: &Cluster, arguments: &[&str], reason: &str) {
 }
 
 /// Turns the feature on once all messages are old enough, so that one pass writes them to one segment.
-pub(super) fn offload(cluster: &Cluster, messages: u64) {
+fn turn_on(cluster: &Cluster) {
     let sent = std::time::Instant::now();
     wait::until("the messages are old", wait::PATIENCE, || (sent.elapsed().as_millis() > 1_100).then_some(()));
     cold(cluster, &["on", "--after", "1s"]);
+}
+
+pub(super) fn offload(cluster: &Cluster, messages: u64) {
+    turn_on(cluster);
+    wait_offloaded(cluster, messages);
+}
+
+fn wait_offloaded(cluster: &Cluster, messages: u64) {
     wait::until("the messages are offloaded", wait::PATIENCE, || {
         cluster.told(1, "/admin/cold-history").contains(&format!("\"messages\":{messages},")).then_some(())
     });
@@ -299,4 +307,39 @@ async fn a_backup_fails_until_a_rewritten_segment_is_repaired_from_its_predecess
     stdout(&run(&cluster, &["files", "restore", &earlier]));
     assert_eq!(cluster.back_up(&later)["missing_messages"], 0);
     assert_eq!(ann.history(&thread).await, history);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_block_survives_a_deletion_a_split_and_a_crash_between_its_parts() {
+    let pauses = tempfile::tempdir().expect("a temporary directory");
+    let pause = pauses.path().join("partly-committed");
+    fs::write(&pause, "").expect("the directory is writable");
+    let cluster = Cluster::start_with(SINGLE, |_| vec![("TROUBLE_PAUSES", pauses.path().into())]);
+    let (ann, media) = (cluster.device(1, "ann", "phone"), cluster.data().join("media"));
+    let thread = ann.readable_group("old", &["bob"]).await;
+    for number in 0..70 {
+        let _sent = ann.send_text(&thread, &format!("apple{number}")).await;
+    }
+    let history = ann.history(&thread).await;
+    turn_on(&cluster);
+    wait::until("a part is offloaded", wait::PATIENCE, || pause.with_extension("paused").exists().then_some(()));
+    let status = cluster.told(1, "/admin/cold-history");
+    assert!((1..=64).any(|count| status.contains(&format!("\"messages\":{count},"))), "{status}");
+
+    let _deleted = ann.delete(&path_of(&history[68])).await.expect(204);
+    let history = ann.history(&thread).await;
+    let place = tempfile::tempdir().expect("a temporary directory");
+    let place = place.path().to_str().expect("a UTF-8 path");
+    let _backup = cluster.back_up(place);
+    cluster.split_at(0, Slot::of_thread(thread.parse().expect("a thread id")).get().max(1)).await;
+    cluster.restart_all();
+    assert_eq!(cluster.device(1, "ann", "phone").history(&thread).await, history);
+    wait_offloaded(&cluster, 69);
+    // The interrupted segment is kept for 30 seconds, in case its writer is still running.
+    wait::until("the deleted content leaves file storage", wait::PATIENCE + std::time::Duration::from_secs(30), || {
+        segments_with(&media, "apple68").is_empty().then_some(())
+    });
+    for cluster in [cluster, Cluster::restored(SINGLE, place)] {
+        assert_eq!(cluster.device(1, "ann", "phone").history(&thread).await, history);
+    }
 }

@@ -285,6 +285,16 @@ async fn a_retry_replays_whatever_the_hook_does_and_the_operator_chooses_what_a_
     }
     assert_eq!(contents(&phone, &thread).await, ["changed"]);
 
+    // The same failure after an earlier field of a mutation must not deny that field's effect.
+    receiver.behave(HOOK, Behavior::Respond(500, String::new()));
+    let query = r#"mutation($id: ID!) {
+        markUnread(conversationId: $id) { __typename }
+        sendMessage(input: { conversationId: $id, content: "unreviewed" }) { __typename }
+    }"#;
+    let result =
+        phone.post("/v1/graphql", &[], &json!({ "query": query, "variables": { "id": thread } })).await.expect(200);
+    assert_eq!(result["errors"][0]["extensions"]["code"], "outcome_unknown", "{result}");
+
     configure_hook(&cluster, 1, &receiver, "timeout_ms = 100\non_failure = 'allow'");
     for (number, behavior) in (2..).zip(failures) {
         receiver.behave(HOOK, behavior);

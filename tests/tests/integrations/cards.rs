@@ -27,7 +27,7 @@ async fn a_card_reaches_frames_graphql_and_search() {
     let frame = live.next_of("msg").await;
     assert_eq!((&frame["content"], &frame["card"]), (&json!("zeppelin"), &section("zeppelin")));
     eventually("the fallback is indexed", || async {
-        bob.get("/v1/search/messages?q=zeppelin").await.json().to_string().contains(&id).then_some(())
+        bob.get("/v1/search/messages?q=zeppelin&joined_only=true").await.json().to_string().contains(&id).then_some(())
     })
     .await;
 

@@ -119,6 +119,20 @@ async fn the_standard_libraries_accept_both_secrets_during_a_rotation() {
 }
 
 #[tokio::test]
+async fn a_delivery_is_charged_its_processor_time_and_not_its_wait() {
+    let (cluster, receiver) = (cluster_with(SINGLE, "timeout_ms = 1000"), Receiver::start());
+    let (admin, (ann, thread)) = (admin(&cluster, None).await, author(&cluster).await);
+    let hook = subscribe(&admin, &receiver.url("/crm")).await;
+    receiver.behave("/crm", Behavior::Hold);
+    send(&ann, &thread, 1).await;
+    once(&admin, &format!("{}/deliveries", hook.path), |log| log.to_string().contains("\"retrying\"")).await;
+    let (metrics, name) = (cluster.told(1, "/metrics"), "messenger_background_work_seconds_sum{kind=\"webhooks\"} ");
+    let seconds: f64 = metrics.lines().find_map(|line| line.strip_prefix(name)?.parse().ok()).expect(name);
+    // The first delivery starts a thread, builds the HTTP client and connects.
+    assert!((0.000_3..1.0).contains(&seconds), "{seconds}");
+}
+
+#[tokio::test]
 async fn a_receiver_that_is_down_then_slow_then_healthy_gets_every_event_while_leaders_are_killed() {
     let (size, receiver) = (Size { nodes: 3, shards: 2 }, Receiver::start());
     let cluster = cluster_with(size, "retry_base_ms = 25\nbreaker_pause_ms = 200\ntimeout_ms = 2000");

@@ -64,6 +64,23 @@ async fn a_link_gets_a_preview_whose_picture_lasts_as_long_as_it_does() {
     let requests = ["/short", "/news/a.gif", "/code", "/encrypted"].map(|path| site.received(path).len());
     assert_eq!(requests, [1, 1, 0, 0]);
     previews_links_in_japanese_text(&alice, &thread, &site).await;
+    previews_pictures_of_a_generic_type(&alice, &thread, &site).await;
+}
+
+async fn previews_pictures_of_a_generic_type(alice: &Device, thread: &str, site: &Receiver) {
+    site.behave("/bucket/page", Behavior::Serve("text/html", PAGE));
+    site.behave("/bucket/a.gif", Behavior::Serve("application/octet-stream", PICTURE));
+    site.behave("/bucket/b.gif", Behavior::Serve("binary/octet-stream", PICTURE));
+    site.behave("/bucket/c.gif", Behavior::Serve("application/octet-stream", b"GIFTS"));
+    let [page, picture, other] = ["/bucket/page", "/bucket/b.gif", "/bucket/c.gif"].map(|path| site.url(path));
+    let sent = alice.send_text(thread, &format!("{page}を見て {picture}🎉 {other}—it")).await;
+    let message = format!("/v1/messages/{}", text(&sent, "id"));
+    let previews = eventually("the message has previews", || async {
+        alice.get(&message).await.expect(200)["link_previews"].as_array().cloned()
+    })
+    .await;
+    let found: Vec<_> = previews.iter().map(|preview| (text(preview, "url"), preview["image"].is_object())).collect();
+    assert_eq!(found, [(page, true), (picture, true)]);
 }
 
 async fn previews_links_in_japanese_text(alice: &Device, thread: &str, site: &Receiver) {

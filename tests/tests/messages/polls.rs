@@ -50,6 +50,6 @@ async fn search_finds_the_options_of_a_poll_and_highlights_only_its_question() {
     let alice = cluster.device(1, &unique("alice"), "phone");
     let thread = alice.readable_group("Team", &[&unique("bob")]).await;
     let poll = alice.send_body(&thread, json!({"content": "Lunch?", "poll": {"options": ["Ramen", "Tacos"]}})).await;
-    let page = alice.finds(&[("q", "tacos lunch")], &[&poll]).await;
+    let page = alice.finds(&[("q", "tacos lunch"), ("joined_only", "true")], &[&poll]).await;
     assert_eq!(results(&page)[0]["highlights"], json!([{"start": 0, "end": 5}]));
 }

@@ -1,6 +1,7 @@
 //! Tests of the operator commands, the console and the deployment files.
 
 pub(crate) mod bench;
+mod bulk_work;
 pub(crate) mod cli;
 pub(crate) mod commands;
 pub(crate) mod console;

@@ -2,7 +2,7 @@
 
 use super::scim::Directory;
 use crate::moderation::administration::{operate, with_role};
-use messenger_tests::accounts::{register, username};
+use messenger_tests::accounts::{register, username, verify};
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::unique;
 use messenger_tests::wait::eventually;
@@ -80,4 +80,43 @@ async fn an_admins_relink_signs_the_user_out_on_every_node_and_is_audited() {
     }
     let record = audited(&cluster, &ann.user, &format!("action=relink to=scim|{id}")).await;
     assert_eq!((&record["user"], &record["target_user"]), (&json!(admin.user), &json!(ann.user)));
+}
+
+#[tokio::test]
+async fn a_relink_is_mailed_to_the_owner_and_reviewed_when_its_admin_is_dismissed() {
+    let (cluster, name, id) = (Cluster::shared(), username("ann"), unique("id"));
+    let address = format!("{name}@example.org");
+    let (admin, ann) = (with_role(&cluster, "admin").await, register(&cluster, &name, Some(&address)).await);
+    let _ = verify(&cluster, &ann, &address, 1).await.expect(204);
+    let body = json!({"provider": "scim", "external_id": id});
+    let _ = admin.post(&format!("/v1/admin/users/{}/relink", ann.user), &[], &body).await.expect(200);
+    assert!(cluster.mail_to(&address, 2).contains("linked to another identity"));
+
+    assert!(!operate(&cluster, &["user", "review"]).contains(&id));
+    operate(&cluster, &["user", "deactivate", &admin.user]);
+    assert!(operate(&cluster, &["user", "review"]).contains(&id));
+    assert!(operate(&cluster, &["user", "review", &name, "--undo", "1"]).contains(&id));
+    assert!(operate(&cluster, &["user", "links", &name]).ends_with("has no links"));
+    assert!(cluster.mail_to(&address, 3).contains("was undone"));
+    audited(&cluster, &name, "action=undo change=1").await;
+}
+
+#[tokio::test]
+async fn a_damaged_map_changes_no_account_and_a_heading_is_not_a_user() {
+    let (cluster, ann, ben, id) = (Cluster::shared(), username("ann"), username("ben"), unique("id"));
+    let user = register(&cluster, &ann, None).await.user.clone();
+    operate(&cluster, &["user", "create", &ben]);
+    let (file, admin) = (tempfile::NamedTempFile::new().unwrap(), format!("http://{}", cluster.admin_addr(1)));
+    let relink = |last: &str| {
+        std::fs::write(&file, format!("SamAccountName,ObjectGUID\r\n{ann},{id}\r\n{last}\r\n")).unwrap();
+        let path = file.path().to_str().unwrap();
+        cluster.messenger(&["user", "relink", "--provider", "scim", "--map", path, "--admin", &admin])
+    };
+    for line in [format!("{ben},#N/A"), format!("{ben},1.08234E+20"), format!("{user},{id}x")] {
+        let error = String::from_utf8(relink(&line).stderr).unwrap();
+        assert!(error.contains("line 3 "), "{error}");
+    }
+    assert!(operate(&cluster, &["user", "links", &ann]).ends_with("has no links"));
+    assert!(relink("").status.success());
+    assert!(operate(&cluster, &["user", "links", &ann]).contains(&id));
 }

@@ -35,9 +35,12 @@ async fn spread(cluster: &Cluster, count: u32, owner: &Device, other: &Device) -
     by_shard.into_values().collect()
 }
 
+/// Excludes the public channels of other tests on the shared cluster.
+const JOINED: (&str, &str) = ("joined_only", "true");
+
 /// The ids that a single search returns.
 async fn found_now(device: &Device, query: &str) -> Vec<String> {
-    let page = device.search(&[("q", query)]).await.expect(200);
+    let page = device.search(&[JOINED, ("q", query)]).await.expect(200);
     assert_eq!(page["partial"], false, "{page}");
     result_ids(&page)
 }
@@ -87,7 +90,7 @@ async fn words_phrases_and_prefixes_are_found_in_any_script_and_shard() {
         ("北京 東京", &[]),
     ];
     for (query, expected) in matches {
-        bob.finds(&[("q", query)], &expected.iter().map(|n| &sent[*n]).collect::<Vec<_>>()).await;
+        bob.finds(&[JOINED, ("q", query)], &expected.iter().map(|n| &sent[*n]).collect::<Vec<_>>()).await;
     }
     // The emoji takes two UTF-16 code units and four bytes, so these offsets also check the unit.
     let highlights: [(&str, usize, &[&str]); 7] = [
@@ -100,7 +103,7 @@ async fn words_phrases_and_prefixes_are_found_in_any_script_and_shard() {
         ("москве", 5, &["МОСКВЕ"]),
     ];
     for (query, n, expected) in highlights {
-        let page = bob.finds(&[("q", query)], &[&sent[n]]).await;
+        let page = bob.finds(&[JOINED, ("q", query)], &[&sent[n]]).await;
         assert_eq!(results(&page)[0]["message"]["content"], contents[n]);
         assert_eq!(highlighted(&results(&page)[0]), expected, "{query}");
     }
@@ -116,7 +119,7 @@ async fn results_are_ranked_and_paged_without_repeats() {
     let before = alice.send_text(&threads[0], long).await;
     let best = alice.send_text(&threads[0], "walrus walrus").await;
     let after = alice.send_text(&threads[0], long).await;
-    let page = bob.finds(&[("q", "walrus")], &[&before, &best, &after]).await;
+    let page = bob.finds(&[JOINED, ("q", "walrus")], &[&before, &best, &after]).await;
     assert_eq!(result_ids(&page)[0], text(&best, "id"));
     let scores: Vec<f64> = results(&page).iter().filter_map(|result| result["score"].as_f64()).collect();
     assert!(scores[0] > scores[1] && scores[1] >= scores[2], "{scores:?}");
@@ -125,12 +128,12 @@ async fn results_are_ranked_and_paged_without_repeats() {
     for (n, thread) in threads.iter().cycle().take(25).enumerate() {
         sent.push(alice.send_text(thread, &format!("ledger{}", " entry".repeat(n % 4))).await);
     }
-    let all = bob.finds(&[("q", "ledger"), ("limit", "100")], &sent.iter().collect::<Vec<_>>()).await;
+    let all = bob.finds(&[JOINED, ("q", "ledger"), ("limit", "100")], &sent.iter().collect::<Vec<_>>()).await;
     assert_eq!(all["next_cursor"], Value::Null);
     assert_eq!(found_now(&bob, "ledger").await.len(), 20, "the default limit");
     let (mut paged, mut cursor) = (Vec::new(), None::<String>);
     for node in cluster.nodes().cycle().take(sent.len()) {
-        let mut parameters = vec![("q", "ledger"), ("limit", "4")];
+        let mut parameters = vec![JOINED, ("q", "ledger"), ("limit", "4")];
         parameters.extend(cursor.as_deref().map(|cursor| ("cursor", cursor)));
         let page = bob.at(cluster.client_addr(node)).search(&parameters).await.expect(200);
         assert!(results(&page).len() <= 4, "{page}");
@@ -164,7 +167,7 @@ async fn every_filter_narrows_the_results() {
     let [first, third] = [&plain, &file].map(|message| text(message, "id"));
     let (thread, past, future) = (("thread_id", threads[0].as_str()), "2020-01-01T00:00:00Z", "2200-01-01T00:00:00Z");
     let finds = async |filters: &[(&str, &str)], expected: &[&Value]| {
-        alice.finds(&[&[("q", "budget")], filters].concat(), expected).await;
+        alice.finds(&[&[JOINED, ("q", "budget")], filters].concat(), expected).await;
     };
     finds(&[], &[&plain, &link, &file, &other]).await;
     finds(&[thread], &[&plain, &link, &file]).await;
@@ -178,6 +181,12 @@ async fn every_filter_narrows_the_results() {
     finds(&[("since", past), ("until", future)], &[&plain, &link, &file, &other]).await;
     finds(&[("since", future)], &[]).await;
     finds(&[("until", past)], &[]).await;
+
+    let untitled = alice.send_body(&threads[0], json!({"content": "", "attachments": [attachment]})).await;
+    alice.finds(&[("from", &bob.user), ("has", "link")], &[&link]).await;
+    alice.finds(&[JOINED, ("q", ""), thread, ("has", "attachment")], &[&file, &untitled]).await;
+    let page = alice.finds(&[thread], &[&plain, &link, &file, &untitled]).await;
+    assert_eq!(result_ids(&page), [&untitled, &file, &link, &plain].map(|message| text(message, "id")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -213,9 +222,9 @@ async fn invalid_searches_are_rejected() {
     // The operators of other query languages have no meaning here, and cannot widen a search.
     let thread = alice.readable_group("syntax", &[&bob.user]).await;
     let sent = alice.send_text(&thread, "harmless").await;
-    alice.finds(&[("q", "harmless")], &[&sent]).await;
+    alice.finds(&[JOINED, ("q", "harmless")], &[&sent]).await;
     for query in ["*", "\"", "\"\"", "x OR harmless", "content:*", "-x", "[a TO z]", "/.*/", "(((", "\u{0}"] {
-        let answer = alice.search(&[("q", query)]).await;
+        let answer = alice.search(&[JOINED, ("q", query)]).await;
         if answer.status != 400 {
             assert_eq!(result_ids(&answer.expect(200)), NOTHING, "{query}");
         }
@@ -231,20 +240,20 @@ async fn members_find_only_what_was_sent_during_their_membership() {
     // Carol always has a thread in this shard, so her searches reach it even when she is not in the group.
     alice.readable_group_in(shard_of_thread(&thread, shards), shards, &[&carol.user]).await;
     let early = alice.send_text(&thread, "merger plans").await;
-    bob.finds(&[("q", "merger")], &[&early]).await;
+    bob.finds(&[JOINED, ("q", "merger")], &[&early]).await;
     assert_eq!(found_now(&carol, "merger").await, NOTHING);
 
     let participants = format!("/v1/threads/{thread}/participants");
     let _added = alice.post(&participants, &[], &json!({"user_ids": [carol.user]})).await.expect(200);
     let late = alice.send_text(&thread, "merger signed").await;
-    bob.finds(&[("q", "merger")], &[&early, &late]).await;
-    carol.finds(&[("q", "merger")], &[&late]).await;
-    carol.finds(&[("q", "merger"), ("thread_id", &thread)], &[&late]).await;
+    bob.finds(&[JOINED, ("q", "merger")], &[&early, &late]).await;
+    carol.finds(&[JOINED, ("q", "merger")], &[&late]).await;
+    carol.finds(&[JOINED, ("q", "merger"), ("thread_id", &thread)], &[&late]).await;
 
     let _removed = alice.delete(&format!("{participants}/{}", carol.user)).await.expect(204);
     assert_eq!(found_now(&carol, "merger").await, NOTHING);
     carol.search(&[("q", "merger"), ("thread_id", &thread)]).await.expect_problem(403, "not_a_member");
-    bob.finds(&[("q", "merger")], &[&early, &late]).await;
+    bob.finds(&[JOINED, ("q", "merger")], &[&early, &late]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -258,14 +267,14 @@ async fn messages_and_edits_made_during_a_block_are_not_found_by_the_blocker() {
     let _blocked = bob.try_call(Method::PUT, &block, &[], Bytes::new()).await.expect("a response").expect(204);
     let during = alice.send_text(&thread, "picnic during").await;
     let _edited = alice.patch(&path_of(&edited), &json!({"content": "insult"})).await.expect(200);
-    alice.finds(&[("q", "picnic")], &[&before, &during]).await;
-    alice.finds(&[("q", "insult")], &[&edited]).await;
+    alice.finds(&[JOINED, ("q", "picnic")], &[&before, &during]).await;
+    alice.finds(&[JOINED, ("q", "insult")], &[&edited]).await;
     assert_eq!(found_now(&bob, "picnic").await, [text(&before, "id")]);
     assert_eq!(found_now(&bob, "insult").await, NOTHING);
 
     let _unblocked = bob.delete(&block).await.expect(204);
     let after = alice.send_text(&thread, "picnic after").await;
-    bob.finds(&[("q", "picnic")], &[&before, &after]).await;
+    bob.finds(&[JOINED, ("q", "picnic")], &[&before, &after]).await;
     assert_eq!(found_now(&bob, "insult").await, NOTHING);
 }
 
@@ -277,13 +286,13 @@ async fn replaced_deleted_and_expired_text_is_not_found() {
     let edited = alice.send_text(&thread, "lunch on monday").await;
     let deleted = alice.send_text(&thread, "lunch is cancelled").await;
     let expiring = alice.send_body(&thread, json!({"content": "lunch voucher", "ttl_seconds": 5})).await;
-    bob.finds(&[("q", "lunch")], &[&edited, &deleted, &expiring]).await;
+    bob.finds(&[JOINED, ("q", "lunch")], &[&edited, &deleted, &expiring]).await;
 
     let _edited = alice.patch(&path_of(&edited), &json!({"content": "lunch on friday"})).await.expect(200);
     assert_eq!(found_now(&bob, "monday").await, NOTHING);
     let _deleted = alice.delete(&path_of(&deleted)).await.expect(204);
     assert_eq!(found_now(&bob, "cancelled").await, NOTHING);
-    let page = bob.finds(&[("q", "friday")], &[&edited]).await;
+    let page = bob.finds(&[JOINED, ("q", "friday")], &[&edited]).await;
     assert_eq!(results(&page)[0]["message"]["content"], "lunch on friday");
     wait::eventually("the message expires", async || {
         (bob.get(&path_of(&expiring)).await.expect(200)["deleted"] == true).then_some(())
@@ -325,7 +334,7 @@ async fn the_index_is_created_on_demand_and_a_deleted_word_leaves_every_file() {
     let cluster = Cluster::tidy();
     let (alice, bob) = pair(&cluster);
     alice.send(&alice.one_to_one(&bob.user).await, "encrypted").await;
-    alice.finds(&[("q", "encrypted")], &[]).await;
+    alice.finds(&[JOINED, ("q", "encrypted")], &[]).await;
     for node in cluster.nodes() {
         assert!(!index_directory(&cluster, node).exists(), "node {node} has an index but no readable thread");
     }
@@ -361,7 +370,7 @@ async fn the_index_is_created_on_demand_and_a_deleted_word_leaves_every_file() {
         });
     }
     wait_indexed(&kept);
-    bob.finds(&[("q", &kept)], &[&kept_message]).await;
+    bob.finds(&[JOINED, ("q", &kept)], &[&kept_message]).await;
 }
 
 /// Sends a message that matches `harbor` to each thread.
@@ -376,7 +385,7 @@ async fn send_to_each(device: &Device, threads: &[String]) -> Vec<Value> {
 async fn every_node_finds(cluster: &Cluster, device: &Device, sent: &[Value]) {
     for node in cluster.nodes() {
         let device = device.at(cluster.client_addr(node));
-        device.finds(&[("q", "harbor"), ("limit", "100")], &sent.iter().collect::<Vec<_>>()).await;
+        device.finds(&[JOINED, ("q", "harbor"), ("limit", "100")], &sent.iter().collect::<Vec<_>>()).await;
     }
 }
 
@@ -470,12 +479,12 @@ async fn partial_results(cluster: &Cluster, alice: &Device) {
     let available = alice.readable_group_in(up[0], shards, &[&carol.user]).await;
     let unavailable = alice.readable_group_in(down[0], shards, &[&carol.user]).await;
     let sent = send_to_each(alice, &[available.clone(), unavailable]).await;
-    carol.finds(&[("q", "harbor")], &[&sent[0], &sent[1]]).await;
+    carol.finds(&[JOINED, ("q", "harbor")], &[&sent[0], &sent[1]]).await;
 
     cluster.kill(3);
     cluster.kill(4);
     // A search that needs only the available shard is complete.
-    carol.finds(&[("q", "harbor"), ("thread_id", &available)], &[&sent[0]]).await;
+    carol.finds(&[JOINED, ("q", "harbor"), ("thread_id", &available)], &[&sent[0]]).await;
     let page = wait::eventually("only the available shard responds", async || {
         let answer = carol.search(&[("q", "harbor")]).await;
         (answer.status == 200 && result_ids(&answer.json()) == ids(&sent[..1])).then(|| answer.json())
@@ -483,5 +492,5 @@ async fn partial_results(cluster: &Cluster, alice: &Device) {
     .await;
     assert_eq!(page["partial"], true, "{page}");
     cluster.start_node(3);
-    carol.finds(&[("q", "harbor")], &[&sent[0], &sent[1]]).await;
+    carol.finds(&[JOINED, ("q", "harbor")], &[&sent[0], &sent[1]]).await;
 }

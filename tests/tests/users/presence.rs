@@ -179,3 +179,28 @@ async fn kill_a_node_with_users(size: Size) {
     again.say(&json!({"t": "presence", "status": "away"})).await;
     until_shown(&mut watching, &returning, "away", Duration::from_secs(10)).await;
 }
+
+#[tokio::test]
+async fn last_seen_survives_a_crash_and_a_restart_of_a_single_server() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 1 });
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|user| cluster.device(1, user, "phone"));
+    ann.group("all", &["bob", "cid"]).await;
+    let _bob = online(&bob).await;
+    let file = cluster.node_directory(1).join("data/last-seen");
+    eventually("the node saves a checkpoint", || async { file.exists().then_some(()) }).await;
+    cluster.restart_all();
+    let ann = ann.at(cluster.client_addr(1));
+    let crashed = presence_of(&ann, "bob").await;
+    assert!(crashed["status"] == "offline" && crashed["last_seen"].is_string(), "{crashed}");
+
+    let mut watching = online(&ann).await;
+    let leaving = online(&cid).await;
+    until_shown(&mut watching, "cid", "online", GRACE).await;
+    drop((watching, leaving));
+    cluster.terminate(1);
+    cluster.wait_gone(1);
+    cluster.restart(1);
+    let ann = ann.at(cluster.client_addr(1));
+    assert_eq!(presence_of(&ann, "bob").await, crashed);
+    assert!(text(&presence_of(&ann, "cid").await, "last_seen") > text(&crashed, "last_seen"));
+}

@@ -33,7 +33,7 @@ const SETTLE: Duration = Duration::from_secs(2);
 pub(super) fn measure(home: &Path, options: Options) -> io::Result<Figures> {
     settle_metrics();
     let (mut world, cluster) = World::new(home, Size { nodes: NODES, shards: options.shards }, TURN);
-    configure(&cluster, &options)?;
+    configure(&cluster, options.round_trip_ms, &options.leader_zones)?;
     let topology = Topology::full(BASE_PORT + ports::PEER_OFFSET);
     let links = Links::on(world.around.runtime(), topology, Way::default());
     world.page.lay_ways(topology)?;
@@ -43,7 +43,7 @@ pub(super) fn measure(home: &Path, options: Options) -> io::Result<Figures> {
         }
     }
     Ok(world.live(async move {
-        settle(&cluster, &options).await;
+        settle(&cluster, &options.leader_zones).await;
         let pairs = Pair::create(&cluster, options.pairs).await;
         let at_start = votes(&cluster).await;
         let mut latencies = deliveries(&pairs, options.seconds).await;
@@ -54,7 +54,7 @@ pub(super) fn measure(home: &Path, options: Options) -> io::Result<Figures> {
                 cluster.nodes().filter(|node| *node != zone).map(|node| cluster.client_addr(node)).collect();
             resumed_ms.push(millis(resumed_after(&pairs, &survivors, || isolate(&links, zone, true)).await));
             isolate(&links, zone, false);
-            settle(&cluster, &options).await;
+            settle(&cluster, &options.leader_zones).await;
         }
         latencies.sort_unstable();
         let percentile = |rank: usize| millis(latencies[(latencies.len() * rank).div_ceil(100) - 1]);
@@ -73,9 +73,9 @@ fn millis(duration: Duration) -> u64 {
 }
 
 /// Adds the settings for regions to the nodes' files.
-fn configure(cluster: &Endpoints, options: &Options) -> io::Result<()> {
-    let zones: Vec<String> = options.leader_zones.iter().map(|zone| format!("zone-{zone}")).collect();
-    let section = format!("[cluster]\nround_trip_ms = {}\nleader_zones = {zones:?}\n", options.round_trip_ms);
+pub(super) fn configure(cluster: &Endpoints, round_trip_ms: u64, leader_zones: &[u16]) -> io::Result<()> {
+    let zones: Vec<String> = leader_zones.iter().map(|zone| format!("zone-{zone}")).collect();
+    let section = format!("[cluster]\nround_trip_ms = {round_trip_ms}\nleader_zones = {zones:?}\n");
     for path in cluster.nodes().map(|node| cluster.config(node)) {
         fs::write(&path, fs::read_to_string(&path)?.replacen("[cluster]\n", &section, 1))?;
     }
@@ -90,14 +90,14 @@ fn isolate(links: &Links, zone: u16, closed: bool) {
     }
 }
 
-/// Waits until every node is ready and every leader is where the settings want it.
-async fn settle(cluster: &Endpoints, options: &Options) {
-    let is_listed = |group: &Value| options.leader_zones.iter().any(|zone| group["leader"] == *zone);
+/// Waits until every node is ready and every leader is on one of the nodes `leaders`, or else on its preferred node.
+pub(super) async fn settle(cluster: &Endpoints, leaders: &[u16]) {
+    let is_listed = |group: &Value| leaders.iter().any(|node| group["leader"] == *node);
     let is_in_place = |shard: &Value| shard["leader"] == shard["replicas"][0]["node"];
     let settled = || async move {
         let status = cluster.overview(1).await;
         let shards = status["shards"].as_array()?;
-        let settled = if options.leader_zones.is_empty() {
+        let settled = if leaders.is_empty() {
             shards.iter().all(is_in_place)
         } else {
             shards.iter().all(is_listed) && is_listed(&status["meta"])

@@ -9,7 +9,7 @@ use super::{Setup, listeners};
 use crate::history::presence::Displays;
 use messenger_tests::cluster::Endpoints;
 use messenger_tests::device::{Device, base64};
-use messenger_tests::socket::{Next, Socket};
+use messenger_tests::socket::{Next, Socket, handshake};
 use messenger_tests::wait;
 use rand::rngs::StdRng;
 use rand::seq::index::sample;
@@ -123,7 +123,7 @@ impl Clients {
             for device in listeners::create(cluster).await {
                 // The presence that listeners display is not checked.
                 let (socket, (_, queued)) = (device.connect().await, mpsc::channel(1));
-                tokio::spawn(serve(socket, device.user.clone(), queued, frames.clone(), Displays::default()));
+                tokio::spawn(serve(socket, device, queued, frames.clone(), Displays::default()));
             }
         }
         for (user, queued) in users {
@@ -131,7 +131,8 @@ impl Clients {
             connecting.spawn_local(async move {
                 // Spreads the sockets' timers over the period.
                 sleep(user.phase).await;
-                tokio::spawn(serve(user.device.connect().await, user.device.user.clone(), queued, frames, displays));
+                let device = user.device.at(user.device.http.addr());
+                tokio::spawn(serve(user.device.connect().await, device, queued, frames, displays));
                 user
             });
         }
@@ -204,14 +205,26 @@ impl Visitor {
     }
 }
 
-/// Sends a user's frames, acknowledges what arrives, and marks other users' messages as read, until the socket closes.
+/// Returns to the same node once it accepts connections again.
+async fn reconnect(device: &Device) -> Socket {
+    loop {
+        sleep(Duration::from_secs(1)).await;
+        let request = handshake(device.http.addr(), &format!("device_id={}", device.device), Some(&device.token));
+        if let Ok(socket) = Socket::try_open(device.http.addr(), request).await {
+            return socket;
+        }
+    }
+}
+
+/// Sends a user's frames, acknowledges what arrives, and marks other users' messages as read.
 async fn serve(
     mut socket: Socket,
-    user: String,
+    device: Device,
     mut queued: mpsc::Receiver<Value>,
     frames: FrameCounts,
     displays: Displays,
 ) {
+    let user = device.user.clone();
     loop {
         let next = tokio::select! {
             next = socket.next_within(wait::PATIENCE) => next,
@@ -225,7 +238,10 @@ async fn serve(
             Next::Silence => continue,
             Next::Closed(_) => {
                 displays.disconnect(&user);
-                return frames.add("closed");
+                frames.add("closed");
+                socket = reconnect(&device).await;
+                displays.reconnect(&user, &displays.contacts_of(&user));
+                continue;
             }
         };
         socket.try_say(&json!({"t": "client_ack", "frame_seq": frame["frame_seq"]})).await;

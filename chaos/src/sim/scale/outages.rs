@@ -33,6 +33,8 @@ const PROBES_MS: [u64; 4] = [5, 500, 2_500, 7_000];
 const RECOVERY: Duration = Duration::from_secs(3);
 /// The duration of a complete partition, which is long enough for connection leases to expire.
 const PARTITION: Duration = Duration::from_secs(20);
+/// How soon a node that is cut off must disconnect its users.
+const DISCONNECTED_WITHIN: Duration = Duration::from_secs(15);
 /// How soon after a fault every connected user must display the true presence.
 const CONVERGENCE_MAX: Duration = Duration::from_secs(15);
 
@@ -90,20 +92,31 @@ pub(super) async fn measure(
         let longest = longest_wait(cluster, &users, name, &PROBES_MS).await;
         waits.insert(name.to_owned(), longest.map(|wait| wait.as_millis() as u64));
         if matches!(fault, Fault::Drop { outgoing: true, incoming: true }) {
+            sleep_until(began + DISCONNECTED_WITHIN).await;
+            assert!(
+                is_connected_except_at(clients, Some(VICTIM)),
+                "only the users behind a partition are disconnected"
+            );
             sleep_until(began + PARTITION).await;
-            assert!(!clients.displays.wrong().is_empty(), "the users behind a partition appear offline");
+            let appear_offline = async || clients.displays.wrong().is_empty().then_some(());
+            wait::eventually("the users behind a partition appear offline", appear_offline).await;
         }
         links.mend();
         if matches!(fault, Fault::Pause) {
             orders.give(VICTIM, Order::Stand(false));
         }
         let deadline = Instant::now() + CONVERGENCE_MAX;
-        while !clients.displays.wrong().is_empty() {
+        let dead = matches!(fault, Fault::Kill).then_some(VICTIM);
+        while !clients.displays.wrong().is_empty() || !is_connected_except_at(clients, dead) {
             assert!(Instant::now() < deadline, "presence is wrong after {name}: {:?}", clients.displays.wrong());
             sleep(wait::PAUSE).await;
         }
     }
     waits
+}
+
+fn is_connected_except_at(clients: &Clients, node: Option<u16>) -> bool {
+    clients.users.iter().all(|user| clients.displays.is_connected(&user.device.user) != (Some(user.node) == node))
 }
 
 /// Sends one message per user and offset. Returns `None` if any was not accepted within [`WAIT_MAX`].

@@ -1,6 +1,6 @@
 //! Repairs of accounts' names and links, for operators.
 //!
-//! Owns: the `links`, `rename`, `detach` and `relink` routes of a user, and those of a whole provider.
+//! Owns: the `links`, `rename`, `detach` and `relink` routes of a user, those of a whole provider, and reviews.
 //! Must not know: what a repair changes.
 //! Invariants: each change has one audit record. That of the account in the path is the request's own record.
 
@@ -14,7 +14,7 @@ use axum::Json;
 use axum::extract::{FromRequest, RawPathParams, Request, State};
 use axum::response::{IntoResponse, Response};
 use messenger_base::api::peer::PeerAddress;
-use messenger_base::api::repair::{DetachRequest, ProviderRepairRequest, RelinkRequest, RenameRequest, RepairReport};
+use messenger_base::api::repair::{DetachRequest, ProviderRepairRequest, RelinkRequest, RenameRequest, ReviewRequest};
 use messenger_base::auth::Role;
 use messenger_base::traces;
 use messenger_erased::Opaque;
@@ -29,6 +29,8 @@ use std::time::Duration;
 const RENAME: &str = "/admin/users/{user_id}/rename";
 const DETACH: &str = "/admin/users/{user_id}/detach";
 const RELINK: &str = "/admin/users/{user_id}/relink";
+const KEEP: &str = "/admin/users/{user_id}/access/keep";
+const UNDO: &str = "/admin/users/{user_id}/access/undo";
 const RENAME_ALL: &str = "/admin/providers/rename";
 const DETACH_ALL: &str = "/admin/providers/detach";
 const RELINK_ALL: &str = "/admin/providers/relink";
@@ -38,6 +40,10 @@ pub(crate) const ROUTES: &[Route] = &[
     Route { path: RENAME, methods: || post(rename), role: Role::Full, recorded: true },
     Route { path: DETACH, methods: || post(detach), role: Role::Full, recorded: true },
     Route { path: RELINK, methods: || post(relink), role: Role::Full, recorded: true },
+    Route { path: "/admin/access-changes", methods: || get(pending), role: Role::Full, recorded: true },
+    Route { path: "/admin/users/{user_id}/access", methods: || get(access), role: Role::Full, recorded: true },
+    Route { path: KEEP, methods: || post(keep), role: Role::Full, recorded: true },
+    Route { path: UNDO, methods: || post(undo), role: Role::Full, recorded: true },
     Route { path: RENAME_ALL, methods: || post(rename_all), role: Role::Full, recorded: true },
     Route { path: DETACH_ALL, methods: || post(detach_all), role: Role::Full, recorded: true },
     Route { path: RELINK_ALL, methods: || post(relink_all), role: Role::Full, recorded: true },
@@ -90,7 +96,7 @@ impl<F: Fn(Target)> Changes<F> {
         self.own.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    fn respond(&self, dry_run: bool, result: Result<RepairReport, Refusal>) -> Response {
+    fn respond(&self, dry_run: bool, result: Result<impl serde::Serialize, Refusal>) -> Response {
         let response = match result {
             Ok(report) => json(&report).into_response(),
             Err(refusal) => Problem::from(refusal).into_response(),
@@ -146,6 +152,34 @@ async fn relink(State(context): Context, _: Named, path: RawPathParams, request:
     let record = |target: Target| changes.add(target);
     let result = Box::pin(repairs(&context, &record)?.relink(&changes.user, &request)).await;
     Ok(changes.respond(request.dry_run, result))
+}
+
+/// `GET /admin/access-changes`
+async fn pending(State(context): Context) -> Result<Response, Problem> {
+    json(&repairs(&context, &drop::<Target>)?.pending_reviews().await?)
+}
+
+/// `GET /admin/users/{id}/access`
+async fn access(State(context): Context, params: RawPathParams) -> Result<Response, Problem> {
+    json(&repairs(&context, &drop::<Target>)?.access(&user_of(&params)?).await?)
+}
+
+/// `POST /admin/users/{id}/access/keep`
+async fn keep(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
+    let changes = Changes::new(user_of(&path)?, recorder(&context, KEEP, &request));
+    let request: ReviewRequest = body(Json::from_request(request, &()).await)?;
+    let record = |target: Target| changes.add(target);
+    let result = repairs(&context, &record)?.keep(&changes.user, request.change_id).await;
+    Ok(changes.respond(false, result.map(|()| request)))
+}
+
+/// `POST /admin/users/{id}/access/undo`
+async fn undo(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
+    let changes = Changes::new(user_of(&path)?, recorder(&context, UNDO, &request));
+    let request: ReviewRequest = body(Json::from_request(request, &()).await)?;
+    let record = |target: Target| changes.add(target);
+    let result = repairs(&context, &record)?.undo(&changes.user, request.change_id).await;
+    Ok(changes.respond(false, result))
 }
 
 /// `POST /admin/providers/rename`

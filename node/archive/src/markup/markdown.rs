@@ -9,6 +9,7 @@ use super::inline::Output;
 use super::mrkdwn::leading_url;
 use super::{Converter, MENTION_MAX, clipped, emoji};
 use crate::model::{Format, Mentioned};
+use messenger_proto::mention_text::continues_list;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::ops::Range;
 
@@ -47,7 +48,7 @@ impl Converter<'_> {
                 } else if let Some(name) = emoji::leading_name(before, rest) {
                     emoji_end = at + name.len() + 2;
                     (name.len() + 2, Some((self.emoji(name), None)))
-                } else if let Some((length, target)) = self.leading_mention(before, rest) {
+                } else if let Some((length, target)) = self.leading_mention(&text[..at], rest) {
                     (length, Some((rest[..length].to_owned(), Some(target))))
                 } else {
                     (first.len_utf8(), None)
@@ -65,8 +66,9 @@ impl Converter<'_> {
     }
 
     /// The length and the target of the Mattermost mention with which `rest` begins.
-    fn leading_mention(&self, before: Option<char>, rest: &str) -> Option<(usize, Mentioned)> {
-        let continues_word = before.is_some_and(|c| c.is_ascii_alphanumeric() || "@/\\".contains(c));
+    fn leading_mention(&self, before: &str, rest: &str) -> Option<(usize, Mentioned)> {
+        let continues_word =
+            before.ends_with(|c: char| c.is_ascii_alphanumeric() || "@/\\".contains(c)) && !continues_list(before);
         let rest = rest.strip_prefix('@').filter(|_| self.format == Format::Mattermost && !continues_word)?;
         let is_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"._-".contains(byte);
         let mut name = rest[..rest.bytes().take(MENTION_MAX).take_while(is_name).count()].to_ascii_lowercase();

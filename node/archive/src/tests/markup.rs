@@ -160,6 +160,8 @@ fn mentions_are_found_outside_code_and_links() {
     let export =
         mattermost(&[json!({"message": format!("@Bob.B. @here :satellite::hugs: :+1_light_skin_tone: {kept}")})]);
     assert_eq!(texts(&export), [format!("{{0}}. {{all}} 🛰️🤗 👍🏻 {kept}")]);
+    let listed = mattermost(&[json!({"message": "@here/@bob.b a/@bob.b"})]);
+    assert_eq!(texts(&listed), ["{all}/{0} a/@bob.b"]);
 }
 
 #[test]

@@ -18,6 +18,7 @@ use messenger_proto::envelope::DeviceMismatch;
 use messenger_proto::error::{ErrorCode, FIELDS_DETAIL, FINALIZE, Refusal};
 use messenger_proto::ids::Millis;
 use messenger_proto::model::Message;
+use messenger_router::effects::{Effect, ReportedError};
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::borrow::Cow;
@@ -213,7 +214,8 @@ impl ApiError {
             timestamp: Rfc3339(at),
             errors: &self.fields,
             two_factor: self.two_factor.as_deref(),
-            retry_after_seconds: (self.code == ErrorCode::SlowMode).then_some(self.retry_after_s),
+            retry_after_seconds: matches!(self.code, ErrorCode::SlowMode | ErrorCode::Overloaded)
+                .then_some(self.retry_after_s),
         };
         let mismatch = self.mismatch.as_deref().map(MismatchView::of);
         match (self.existing.as_deref().map(MessageView::of), mismatch) {
@@ -294,6 +296,22 @@ impl From<Refusal> for ApiError {
         let challenge = (code.status() == 401).then(|| r#"Bearer realm="messenger""#.into());
         let retry_after_s = retry_after_s.unwrap_or(RETRY_AFTER_S);
         Self { existing, mismatch, challenge, retry_after_s, ..Self::new(code, detail) }
+    }
+}
+
+impl ReportedError for ApiError {
+    fn after(self, effect: Effect) -> Self {
+        let is_version_inactive = self.detail.contains(FINALIZE);
+        if !effect.contradicts(self.code, is_version_inactive) {
+            return self;
+        }
+        // Retries fail until an operator acts, so that cause is kept.
+        let detail = if is_version_inactive {
+            format!("{UNKNOWN_DETAIL} {}", self.detail).into()
+        } else {
+            UNKNOWN_DETAIL.into()
+        };
+        Self { code: ErrorCode::OutcomeUnknown, detail, ..self }
     }
 }
 
@@ -378,7 +396,7 @@ pub struct Problem<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "TwoFactorChallenge")]
     two_factor: Option<&'a TwoFactorChallenge>,
-    /// With the code `slow_mode`, the value of `Retry-After`, which frames and the items of a batch do not have.
+    /// With `slow_mode` or `overloaded`, the value of `Retry-After`, which frames and the items of a batch do not have.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u32")]
     retry_after_seconds: Option<u32>,

@@ -6,6 +6,7 @@
 
 pub mod app_surfaces;
 pub mod card;
+pub mod csv;
 pub mod error;
 pub mod frames;
 pub mod interactions;
@@ -17,3 +18,5 @@ pub mod time;
 pub mod trace;
 pub mod two_factor;
 pub mod view;
+
+pub use messenger_router::effects;

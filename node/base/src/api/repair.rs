@@ -3,6 +3,7 @@
 //! Owns: an account's links, the requests to change them, and the reports.
 //! Must not know: how a repair is executed or displayed.
 
+use super::time::Rfc3339;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -83,7 +84,7 @@ pub struct RepairReport {
     pub replaced: Option<ReplacedAccount>,
     /// Whether the account's devices and apps are signed out.
     pub signed_out: bool,
-    /// The cause of a conflict.
+    /// The cause of a conflict, or of a deactivation by a detach.
     pub reason: Option<String>,
 }
 
@@ -159,4 +160,90 @@ pub struct RepairPage {
     pub accounts: Vec<RepairReport>,
     /// `None` after the last page.
     pub next_cursor: Option<String>,
+}
+
+/// A change that an admin or an operator made to who can sign in to an account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "AccessChange")]
+pub struct AccessChangeView {
+    /// The account's user id.
+    pub user_id: String,
+    /// The account's username.
+    pub username: Option<String>,
+    /// Identifies the change within its account.
+    pub change_id: u32,
+    /// `relink`, `detach`, `address_removal`, or `password_reset` or `claim` for a password that was set with an admin's link.
+    pub kind: String,
+    /// When it was made.
+    pub created_at: Rfc3339,
+    /// The admin who made it. Null for an operator.
+    pub admin_id: Option<String>,
+    /// Null for an operator, and for an admin whose account was deleted.
+    pub admin_username: Option<String>,
+    /// The link that the account received.
+    pub added: Option<AccountLink>,
+    /// The links that the account lost.
+    pub removed: Vec<AccountLink>,
+    /// Whether the account was deactivated at the time. An undo then deactivates it again.
+    pub was_deactivated: bool,
+    /// Whether an undo erases the password, because the person who received access may have set it.
+    pub exposes_password: bool,
+    /// When it was undone.
+    pub undone_at: Option<Rfc3339>,
+    /// When an admin or an operator kept or undid it.
+    pub reviewed_at: Option<Rfc3339>,
+    /// Whether it awaits a review, because its admin's role has ended or the owner has undone it.
+    pub needs_review: bool,
+}
+
+/// A current link of an account, with its origin.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AttributedLink {
+    /// The identity.
+    pub link: AccountLink,
+    /// The change that added it. Null if a sign-in, a directory or the user did, or a relink before cluster version 11.
+    pub change_id: Option<u32>,
+}
+
+/// Who can sign in to an account, and who has changed that.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AccountAccess {
+    /// Whether the account has the admin role, and so reviews the changes of other accounts.
+    pub is_admin: bool,
+    /// The current links.
+    pub links: Vec<AttributedLink>,
+    /// The recorded changes, oldest first.
+    pub changes: Vec<AccessChangeView>,
+}
+
+/// The changes that await a review, for operators.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingReviews {
+    /// In no particular order.
+    pub changes: Vec<AccessChangeView>,
+    /// Whether the list was cut short.
+    pub is_partial: bool,
+}
+
+/// Selects the change to keep or undo.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReviewRequest {
+    /// See [`AccessChangeView::change_id`].
+    pub change_id: u32,
+}
+
+/// What an undo has changed. It is empty if the change was already undone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UndoReport {
+    /// The links that the account lost.
+    pub removed: Vec<AccountLink>,
+    /// The former links that the account has again.
+    pub restored: Vec<AccountLink>,
+    /// The former links that another account has taken, or that a later link replaces.
+    pub not_restored: Vec<AccountLink>,
+    /// Whether the password was erased, so that the owner needs a reset.
+    pub password_erased: bool,
+    /// Whether the account is deactivated again.
+    pub deactivated: bool,
 }

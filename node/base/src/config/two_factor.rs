@@ -46,6 +46,9 @@ pub struct TwoFactorConfig {
     /// The web origins and Android apps that may use passkeys. If no web origin is listed, `https://` and `rp_id` may, with any port.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub origins: Vec<String>,
+    /// The package names of the Android apps in `origins`, which `/.well-known/assetlinks.json` lists.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub android_packages: Vec<String>,
 }
 
 /// Whether browsers accept a name as a relying party id: a lowercase domain name, and not an IP address.
@@ -67,6 +70,15 @@ fn secure_host(origin: &str) -> Option<&str> {
     (is_secure && port.parse::<u16>().is_ok()).then_some(host)
 }
 
+/// Whether a name is a valid Android application id.
+fn is_android_package(name: &str) -> bool {
+    let is_segment = |segment: &str| {
+        segment.starts_with(|first: char| first.is_ascii_alphabetic())
+            && segment.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+    };
+    name.len() <= 255 && name.contains('.') && name.split('.').all(is_segment)
+}
+
 impl TwoFactorConfig {
     pub(super) fn is_default(&self) -> bool {
         *self == Self::default()
@@ -81,9 +93,30 @@ impl TwoFactorConfig {
         self.origins.iter().any(|listed| listed == origin)
     }
 
+    /// The SHA-256 fingerprints of the Android apps' signing certificates, in the form `FA:C6:…`.
+    #[must_use]
+    pub fn android_fingerprints(&self) -> Vec<String> {
+        let hashes = self.origins.iter().filter_map(|it| URL_SAFE_NO_PAD.decode(it.strip_prefix(ANDROID)?).ok());
+        hashes.map(|hash| hash.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().join(":")).collect()
+    }
+
+    fn check_android_packages(&self, found: &mut Problems) {
+        const PACKAGES: &str = "accounts.two_factor.android_packages";
+        found.add(within(&format!("{PACKAGES}, number of packages,"), self.android_packages.len() as u64, 0..=16));
+        for name in self.android_packages.iter().filter(|name| !is_android_package(name)) {
+            let problem = format!("{name:?} is not a package name, such as com.example.chat");
+            found.add::<()>(Err(ConfigError::invalid(PACKAGES, problem)));
+        }
+        if !self.android_packages.is_empty() && !self.origins.iter().any(|listed| listed.starts_with(ANDROID)) {
+            let problem = format!("requires the app's signing certificate in origins, as \"{ANDROID}HASH\"");
+            found.add::<()>(Err(ConfigError::invalid(PACKAGES, problem)));
+        }
+    }
+
     pub(super) fn check(&self, found: &mut Problems) {
         const RP_ID: &str = "accounts.two_factor.rp_id";
         const ORIGINS: &str = "accounts.two_factor.origins";
+        self.check_android_packages(found);
         let Some(rp_id) = &self.rp_id else {
             if !self.origins.is_empty() {
                 found.add::<()>(Err(ConfigError::invalid(RP_ID, "is required if origins is set")));
@@ -146,10 +179,17 @@ mod tests {
     }
 
     #[test]
+    fn a_package_name_has_several_segments_that_start_with_letters() {
+        assert!(is_android_package("com.Example.chat_2"));
+        assert!(!["", "chat", "com..chat", "com.2chat", "com.my-chat"].into_iter().any(is_android_package));
+    }
+
+    #[test]
     fn settings_that_no_browser_accepts_are_rejected() {
         let cases = [
             ("rp_id = 'chat.example'\norigins = ['https://a.chat.example:8443']", None),
             ("rp_id = 'chat.example'\norigins = ['android:apk-key-hash:FA:C6:17']", Some("origins")),
+            ("rp_id = 'chat.example'\nandroid_packages = ['com.example.chat']", Some("android_packages")),
             ("rp_id = '127.0.0.1'", Some("rp_id")),
             ("rp_id = 'https://chat.example'", Some("rp_id")),
             ("origins = ['https://chat.example']", Some("rp_id")),

@@ -14,7 +14,7 @@ use messenger_proto::limits::MEMBER_SNAPSHOT_THREADS_MAX;
 use messenger_proto::member_snapshot::{MemberSnapshot, UpdateMemberSnapshot};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
-use messenger_raft::group::outbox::{CrossShard, NotArrived};
+use messenger_raft::group::outbox::{CrossShard, Delivered, NotArrived};
 use messenger_router::Router;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,11 +61,20 @@ impl CrossShard for RouterCross {
         self.router.load().as_ref().map(|router| router.shard_of(Slot::of_thread(thread)))
     }
 
-    fn deliver(&self, change: IndexMembership) -> BoxFuture<'_, Result<Option<MemberSnapshot>, NotArrived>> {
+    fn deliver(&self, change: IndexMembership) -> BoxFuture<'_, Delivered> {
         async move {
             let router = self.router.load_full().ok_or(NotArrived::Starting)?;
             // A change is never refused for what it says, so whatever a refusal is, it is tried again.
             Ok(router.run(CommandHeader::INTERNAL, change, deadline(&router)).await?.body)
+        }
+        .boxed()
+    }
+
+    fn deliver_all(&self, changes: Vec<IndexMembership>) -> BoxFuture<'_, Vec<Delivered>> {
+        async move {
+            let Some(router) = self.router.load_full() else { return vec![Err(NotArrived::Starting); changes.len()] };
+            let results = router.run_all(changes, deadline(&router)).await;
+            results.into_iter().map(|result| result.map(|reply| reply.body).map_err(NotArrived::from)).collect()
         }
         .boxed()
     }

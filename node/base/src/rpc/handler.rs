@@ -24,7 +24,7 @@ use messenger_proto::query::Query;
 use messenger_proto::rpc::{
     ForgetDevice, ForgetUser, Handover, Holders, HoldersQuery, InterestChange, LedShard, NodeCall, NodeStatus,
     NoticeCall, PushFrame, RateBalances, RateUsage, Redirect, RegisterConnection, Relay, RowsAnswer, RowsQuery,
-    SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem,
+    SessionCall, SessionOutcome, ShardCall, ShardOutcome, ShardRequest, StreamItem, WitnessAnswer,
 };
 use messenger_proto::secret_rotation::KnownSigningSecret;
 use messenger_proto::slot::Slot;
@@ -291,8 +291,14 @@ impl NodeHandler {
                 let number = self.host.record().borrow().signing_secrets.last().map_or(0, |newest| newest.number);
                 KnownSigningSecret { number }.to_wire().into()
             }
+            NodeCall::Witness(query) => self.witness(query.shard),
             NodeCall::Status(_) => self.status().to_wire().into(),
         }
+    }
+
+    /// The encoded response to [`NodeCall::Witness`].
+    fn witness(&self, shard: ShardId) -> Bytes {
+        WitnessAnswer { witness: self.host.witness(GroupId::of_shard(shard)) }.to_wire().into()
     }
 
     /// The encoded response to a [`HoldersQuery`].

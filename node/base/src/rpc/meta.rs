@@ -15,6 +15,7 @@ use messenger_proto::wire::Wire;
 use messenger_raft::group::host::Host;
 use messenger_raft::transport::{Lane, Links, Method};
 use messenger_raft::types::META_GROUP;
+use messenger_router::effects::PendingWrite;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -26,7 +27,13 @@ const ASK_EVERY: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(100);
 
 fn request(call: ShardCall) -> ShardRequest {
-    ShardRequest { shard: ShardId(u32::MAX), known_shards: 0, deadline_ms: TRY_WITHIN.as_millis() as u32, call }
+    ShardRequest {
+        shard: ShardId(u32::MAX),
+        known_shards: 0,
+        deadline_ms: TRY_WITHIN.as_millis() as u32,
+        call,
+        witness: None,
+    }
 }
 
 fn silent(code: ErrorCode) -> Refusal {
@@ -80,9 +87,12 @@ impl MetaClient {
     /// # Errors
     /// Its refusal; or that nothing is known of the outcome.
     pub async fn decide(&self, command: MetaCommand, deadline: Instant) -> Result<(), Refusal> {
-        timeout_at(deadline, self.until_decided(command))
-            .await
-            .unwrap_or_else(|_| Err(silent(ErrorCode::OutcomeUnknown)))
+        let write = PendingWrite::begin();
+        let decided = timeout_at(deadline, self.until_decided(command)).await;
+        if matches!(decided, Ok(Err(_))) {
+            write.rejected();
+        }
+        decided.unwrap_or_else(|_| Err(silent(ErrorCode::OutcomeUnknown)))
     }
 
     /// The record as it is, and not only as this node knows it.
@@ -184,7 +194,8 @@ impl MetaClient {
             return self.host.call(META_GROUP, request).await.ok();
         }
         let deadline = Instant::now() + TRY_WITHIN;
-        let body = request.to_wire().into();
+        let witness = self.host.witness(META_GROUP).filter(|_| matches!(request.call, ShardCall::Query(_)));
+        let body = ShardRequest { witness, ..request.clone() }.to_wire().into();
         let bytes = self.links.call(node, Lane::Calls, Method::Admin, META_GROUP, body, deadline).await.ok()?;
         ShardOutcome::decode_from(bytes).ok()
     }

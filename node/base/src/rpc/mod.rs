@@ -15,3 +15,4 @@ pub mod settings;
 mod streams;
 pub mod subscribers;
 pub mod transport;
+mod witness;

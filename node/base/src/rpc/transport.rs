@@ -6,12 +6,13 @@
 //! Invariants: a call that may have left is never reported as not sent; nothing goes around by more than one node.
 
 use super::handler::NodeHandler;
+use super::witness;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{NodeId, ShardId};
-use messenger_proto::rpc::{NodeCall, Relay, ShardOutcome, ShardRequest};
+use messenger_proto::rpc::{NodeCall, Relay, ShardCall, ShardOutcome, ShardRequest};
 use messenger_proto::wire::{Wire, WireError};
 use messenger_raft::forwarded::Forwarded;
 use messenger_raft::trace;
@@ -81,9 +82,22 @@ impl NodeTransport {
         if node == self.node {
             // Most calls go to other nodes, and would make room for this.
             Ok(Box::pin(self.handler.shard_call(request)).await)
+        } else if matches!(request.call, ShardCall::Query(_)) {
+            Box::pin(self.remote_query(node, request, deadline)).await
         } else {
             self.remote(node, request, deadline).await
         }
+    }
+
+    /// Sends a query with a new witness.
+    async fn remote_query(
+        &self,
+        node: NodeId,
+        request: &ShardRequest,
+        deadline: Instant,
+    ) -> Result<ShardOutcome, CallError> {
+        let witness = witness::obtain(self.handler.host(), &self.links, request.shard, node).await;
+        self.remote(node, &ShardRequest { witness, ..request.clone() }, deadline).await
     }
 
     async fn remote(&self, node: NodeId, request: &ShardRequest, deadline: Instant) -> Result<ShardOutcome, CallError> {
@@ -222,11 +236,13 @@ impl ShardTransport for NodeTransport {
         request: &'a ShardRequest,
         deadline: Instant,
     ) -> BoxFuture<'a, Result<ShardOutcome, CallError>> {
-        // Each case has its own future, which is smaller than one for all three.
+        // Each case has its own future, which is smaller than one for all of them.
         if trace::is_recorded() {
             boxed(self.one(node, request, deadline))
         } else if node == self.node {
             boxed(async move { Ok(self.handler.shard_call(request).await) })
+        } else if matches!(request.call, ShardCall::Query(_)) {
+            boxed(self.remote_query(node, request, deadline))
         } else {
             boxed(self.remote(node, request, deadline))
         }

@@ -120,6 +120,11 @@ impl Admission {
         self.request_bytes.resize(limits.request_bytes as usize);
     }
 
+    /// Whether more than three quarters of the limit on requests in flight is used.
+    pub(crate) fn is_crowded(&self) -> bool {
+        self.requests.is_nearly_full()
+    }
+
     /// Takes a request, whose body is yet to come.
     ///
     /// # Errors

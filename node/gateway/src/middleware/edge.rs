@@ -4,7 +4,8 @@
 //! readiness, problem documents, the answer to a handler that panics, and the order in which an answer is finished: its document,
 //! what a page of another origin may see, its encoding, and last its body's removal for HEAD.
 //! Must not know: routes, but for the two that health checks use.
-//! Invariants: every answer carries `X-Request-Id`; every error is a problem document, except those of OAuth and SCIM.
+//! Invariants: every answer carries `X-Request-Id`; every error is a problem document, except those of OAuth and SCIM; a
+//! request that may have had an effect never ends in an error that denies it.
 
 use super::admission::Admitted;
 use super::audited::Audited;
@@ -28,6 +29,7 @@ use messenger_base::api::trace::TraceId;
 use messenger_base::traces;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::BODY_MAX;
+use messenger_router::effects::{self, Effect, ReportedError};
 use opentelemetry::context::FutureExt as _;
 use std::panic::AssertUnwindSafe;
 use std::time::{Duration, Instant};
@@ -71,16 +73,16 @@ async fn pass<F: Future<Output = Response>>(
     let (uri, method) = (request.uri().clone(), request.method().clone());
     let audited = Audited::begin(&state, &mut request, trace);
     let (visit, accepted) = (Visit::of(&state, &request), Accepted::of(request.headers()));
-    let handled = 'handled: {
+    let (handled, effect) = 'handled: {
         let _in_flight = match admit(&state, &mut request, visit.is_preflight()).await {
             Ok(admitted) => admitted,
-            Err(error) => break 'handled Err(error),
+            Err(error) => break 'handled (Err(error), Effect::None),
         };
-        let handled = AssertUnwindSafe(inner(request)).catch_unwind().await;
-        handled.map_err(|_| ApiError::internal("request handler panicked"))
+        let (handled, effect) = effects::observe(|| AssertUnwindSafe(inner(request)).catch_unwind()).await;
+        (handled.map_err(|_| ApiError::internal("request handler panicked")), effect)
     };
     let mut response = handled.into_response();
-    let error = response.extensions_mut().remove::<ApiError>();
+    let error = take_error(&mut response, effect);
     super::service_level::count(&method, uri.path(), response.status(), error.as_ref().map(ApiError::code));
     if let Some(audited) = audited {
         audited.answered(&mut response, error.as_ref().map(ApiError::code));
@@ -107,6 +109,15 @@ async fn pass<F: Future<Output = Response>>(
     response
 }
 
+/// Removes the handler's error from a response, and corrects it if it denies the request's effect.
+fn take_error(response: &mut Response, effect: Effect) -> Option<ApiError> {
+    let error = response.extensions_mut().remove::<ApiError>()?.after(effect);
+    if error.code() == ErrorCode::OutcomeUnknown {
+        *response.status_mut() = error.status();
+    }
+    Some(error)
+}
+
 /// Checks the request's size and the node's state. Probes and preflights are not counted as requests in flight.
 async fn admit(state: &GatewayState, request: &mut Request, is_preflight: bool) -> Result<Option<Admitted>, ApiError> {
     if head_bytes(request) > HEADERS_MAX {
@@ -117,7 +128,7 @@ async fn admit(state: &GatewayState, request: &mut Request, is_preflight: bool) 
     if is_probe(request.uri()) || is_preflight {
         return Ok(None);
     }
-    health::check(state.phase())?;
+    health::check_request(state.phase(), request)?;
     check_length(state, request).await?;
     let admitted = state.admission().admit()?;
     request.extensions_mut().insert(admitted.body.clone());

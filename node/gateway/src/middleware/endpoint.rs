@@ -4,8 +4,8 @@
 //! Must not know: what a step checks, or what a handler does.
 //! Invariants: a request passes through no tower layer, because axum clones and boxes each layer's inner service for every request.
 
-use super::limited::{self, Authority};
-use super::{edge, next_link};
+use super::authority::Authority;
+use super::{edge, limited, next_link};
 use crate::GatewayState;
 use crate::routes::guest_access::GuestAccess;
 use crate::routes::operation::{Access, Operation};
@@ -22,6 +22,7 @@ pub(crate) struct Endpoint {
     pub(super) operation: &'static Operation,
     pub(super) authority: Authority,
     pub(super) refuses_guests: bool,
+    pub(super) queueing: limited::Queueing,
     is_paged: bool,
     route: Route<GatewayState>,
 }
@@ -30,8 +31,9 @@ impl Endpoint {
     pub(crate) fn new(operation: &'static Operation) -> Self {
         Self {
             operation,
-            authority: Authority::of(operation),
+            authority: Authority::of_route(operation),
             refuses_guests: operation.guest_access() == GuestAccess::Refused,
+            queueing: limited::Queueing::of(operation),
             is_paged: operation.is_paged(),
             route: (operation.handler)(operation.verb.filter()),
         }

@@ -7,21 +7,22 @@
 //! stands.
 
 use super::audited::Gathered;
+use super::authority::CheckAfterBody;
 use super::endpoint::Endpoint;
 use super::programs::{self, ChatScope};
 use crate::GatewayState;
 use crate::parse::extract::bearer_of;
 use crate::routes::guest_access::GuestAccess;
-use crate::routes::operation::{Access, Operation, Verb};
+use crate::routes::operation::{Access, Operation};
 use crate::routes::respond::REPLAYED;
 use axum::extract::Request;
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::peer::PeerAddress;
-use messenger_base::auth::{AuthError, Identity, Scope};
+use messenger_base::auth::{Identity, Scope};
 use messenger_raft::send_phase::SendPhase;
-use messenger_service::access::rates::{Charged, Class, Standing, Unknown};
+use messenger_service::access::rates::{Charged, Class, Standing, Turn, Unknown};
 use messenger_service::access::revocations::{BELIEVED, Decides, uptime};
 use messenger_service::actor::Actor;
 use messenger_service::users::profiles;
@@ -36,48 +37,34 @@ const INTRODUCED_WITHIN: Duration = Duration::from_millis(500);
 /// Writes that need `chat.read` too, because they lead to a full sign-in or to message previews.
 pub(crate) const WRITES_THAT_GRANT_READING: &[&str] =
     &["linkIdentity", "changeEmail", "registerForNotifications", "exportThread"];
-/// Frequent writes that the thread's shard authorizes.
-const THREAD_WRITES: &[&str] = &["sendMessage", "sendMessages", "markRead"];
 /// Reads that `chat.write` also allows, because resuming an upload needs them.
 pub(crate) const READS_OF_UPLOADERS: &[&str] = &["getUpload"];
+
+/// The part of an operation that needs a turn from admission control.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Queueing {
+    /// None, because it carries acknowledgements.
+    None,
+    /// Only its start, because a client or a bot determines its duration.
+    Start,
+    Whole,
+}
+
+impl Queueing {
+    pub(super) fn of(operation: &Operation) -> Self {
+        match operation.id {
+            "acknowledgeEvents" => Self::None,
+            "listEvents" | "uploadAsset" | "createUpload" | "continueUpload" | "clickCard" | "createInteraction"
+            | "runShortcut" => Self::Start,
+            _ => Self::Whole,
+        }
+    }
+}
 
 /// The caller of a request that has passed [`limit`]; an extension of the request.
 #[derive(Debug, Clone)]
 pub(crate) struct Authorized {
     pub(crate) identity: Arc<Identity>,
-    /// How long the check of the device's status took, if the request is a send.
-    pub(crate) check_time: Duration,
-}
-
-/// The component that rejects an operation's request if its device was deleted or suspended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Authority {
-    Gateway,
-    Shard,
-    ThreadShard,
-}
-
-impl Authority {
-    pub(super) fn of(operation: &Operation) -> Self {
-        // Keys are claimed at other users' shards, which do not know whether the caller was revoked. SCIM writes there too.
-        // An append is not a command, so no shard checks its token.
-        if operation.verb == Verb::Get || matches!(operation.limit, Class::KeyFetches | Class::Scim | Class::Appends) {
-            Self::Gateway
-        } else if THREAD_WRITES.contains(&operation.id) {
-            Self::ThreadShard
-        } else {
-            Self::Shard
-        }
-    }
-
-    /// Returns the authority at the cluster's active version.
-    fn decides(self, state: &GatewayState) -> Decides {
-        match self {
-            Self::Gateway => Decides::Gateway,
-            Self::ThreadShard if state.decides_writes() == Decides::Shard => Decides::ThreadShard,
-            Self::Shard | Self::ThreadShard => state.decides_writes(),
-        }
-    }
 }
 
 /// Runs an operation that needs no token, if the client's address is within its limits.
@@ -91,7 +78,11 @@ pub(super) async fn limit_address(state: &GatewayState, endpoint: &Endpoint, req
     let address =
         gathered.map_or_else(|| state.rates().client_address(peer_of(&request), request.headers()), Gathered::address);
     state.rates().pace(operation.limit, None, address).await;
-    let Charged { standing, outcome } = state.rates().charge_address(operation.limit, address);
+    let Charged { standing, mut outcome } = state.rates().charge_address(operation.limit, address);
+    if outcome.is_ok() && endpoint.queueing != Queueing::None {
+        // A client without a token must not be able to hold turns by sending its body slowly.
+        outcome = state.rates().enter_from(operation.limit.priority(), address).await.map(Turn::release);
+    }
     let mut response = match outcome {
         Ok(()) => endpoint.handle(state, request).await,
         Err(error) => error.into_response(),
@@ -136,14 +127,13 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
     if let Some(gathered) = gathered {
         gathered.routed(operation.path, request.uri().path());
     }
-    let (standing, identity) = match admit(state, class, peer, request.headers(), gathered).await {
-        (standing, Ok(identity)) => (standing, identity),
+    let (standing, (identity, _turn)) = match admit(state, &endpoint, peer, request.headers(), gathered).await {
+        (standing, Ok(admitted)) => (standing, admitted),
         (standing, Err(error)) => return with_standing(error.into_response(), standing),
     };
     let decides = endpoint.authority.decides(state);
     let is_deferred = decides == Decides::ThreadShard && state.revocations().is_known_sender(&identity);
-    let (checked, check_time) =
-        if is_deferred { (Ok(()), Duration::ZERO) } else { check_status(state, &identity, class, decides).await };
+    let checked = if is_deferred { Ok(()) } else { state.revocations().check(&identity, decides).await };
     if class == Class::Sends {
         SendPhase::Admit.record(arrived.elapsed());
     }
@@ -157,21 +147,27 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
     let mut response = if let Some(error) = rejection {
         (*error).into_response()
     } else {
-        request.extensions_mut().insert(Authorized { identity: Arc::clone(&identity), check_time });
+        request.extensions_mut().insert(Authorized { identity: Arc::clone(&identity) });
+        if let Some(check) = CheckAfterBody::of(&identity, decides) {
+            request.extensions_mut().insert(check);
+        }
         endpoint.handle(state, request).await
     };
-    let must_check = if is_deferred {
-        // A shard checks the device only for a new write. A server error stays, because the write may have been applied.
-        response.status().is_client_error() || response.headers().contains_key(&REPLAYED)
-    } else {
+    let rechecked = if decides == Decides::Gateway {
         // The status may have expired during a read. A claim of keys is not a read: an error would imply that none was claimed.
-        since.is_some_and(|since| uptime().saturating_sub(since) >= BELIEVED)
+        let has_expired = since.is_some_and(|since| uptime().saturating_sub(since) >= BELIEVED);
+        if has_expired { state.revocations().check(&identity, decides).await } else { Ok(()) }
+    } else if response.status() == StatusCode::UNAUTHORIZED {
+        // This refreshes an old status, so that later requests do not reach the shard.
+        state.revocations().check(&identity, decides).await
+    } else if response.status().is_client_error() || response.headers().contains_key(&REPLAYED) {
+        // A shard checks the device only for a new write. A server error stays, because the write may have been applied.
+        state.revocations().recheck(&identity).await
+    } else {
+        Ok(())
     };
-    if must_check {
-        let decides = if is_deferred { decides } else { Decides::Gateway };
-        if let Err(error) = state.revocations().check(&identity, decides).await {
-            response = ApiError::from(error).into_response();
-        }
+    if let Err(error) = rechecked {
+        response = ApiError::from(error).into_response();
     }
     // A known sender has a profile. The owner of a SCIM key takes no part in conversations, and needs none.
     let may_lack_profile = !is_deferred && class != Class::Scim;
@@ -181,17 +177,6 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
         Box::pin(profiles::introduce(Actor { deadline, ..state.actor(&identity) })).await;
     }
     with_standing(response, standing)
-}
-
-/// Checks the status of the caller's device, and returns how long that took. A send counts as in flight meanwhile.
-async fn check_status(
-    state: &GatewayState,
-    identity: &Identity,
-    class: Class,
-    decides: Decides,
-) -> (Result<(), AuthError>, Duration) {
-    let (since, _in_flight) = (Instant::now(), (class == Class::Sends).then(|| state.rates().look_at_send()));
-    (state.revocations().check(identity, decides).await, since.elapsed())
 }
 
 /// Adds the rate limit headers.
@@ -204,17 +189,23 @@ fn with_standing(mut response: Response, standing: Option<Standing>) -> Response
     response
 }
 
+/// Waits for a turn. The last part of the limit on requests in flight is kept for light users.
+pub(crate) async fn enter(state: &GatewayState, class: Class, identity: &Identity) -> Result<Turn, ApiError> {
+    if state.admission().is_crowded() {
+        state.rates().check_load(class.priority(), identity, true)?;
+    }
+    state.rates().enter(class.priority(), identity).await
+}
+
+/// Authenticates a request, waits for its turn, and charges it to the rate limits.
 async fn admit(
     state: &GatewayState,
-    class: Class,
+    endpoint: &Endpoint,
     peer: Option<IpAddr>,
     headers: &HeaderMap,
     gathered: Option<&Gathered>,
-) -> (Option<Standing>, Result<Arc<Identity>, ApiError>) {
-    let rates = state.rates();
-    if let Err(overloaded) = rates.has_room(class) {
-        return (None, Err(overloaded));
-    }
+) -> (Option<Standing>, Result<(Arc<Identity>, Option<Turn>), ApiError>) {
+    let (rates, class) = (state.rates(), endpoint.operation.limit);
     let address = gathered.map_or_else(|| rates.client_address(peer, headers), Gathered::address);
     rates.pace(class, None, address).await;
     let Charged { standing, outcome } = rates.charge_address(class, address);
@@ -233,8 +224,21 @@ async fn admit(
         gathered.identified(&identity);
     }
     rates.pace(class, Some(&identity), None).await;
+    let mut turn = match endpoint.queueing {
+        Queueing::None => None,
+        Queueing::Start | Queueing::Whole => match enter(state, class, &identity).await {
+            Ok(turn) => Some(turn),
+            Err(overloaded) => {
+                super::shed::remember(state, headers, identity, &overloaded);
+                return (standing, Err(overloaded));
+            }
+        },
+    };
     let charged = rates.charge_identity(class, &identity);
-    (Standing::tighter(standing, charged.standing), charged.outcome.map(|()| identity))
+    if let Some(turn) = turn.take_if(|_| charged.outcome.is_err() || endpoint.queueing == Queueing::Start) {
+        turn.release();
+    }
+    (Standing::tighter(standing, charged.standing), charged.outcome.map(|()| (identity, turn)))
 }
 
 /// The other end of a request's connection.

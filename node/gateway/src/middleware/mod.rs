@@ -5,6 +5,7 @@
 
 pub(crate) mod admission;
 pub mod audited;
+pub(crate) mod authority;
 pub(crate) mod compress;
 pub mod cors;
 pub(crate) mod deprecation;
@@ -16,3 +17,4 @@ pub(crate) mod metrics;
 pub mod next_link;
 pub(crate) mod programs;
 pub mod service_level;
+pub mod shed;

@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// Names the user that an API key acts for.
 pub const ACTS_FOR: &str = "Messenger-User";
 /// A lookup by a string would parse the name for every request.
-static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
+pub(super) static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
 
 /// Whether an admitted caller also needs `chat.read` or `chat.write`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

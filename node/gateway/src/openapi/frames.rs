@@ -95,7 +95,7 @@ pub(super) const FROM_CLIENT: &[Frame] = &[
 
 /// Close codes and what they say.
 pub(super) const CLOSE_CODES: [(u16, &str); 10] = [
-    (1001, "The node is draining. Reconnect to another node after a random delay."),
+    (1001, "The node is draining or cut off. Reconnect to another node after a random delay."),
     (1002, "The node received an invalid WebSocket frame."),
     (1003, "The node received a binary frame. Only text frames are supported."),
     (1007, "The node received text that is not valid UTF-8."),

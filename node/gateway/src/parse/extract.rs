@@ -15,6 +15,7 @@ use super::input::{Complaint, unparsed};
 use crate::GatewayState;
 use crate::middleware::admission::BodyRoom;
 use crate::middleware::audited::Gathered;
+use crate::middleware::authority::CheckAfterBody;
 use crate::middleware::edge::{DISCARD_MAX, body_too_large, discard};
 use crate::middleware::limited::Authorized;
 use axum::body::Body;
@@ -167,8 +168,16 @@ fn take_body(
     let room = request.extensions().get::<BodyRoom>().cloned();
     let room =
         accepted.and_then(|()| room.ok_or_else(|| ApiError::internal("request body was read without admission")));
+    let check = request.extensions().get::<CheckAfterBody>().cloned();
     let body = request.into_body();
-    async move { receive(state, body, &room?, gathered).await }
+    async move {
+        let bytes = receive(state, body, &room?, gathered).await?;
+        if let Some(check) = check {
+            // Boxed, so that the future of a send does not grow.
+            Box::pin(check.run(state)).await?;
+        }
+        Ok(bytes)
+    }
 }
 
 async fn receive(

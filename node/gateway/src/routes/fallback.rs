@@ -30,6 +30,10 @@ pub(crate) async fn no_route(State(state): State<GatewayState>, request: Request
     if is_root && is_form && request.method() == Method::POST && wants_page(request.headers()) {
         return crate::routes::integrations::oauth::form_post::redirect(State(state), request).await;
     }
+    // The web client's service worker handles what other apps share. Without it, the client opens and reports the failure.
+    if request.uri().path() == "/share" && request.method() == Method::POST && wants_page(request.headers()) {
+        return (StatusCode::SEE_OTHER, [(header::LOCATION, "./#share=failed")]).into_response();
+    }
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     // Programs that ask for `/` are told what else there is.
     let page = (reads && (!is_root || wants_page(request.headers())))

@@ -16,6 +16,7 @@ use super::operation::{Access, Operation, PROGRAM_READ, Verb, bare, body, parame
 use super::{closed, respond};
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
+use crate::middleware::authority::Authority;
 use crate::middleware::limited::{check_guest, check_scope, peer_of};
 use crate::middleware::programs;
 use crate::parse::extract::{Params, bearer_of, idempotency_key, json_body};
@@ -29,8 +30,7 @@ use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::trace::TraceId;
 use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode as E;
-use messenger_service::access::rates::{Charged, Class, Rates, Standing};
-use messenger_service::access::revocations::Decides;
+use messenger_service::access::rates::{Charged, Class, Rates, Standing, Turn};
 use messenger_service::actor::Actor;
 use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::users::profiles;
@@ -245,10 +245,15 @@ pub fn class_of(id: &str) -> Result<Class, ApiError> {
 /// Charges one request to the client's rate limits.
 #[must_use]
 pub fn charge(state: &GatewayState, client: &Client, class: Class) -> Charged {
-    match state.rates().has_room(class) {
-        Ok(()) => state.rates().charge_frame(class, &client.identity, client.address),
-        Err(overloaded) => Charged { standing: None, outcome: Err(overloaded) },
-    }
+    state.rates().charge_frame(class, &client.identity, client.address)
+}
+
+/// Waits for the client's turn to run a request.
+///
+/// # Errors
+/// The node is overloaded.
+pub async fn enter(state: &GatewayState, client: &Client, class: Class) -> Result<Turn, ApiError> {
+    crate::middleware::limited::enter(state, class, &client.identity).await
 }
 
 /// Checks that the client's token is not revoked and allows the REST operation `id`.
@@ -257,8 +262,7 @@ pub fn charge(state: &GatewayState, client: &Client, class: Class) -> Charged {
 /// The error that the REST operation would return.
 pub async fn authorize(state: &GatewayState, client: &Client, id: &str) -> Result<(), ApiError> {
     let operation = operation(id)?;
-    let decides = if operation.verb == Verb::Get { Decides::Gateway } else { state.decides_writes() };
-    state.revocations().check(&client.identity, decides).await?;
+    state.revocations().check(&client.identity, Authority::of(operation).decides(state)).await?;
     let identity = &client.identity;
     check_scope(identity, operation)?;
     check_guest(state, identity, operation).await?;

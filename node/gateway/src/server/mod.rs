@@ -9,6 +9,7 @@ mod linger;
 mod proxy_protocol;
 pub(crate) mod room;
 
+pub use crate::middleware::shed::Shedder;
 pub use proxy_protocol::Balancers;
 
 use crate::middleware::admission::SMALL_ANSWER;
@@ -57,6 +58,8 @@ pub struct ServeLimits {
     pub hsts: Option<HeaderValue>,
     /// The peers that send a PROXY protocol header.
     pub balancers: Balancers,
+    /// Rejects requests under overload before they are routed.
+    pub shedder: Shedder,
 }
 
 impl ServeLimits {
@@ -71,6 +74,7 @@ impl ServeLimits {
             take: TakeLimits::default(),
             hsts: None,
             balancers: Balancers::default(),
+            shedder: Shedder::default(),
         }
     }
 }
@@ -108,7 +112,13 @@ pub async fn serve(
         let room = ConnectionRoom { _permit: Arc::new(permit) };
         let held = Arc::new(HeldAnswers::default());
         let unread = Unread::default();
-        let shared = Arc::new(Shared { held: Arc::clone(&held), take, unread: unread.clone(), hsts: hsts.clone() });
+        let shared = Arc::new(Shared {
+            held: Arc::clone(&held),
+            take,
+            unread: unread.clone(),
+            hsts: hsts.clone(),
+            shedder: limits.shedder.clone(),
+        });
         let mut service =
             Front { app: app.clone(), peer, is_tls: tls.is_some(), uses: Arc::clone(&uses), room, shared };
         let (tls, builder, watcher) = (tls.clone(), Arc::clone(&builder), graceful.watcher());
@@ -249,6 +259,7 @@ struct Shared {
     held: Arc<HeldAnswers>,
     take: TakeLimits,
     unread: Unread,
+    shedder: Shedder,
     hsts: Option<HeaderValue>,
 }
 
@@ -261,6 +272,15 @@ impl hyper::service::Service<Request<Incoming>> for Front {
         let (under_way, is_http2) = (Some(self.uses.begin()), request.version() == Version::HTTP_2);
         let mut request =
             request.map(|body| if is_http2 { discard_when_dropped(body) } else { self.shared.unread.track(body) });
+        let shared = Arc::clone(&self.shared);
+        if let Some(rejection) = shared.shedder.reject(&request) {
+            return Responding {
+                routed: Either::Right(std::future::ready(Ok(rejection))),
+                shared,
+                under_way,
+                is_http2,
+            };
+        }
         request.extensions_mut().insert(self.peer);
         if self.is_tls {
             // Handlers that build URLs read the scheme from this header, whether a proxy or this listener terminates TLS.
@@ -269,13 +289,13 @@ impl hyper::service::Service<Request<Incoming>> for Front {
         if request.headers().contains_key(header::UPGRADE) {
             request.extensions_mut().insert(self.room.clone());
         }
-        Responding { routed: self.app.clone().call(request), shared: Arc::clone(&self.shared), under_way, is_http2 }
+        Responding { routed: Either::Left(self.app.clone().call(request)), shared, under_way, is_http2 }
     }
 }
 
 /// The future of a response. It is a named type, so that it needs no box.
 struct Responding {
-    routed: RouteFuture<Infallible>,
+    routed: Either<RouteFuture<Infallible>, std::future::Ready<Result<Response, Infallible>>>,
     shared: Arc<Shared>,
     /// Moves to the response's body.
     under_way: Option<Use>,
@@ -288,7 +308,7 @@ impl Future for Responding {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let Ok(mut response) = ready!(Pin::new(&mut self.routed).poll(context));
         let under_way = self.under_way.take().expect("a future is not polled after it has completed");
-        let Shared { held, take, unread, hsts } = &*self.shared;
+        let Shared { held, take, unread, hsts, .. } = &*self.shared;
         if let Some(hsts) = hsts {
             response.headers_mut().insert(header::STRICT_TRANSPORT_SECURITY, hsts.clone());
         }

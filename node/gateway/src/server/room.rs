@@ -40,6 +40,11 @@ impl Room {
         *now = size;
     }
 
+    /// Whether less than a quarter is left.
+    pub(crate) fn is_nearly_full(&self) -> bool {
+        self.left.available_permits() < *self.size.lock().unwrap_or_else(PoisonError::into_inner) / 4
+    }
+
     /// Takes some if it is there.
     ///
     /// # Errors

@@ -13,7 +13,9 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::USER_THREADS_MAX;
 use messenger_proto::task::TASK_KEPT_MS;
+use messenger_raft::background::{Background, WorkKind};
 use messenger_service::accounts::{Accounts, Providers};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::integrations::tasks;
 use messenger_service::moderation::compliance::plan;
 use messenger_service::notifications::mail::Mailer;
@@ -47,7 +49,8 @@ async fn run(world: &World, id: &str) -> Result<(), Refusal> {
     let clock: messenger_base::auth::Clock = Arc::new(|| Millis(START));
     let accounts = Accounts::new(AccountsConfig::default(), cluster, clock, Mailer::new(None), Providers::default());
     let task = (UserId::new("root").unwrap(), id.parse().unwrap());
-    tasks::execute(&world.router, task, |run| Box::pin(plan::run_task(run, accounts))).await
+    let work = BulkWork::new(&Background::default(), WorkKind::Export);
+    tasks::execute(&world.router, task, |run| Box::pin(plan::run_task(run, accounts, work))).await
 }
 
 /// Runs the job until it has stored a checkpoint, and then abandons it, as a killed node does.

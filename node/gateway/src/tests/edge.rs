@@ -337,6 +337,10 @@ async fn a_node_that_is_not_ready_says_so() {
         assert_eq!(probe("/livez").await.json(), json!({"status": "alive"}));
         alice.get("/v1/threads").await.problem(503, "unavailable");
     }
+    world.phase.send_replace(Phase::CutOff);
+    probe("/readyz").await.problem(503, "unavailable");
+    probe("/v1/events").await.problem(503, "unavailable");
+    alice.get("/v1/threads").await.expect(200);
     world.phase.send_replace(Phase::Leaderless);
     probe("/readyz").await.problem(503, "unavailable");
     alice.get("/v1/threads").await.expect(200);

@@ -1,5 +1,8 @@
 //! Fixture: an in-memory cluster of one node with the real state machine.
 
+pub(super) use super::memory::{Fault, ROUND_TRIP};
+
+use super::memory::{Memory, Way};
 use crate::Pages;
 use crate::middleware::cors::Origins;
 use crate::server::ServeLimits;
@@ -13,16 +16,9 @@ use messenger_base::config::{
     AccountsConfig, LimitsConfig, MailConfig, MediaConfig, ProxiesConfig, RateLimitsConfig, Registration,
 };
 use messenger_base::readiness::Phase;
-use messenger_fixtures::{MemoryShard, SHARDS, cluster_state, deliver, keys, plain, shard_of};
-use messenger_proto::accounts::{Account, AccountAnswer, AccountQuery};
-use messenger_proto::command::{Command, CommandResult, IndexMembership, Op};
-use messenger_proto::ephemeral::PresenceAnswer;
-use messenger_proto::ids::{DeviceId, Millis, NodeId, Seq, ShardId, Term, ThreadId, UserId};
-use messenger_proto::limits::USER_THREADS_MAX;
-use messenger_proto::moderation::Suspend;
-use messenger_proto::rpc::{RunOutcome, SessionOutcome, ShardCall, ShardOutcome, ShardRequest};
-use messenger_proto::slot::Slot;
-use messenger_router::{CallError, Router, ShardStream, ShardTransport};
+use messenger_fixtures::{SHARDS, cluster_state, keys};
+use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_router::Router;
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
@@ -36,10 +32,9 @@ use object_store::ObjectStore;
 use object_store::memory::InMemory;
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
 use tower::ServiceExt;
 
 /// 2026-05-30T17:42:11.000Z
@@ -47,149 +42,6 @@ pub(super) const START: u64 = 1_780_162_931_000;
 
 /// The one origin whose pages may use the API.
 pub(super) const ORIGIN: &str = "https://chat.example";
-
-/// What happens to the next calls. A failed call is retried until its deadline, so pause the clock in a test that waits for that.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fault {
-    None,
-    /// No call reaches a shard.
-    NotSent,
-    /// Calls are carried out, and their answers lost.
-    Lost,
-    /// Calls wait until the fault is over.
-    Held,
-}
-
-/// The shards, and the transport to them.
-pub(super) struct Memory {
-    shards: Vec<Mutex<MemoryShard>>,
-    clock: Arc<AtomicU64>,
-    fault: watch::Sender<Fault>,
-    commands: AtomicU64,
-    questions: AtomicU64,
-    held: watch::Sender<usize>,
-}
-
-impl Memory {
-    /// Returns once so many calls are under way.
-    pub(super) async fn held(&self, count: usize) {
-        self.held.subscribe().wait_for(|held| *held == count).await.unwrap();
-    }
-
-    fn apply(&self, shard: ShardId, command: Command) -> CommandResult {
-        self.commands.fetch_add(1, Ordering::SeqCst);
-        let stamp = Millis(self.clock.fetch_add(1, Ordering::SeqCst));
-        self.shard(shard).apply(stamp, command).0
-    }
-
-    fn shard(&self, shard: ShardId) -> MutexGuard<'_, MemoryShard> {
-        self.shards[shard.0 as usize].lock().unwrap()
-    }
-
-    /// Puts a user into as many threads as there may be, less `room`.
-    pub(super) fn fill(&self, user: &str, room: usize) {
-        let user = UserId::new(user).unwrap();
-        let shard = shard_of(Slot::of_user(&user));
-        for number in room..USER_THREADS_MAX {
-            let (user, thread) = (user.clone(), ThreadId((number as u128).to_be_bytes()));
-            let op = Op::IndexMembership(IndexMembership {
-                user,
-                thread,
-                source_seq: Seq(1),
-                present: true,
-                requested: false,
-                readable: false,
-                channel: false,
-            });
-            self.apply(shard, plain(op)).unwrap();
-        }
-    }
-
-    /// Throws an operator's switch.
-    pub(super) fn suspend(&self, user: &str, device: Option<&str>, suspended: bool) {
-        let (user, device) = (UserId::new(user).unwrap(), device.map(|name| DeviceId::new(name).unwrap()));
-        let shard = shard_of(Slot::of_user(&user));
-        self.apply(shard, plain(Op::Suspend(Suspend { user, device, suspended }))).unwrap();
-    }
-
-    /// A user's account.
-    pub(super) fn account(&self, user: &str) -> Account {
-        let user = UserId::new(user).unwrap();
-        let shard = shard_of(Slot::of_user(&user));
-        match self.shard(shard).query(&messenger_proto::query::Query::Account(AccountQuery { user })) {
-            Ok(messenger_proto::query::Answer::Account(AccountAnswer { account: Some(account), .. })) => *account,
-            other => panic!("{other:?}"),
-        }
-    }
-
-    fn carry_out(&self, request: ShardRequest) -> ShardOutcome {
-        match request.call {
-            ShardCall::Command(command) => match self.apply(request.shard, command) {
-                Ok(reply) => {
-                    let outbox = self.shard(request.shard).outbox();
-                    deliver(request.shard, outbox, |shard, command| self.apply(shard, command));
-                    ShardOutcome::Reply(reply)
-                }
-                Err(refusal) => ShardOutcome::Refused(refusal),
-            },
-            ShardCall::Run(run) => {
-                let outcomes = run.commands.into_iter().map(|command| self.apply(request.shard, command).into());
-                ShardOutcome::Run(RunOutcome { outcomes: outcomes.collect() })
-            }
-            ShardCall::Query(query) => {
-                self.questions.fetch_add(1, Ordering::SeqCst);
-                match self.shard(request.shard).query(&query) {
-                    Ok(answer) => ShardOutcome::Answer(answer),
-                    Err(refusal) => ShardOutcome::Refused(refusal),
-                }
-            }
-            ShardCall::Stream(call) => match self.shard(request.shard).query(&call.query.into()) {
-                Ok(_) => unreachable!("no test streams a reply"),
-                Err(refusal) => ShardOutcome::Refused(refusal),
-            },
-            ShardCall::Presence(_) => {
-                ShardOutcome::Presence(PresenceAnswer { term: Term(1), leader: NodeId(1), people: Vec::new() })
-            }
-            ShardCall::Session(_) => ShardOutcome::Session(SessionOutcome::default()),
-        }
-    }
-}
-
-/// The way there.
-struct Way(Arc<Memory>);
-
-#[async_trait::async_trait]
-impl ShardTransport for Way {
-    fn local(&self) -> NodeId {
-        NodeId(1)
-    }
-
-    async fn call(
-        &self,
-        _node: NodeId,
-        requests: Vec<ShardRequest>,
-        _deadline: Instant,
-    ) -> Vec<Result<ShardOutcome, CallError>> {
-        let memory = &self.0;
-        memory.held.send_modify(|held| *held += 1);
-        let mut fault = memory.fault.subscribe();
-        let fault = *fault.wait_for(|fault| *fault != Fault::Held).await.unwrap();
-        memory.held.send_modify(|held| *held -= 1);
-        let one = |request| match fault {
-            Fault::NotSent => Err(CallError::NotSent("10.0.0.1:7501 refused".into())),
-            Fault::Lost => {
-                memory.carry_out(request);
-                Err(CallError::Lost("10.0.0.1:7501 broke off".into()))
-            }
-            Fault::None | Fault::Held => Ok(memory.carry_out(request)),
-        };
-        requests.into_iter().map(one).collect()
-    }
-
-    async fn open(&self, _node: NodeId, _shard: ShardId) -> Result<ShardStream, CallError> {
-        Err(CallError::NotSent("no streams here".into()))
-    }
-}
 
 /// An HTTP answer.
 #[derive(Debug)]
@@ -261,6 +113,7 @@ pub(super) struct World {
     pub(super) memory: Arc<Memory>,
     pub(super) phase: watch::Sender<Phase>,
     pub(super) rates: Rates,
+    pub(super) state: GatewayState,
     pub(super) router: Router,
     pub(super) media: Option<Media>,
     clock: Arc<AtomicU64>,
@@ -390,6 +243,7 @@ fn made(
         clock: Arc::clone(&clock),
         fault,
         commands: AtomicU64::new(0),
+        processor: tokio::sync::Mutex::default(),
         questions: AtomicU64::new(0),
         held: watch::Sender::new(0),
     });
@@ -430,7 +284,8 @@ fn made(
         webhook_sender: messenger_service::integrations::webhooks::WebhookSender::default(),
         pusher: Pusher::new(Services::configured(None).unwrap()),
     };
-    World { app: router_with(GatewayState::new(parts), more), memory, phase, rates, router, media, clock, key }
+    let state = GatewayState::new(parts);
+    World { app: router_with(state.clone(), more), state, memory, phase, rates, router, media, clock, key }
 }
 
 impl World {

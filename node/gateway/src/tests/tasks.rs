@@ -5,6 +5,8 @@ use axum::body::Body;
 use axum::http::Method;
 use messenger_base::auth::Scopes;
 use messenger_proto::ids::UserId;
+use messenger_raft::background::{Background, WorkKind};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::integrations::tasks;
 use messenger_service::threads::thread_exports;
 use serde_json::{Value, json};
@@ -31,7 +33,8 @@ async fn begin(by: &Client<'_>, thread: &str, format: &str) -> (String, String) 
 
 async fn run_job(world: &World, user: &str, task: &str) {
     let id = task.rsplit('/').next().unwrap().parse().unwrap();
-    tasks::execute(&world.router, (UserId::new(user).unwrap(), id), thread_exports::count).await.unwrap();
+    let count = |run| thread_exports::count(run, BulkWork::new(&Background::default(), WorkKind::Export));
+    tasks::execute(&world.router, (UserId::new(user).unwrap(), id), count).await.unwrap();
 }
 
 async fn download(by: &Client<'_>, url: &str) -> String {

@@ -175,7 +175,7 @@ impl Message {
         self.0.root_id.clone().map(ID)
     }
 
-    /// The number of replies under the message, including deleted ones.
+    /// The number of replies under the message, without deleted ones.
     async fn reply_count(&self) -> i32 {
         self.0.replies.as_ref().map_or(0, |replies| replies.count.try_into().unwrap_or(i32::MAX))
     }

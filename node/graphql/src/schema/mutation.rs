@@ -31,7 +31,6 @@ use messenger_service::threads::inbox;
 use messenger_service::{channels, messages, threads};
 use serde_json::json;
 use std::sync::Arc;
-use std::time::Duration;
 
 /// The lowest `client_seq` that the server picks. Clients that count from 1 never reach it.
 const PICKED_CLIENT_SEQ: u64 = 1 << 52;
@@ -281,7 +280,7 @@ async fn send(run: &Run, input: &SendMessageInput) -> Result<Applied<Message>, A
     let key = key_of(run, input.idempotency_key.as_deref())?;
     let client_seq = input.client_seq.map_or_else(|| pick_client_seq(run, thread, key.as_ref()), |seq| seq.0);
     let draft = SendRequest::parse(input.body(client_seq).as_bytes())?.into_draft();
-    let rates = (rest::rates(&run.api.gateway), Duration::ZERO);
+    let rates = rest::rates(&run.api.gateway);
     let hook = run.api.gateway.send_hook();
     let Replied { replayed, body: reply } =
         messages::send(run.actor(), rates, hook, key.as_ref(), thread, draft).await?;

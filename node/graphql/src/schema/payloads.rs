@@ -11,9 +11,11 @@ use super::scalars::{DateTime, PresenceStatus};
 use crate::failure::Failure;
 use crate::run::Run;
 use async_graphql::{Context, ID, SimpleObject};
+use messenger_base::api::effects;
 use messenger_base::api::error::ApiError;
 use messenger_gateway::middleware::service_level;
 use messenger_proto::error::ErrorCode;
+use messenger_service::access::rates::Turn;
 use messenger_service::access::revocations::Decides;
 use messenger_service::moderation::audit::service_level::Indicator;
 use messenger_service::moderation::audit::{Ending, Pending, Target};
@@ -48,9 +50,9 @@ impl MutationField {
         self.name == "sendMessage"
     }
 
-    async fn admit(&self, run: &Run) -> Result<(), ApiError> {
+    async fn admit(&self, run: &Run) -> Result<Turn, ApiError> {
         let began = Instant::now();
-        run.admit(self.operation).await?;
+        let turn = run.admit(self.operation).await?;
         if self.is_send() {
             service_level::admitted(began);
         }
@@ -58,7 +60,7 @@ impl MutationField {
             // For other writes, the shard rejects a revoked token.
             run.api.gateway.revocations().check(&run.client.identity, Decides::Gateway).await?;
         }
-        Ok(())
+        Ok(turn)
     }
 }
 
@@ -144,10 +146,14 @@ pub(super) async fn mutate<T>(
         Err(ApiError::new(ErrorCode::InvalidRequest, "This mutation did not run, because an earlier one failed."))
     } else {
         match field.admit(run).await {
-            Ok(()) => Box::pin(work).await,
+            Ok(_turn) => effects::guard(|| Box::pin(work)).await,
             Err(error) => Err(error),
         }
     };
+    // A shard checks the device only for a new write, and a replay returns current data.
+    let is_replay = outcome.as_ref().is_ok_and(|applied| applied.ending.replayed);
+    let rechecked = if is_replay { run.api.gateway.revocations().recheck(&run.client.identity).await } else { Ok(()) };
+    let outcome = rechecked.map_err(ApiError::from).and(outcome);
     run.extend_reads();
     match outcome {
         Ok(Applied { value, ending, created }) => {

@@ -122,11 +122,11 @@ impl Query {
         Ok(UserConnection::new(&window, page, User::from))
     }
 
-    /// Searches your server-readable conversations, best match first. Supports `"phrases"` and `prefixes*`.
+    /// Searches your server-readable conversations and public channels, best match first. Supports `"phrases"` and `prefixes*`.
     async fn search_messages(
         &self,
         ctx: &Context<'_>,
-        query: String,
+        #[graphql(desc = "Optional if a filter is set.")] query: Option<String>,
         conversation_id: Option<ID>,
         first: Option<i32>,
         after: Option<String>,
@@ -139,7 +139,7 @@ impl Query {
         let time = |at: DateTime| Rfc3339(at.0).to_string();
         let has = has.map(|has| if has == MessageFeature::Link { "link" } else { "attachment" });
         let filter = [
-            ("q", Some(query)),
+            ("q", query),
             ("thread_id", conversation_id.map(|id| id.0)),
             ("from", from.map(|id| id.0)),
             ("since", since.map(time)),

@@ -23,6 +23,7 @@ use messenger_proto::model;
 use messenger_proto::query::{HistoryRange, IdBound, SeqBound};
 use messenger_proto::slot::Slot;
 use messenger_realtime::{FeedItem, PresenceFeed, ThreadFeed};
+use messenger_service::access::rates::{Priority, Turn};
 use messenger_service::{messages, users};
 use serde::Deserialize;
 use std::collections::VecDeque;
@@ -57,21 +58,23 @@ impl Subscription {
         if after.is_some_and(|id| id.slot() != Slot::of_thread(thread)) {
             return Err(ApiError::field("after", "must be the id of a message in this conversation").into());
         }
-        let feed = open(ctx, thread, false).await?;
+        // Without `after`, a client would miss the messages that are sent while its subscription waits.
+        let priority = if after.is_some() { Priority::Resume } else { Priority::Read };
+        let feed = open(ctx, thread, false, priority).await?;
         let unread = after.map(|id| HistoryRange::OldestAfterMessage(IdBound { id }));
         Ok(events(ctx, Added { feed, thread, unread, page: VecDeque::new(), reservation: None, backlog_end: 0 }))
     }
 
     /// The current state of a message after each edit, deletion or change of its reactions.
     async fn message_updated(&self, ctx: &Context<'_>, conversation_id: ID) -> Result<Events<Message>, Failure> {
-        let feed = open(ctx, parse_id("conversationId", &conversation_id)?, false).await?;
+        let feed = open(ctx, parse_id("conversationId", &conversation_id)?, false, Priority::Read).await?;
         Ok(events(ctx, Updated(feed)))
     }
 
     /// The user's current presence, and then each change. You must share a conversation.
     async fn presence_changed(&self, ctx: &Context<'_>, user_id: ID) -> Result<Events<PresenceUpdate>, Failure> {
         let (run, user): (_, UserId) = (Run::of(ctx), parse_id("userId", &user_id)?);
-        let _turn = run.begin_read("getPresence").await?;
+        let _turn = admit(run, "getPresence", Priority::Resume).await?;
         let feed = PresenceFeed::open(&run.api.realtime, &run.client.identity, user.clone()).await?;
         let last = users::presence(run.actor(), user).await?;
         Ok(events(ctx, Presences { feed, last, is_delivered: false }))
@@ -83,7 +86,7 @@ impl Subscription {
         ctx: &Context<'_>,
         conversation_id: ID,
     ) -> Result<Events<TypingIndicator>, Failure> {
-        let feed = open(ctx, parse_id("conversationId", &conversation_id)?, true).await?;
+        let feed = open(ctx, parse_id("conversationId", &conversation_id)?, true, Priority::Resume).await?;
         Ok(events(ctx, Typing(feed)))
     }
 }
@@ -109,9 +112,20 @@ pub(crate) struct TypingIndicator {
     is_typing: bool,
 }
 
-async fn open(ctx: &Context<'_>, thread: ThreadId, with_typing: bool) -> Result<ThreadFeed, Failure> {
+/// Authorizes a read that starts a subscription as the REST operation `id`, and waits until the node admits it.
+async fn admit(run: &Run, id: &str, priority: Priority) -> Result<Turn, Failure> {
+    drop(run.begin_read(id).await?);
+    Ok(run.api.realtime.turn(priority, &run.client.identity.user).await)
+}
+
+async fn open(
+    ctx: &Context<'_>,
+    thread: ThreadId,
+    with_typing: bool,
+    priority: Priority,
+) -> Result<ThreadFeed, Failure> {
     let run = Run::of(ctx);
-    let _turn = run.begin_read("getThread").await?;
+    let _turn = admit(run, "getThread", priority).await?;
     Ok(ThreadFeed::open(&run.api.realtime, &run.client.identity, thread, with_typing).await?)
 }
 
@@ -176,7 +190,7 @@ impl EventSource for Added {
             let Some(range) = self.unread.take() else { break };
             let (thread, range) = (self.thread, &range);
             let read = move || async move {
-                let _turn = run.begin_read("listMessages").await?;
+                let _turn = admit(run, "listMessages", Priority::Resume).await?;
                 Ok(messages::history(run.actor(), thread, range.clone(), BACKLOG_PAGE).await?)
             };
             let page = retrying(run, read).await?;

@@ -133,8 +133,11 @@ impl Tool for GetMessage {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SearchMessages {
-    /// Words that must all occur. Use double quotes for a phrase, and a trailing `*` for a prefix.
-    query: String,
+    /// Words that must all occur. Use double quotes for a phrase, and a trailing `*` for a prefix. Omit it to list the
+    /// newest messages that match the other arguments.
+    query: Option<String>,
+    /// Return only messages with an `attachment`, or with a `link`.
+    has: Option<String>,
     /// Search only this thread.
     thread_id: Option<String>,
     /// Return only messages from the user with this id.
@@ -159,7 +162,8 @@ impl Tool for SearchMessages {
 
     async fn run(self, call: &Call) -> Result<Messages, ApiError> {
         let filter = [
-            ("q", Some(self.query)),
+            ("q", self.query),
+            ("has", given(self.has)),
             ("thread_id", given(self.thread_id)),
             ("from", given(self.from)),
             ("since", given(self.since)),

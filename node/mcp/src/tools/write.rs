@@ -20,7 +20,6 @@ use messenger_service::moderation::audit::Ending;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::time::Duration;
 
 /// The lowest `client_seq` that the server picks. Clients that count from 1 never reach it.
 const PICKED_CLIENT_SEQ: u64 = 1 << 52;
@@ -65,7 +64,7 @@ impl Outgoing {
         // Derived from the key, so that a retry has the same body as the first attempt. Random if there is no key.
         let origin = Origin::of(&call.identity().user, PostPath::Messages(self.thread), key.as_ref());
         let draft = self.draft(PICKED_CLIENT_SEQ + u128::from_be_bytes(origin.id.0) as u64 % PICKED_CLIENT_SEQ)?;
-        let (rates, hook) = ((rest::rates(&call.gateway), Duration::ZERO), call.gateway.send_hook());
+        let (rates, hook) = (rest::rates(&call.gateway), call.gateway.send_hook());
         let Replied { replayed, body: reply } =
             messages::send(call.actor(), rates, hook, key.as_ref(), self.thread, draft).await?;
         let recipients = reply.message.receipts.as_ref().map(|receipts| receipts.of);

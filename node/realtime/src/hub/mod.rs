@@ -139,6 +139,12 @@ impl Hub {
         }
     }
 
+    /// The subscribed shards whose streams have no source.
+    pub(crate) fn interrupted_shards(&self) -> Vec<ShardId> {
+        let subscriptions = lock(&self.shared.subscriptions);
+        subscriptions.shards.iter().filter(|(_, open)| !open.interest.has_source()).map(|(shard, _)| *shard).collect()
+    }
+
     /// The sessions that have listened to any of these threads since `time` or earlier. A thread counts only if the session's user
     /// has accepted it.
     #[must_use]

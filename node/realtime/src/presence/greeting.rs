@@ -1,31 +1,28 @@
 //! Initial presence for a device that connects.
 //!
-//! Owns: finding out for one device, among the members of its user's threads; whether it is shown anybody's presence; and
-//! whom its user keeps away.
+//! Owns: looking up the presence of the members of a user's threads, and the user's own blocks and privacy setting.
 //! Must not know: sockets, frames.
-//! Invariants: nobody who hides or keeps the user away is named, and who hides is named nobody; it is tried until it is
-//! known, but after [`WHOLE_TRIES`] without those whose shards do not respond, whom [`complete`] adds later; where one
-//! device found no answer, the next ones don't ask in vain (see [`super::silent`]); at most [`GREETINGS`] devices of a node
-//! find out at a time, the others wait; of a user in more threads the [`THREADS_MAX`] that were active last count, and of
-//! those at most [`MEMBERS_MAX`] members, in the order of threads.
+//! Invariants: the result omits users who hide their presence or block the user, and is empty for a user who hides. Each attempt
+//! takes one turn of the node's admission queue. After [`WHOLE_TRIES`] attempts it omits unresponsive shards (see
+//! [`super::silent`]), whose users [`complete`] adds later. It covers the [`THREADS_MAX`] most recently active threads, and up to
+//! [`MEMBERS_MAX`] members in the order of those threads.
 
 use crate::Realtime;
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
-use messenger_proto::model::ThreadKind;
 use messenger_proto::privacy::PresencePart;
 use messenger_proto::query::{BlocksAnswer, ThreadActivity};
+use messenger_service::access::rates::Priority;
 use messenger_service::users::presence as use_cases;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Devices of a node that are greeted at a time.
-pub(crate) const GREETINGS: usize = 16;
 /// Threads looked at.
 const THREADS_MAX: usize = 128;
-/// Threads whose members are asked for together.
+/// The threads that are read together while each needs a separate query.
 const PART: usize = 16;
 /// Users asked for.
 pub(crate) const MEMBERS_MAX: usize = 1_000;
@@ -49,12 +46,11 @@ pub(crate) struct Found {
 }
 
 /// Finds out whom a user keeps away, and who is there in these threads of its.
-pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>) -> Found {
+pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>, priority: Priority) -> Found {
     let (mut pause, mut tries) = (PAUSE.0, 0);
     loop {
         {
-            // The semaphore is never closed; without it there would only be no bound.
-            let _turn = node.greetings().acquire().await;
+            let _turn = node.turn(priority, &user).await;
             let known_shards = node.router().shard_count();
             let found = look(&node, &user, &threads, tries < WHOLE_TRIES).await;
             if node.router().is_outdated(&found, known_shards) {
@@ -74,10 +70,12 @@ pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>) 
 /// lookup per second, and new devices do not wait behind them.
 pub(crate) async fn complete(node: Realtime, user: UserId, threads: Vec<ThreadId>) -> Found {
     loop {
-        let _turn = node.silent().completions.lock().await;
+        let _only_completion = node.silent().completions.lock().await;
+        let turn = node.turn(Priority::Resume, &user).await;
         if let Ok(found) = look(&node, &user, &threads, true).await {
             return found;
         }
+        drop(turn);
         tokio::time::sleep(PAUSE.0).await;
     }
 }
@@ -117,9 +115,9 @@ fn heard<T>(
 }
 
 async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool) -> Result<Found, Refusal> {
-    let own = node.shard_of_user(user);
-    let away = away(node, user).await?;
-    if !hidden(node, None, BTreeMap::from([(own, vec![user.clone()])]), true).await?.is_empty() {
+    let own = BTreeMap::from([(node.shard_of_user(user), vec![user.clone()])]);
+    let (away, hides) = tokio::try_join!(away(node, user), hidden(node, None, own, true))?;
+    if !hides.is_empty() {
         return Ok(Found { away, present: None, is_partial: false });
     }
     let threads = latest(node, user, threads, whole).await?;
@@ -203,6 +201,7 @@ async fn members(
     whole: bool,
 ) -> Result<BTreeSet<UserId>, Refusal> {
     let mut members = BTreeSet::new();
+    let part_max = if node.router().has(Feature::PresenceMembers) { THREADS_MAX } else { PART };
     let place = |thread: &ThreadId| (node.shard_of_thread(*thread), *thread);
     let mut threads: Vec<(ShardId, ThreadId)> = threads.iter().map(place).collect();
     let mut shards = threads.iter().map(|(shard, _)| (*shard, ())).collect();
@@ -210,8 +209,9 @@ async fn members(
     while !threads.is_empty() {
         // Those that did not answer before are not asked again.
         threads.retain(|(shard, _)| shards.contains_key(shard));
-        let part: Vec<_> = threads.drain(..threads.len().min(PART)).collect();
-        let answers = use_cases::threads(node.router(), user, &part, Instant::now() + DEADLINE).await;
+        let part: Vec<_> = threads.drain(..threads.len().min(part_max)).collect();
+        let answers =
+            use_cases::members(node.router(), user, &part, MEMBERS_MAX as u32, Instant::now() + DEADLINE).await;
         let mut answers: Vec<_> = part.iter().map(|(shard, _)| *shard).zip(answers).collect();
         // Some were left meanwhile.
         answers.retain(|(shard, answer)| {
@@ -222,21 +222,15 @@ async fn members(
             !is_left
         });
         for (shard, answer) in heard(node, answers, whole)? {
-            let Some(thread) = answer else {
+            let Some(users) = answer else {
                 shards.remove(&shard);
                 continue;
             };
-            // The session may not have known yet that a thread it has just joined is a channel.
-            if thread.kind == ThreadKind::Channel {
-                continue;
-            }
-            for member in thread.participants {
+            for member in users {
                 if members.len() >= MEMBERS_MAX {
                     return Ok(members);
                 }
-                if member.user != *user && !member.requested {
-                    members.insert(member.user);
-                }
+                members.insert(member);
             }
         }
     }

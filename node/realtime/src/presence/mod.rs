@@ -7,6 +7,7 @@
 //! Invariants: nothing of this touches the log. A leader's memory comes from the gateways' registrations, so a new leader
 //! has it after a renewal; users that are shown somewhere and don't come back by then are told offline by it.
 
+mod checkpoint;
 pub(super) mod greeting;
 mod last_known;
 mod masking;

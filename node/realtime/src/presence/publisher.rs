@@ -6,29 +6,36 @@
 //! Invariants: a change is told by a node that led the user's shard in one term from before the user's threads were read,
 //! with a quorum, until after it: so one that was cut off tells nothing. At most [`PUBLISHING`] changes are under way; the
 //! others wait in the table, one per user, so simultaneous changes are published in turn. Reading the threads also
-//! reveals a split, so a parent publishes nothing about its child's users.
+//! reveals a split, so a parent publishes nothing about its child's users. Each change waits for admission, and is dropped if a
+//! later change of its user has started meanwhile.
 //!
 //! [`table`]: super::table
 
+use super::checkpoint::{Checkpoint, CheckpointFile};
 use super::last_known::LastKnown;
 use super::table::{Due, PresenceTable};
 use super::{masking, moved_to};
 use crate::ephemeral::Relay;
+use crate::{RealtimeParts, turns};
 use messenger_base::auth::Clock;
 use messenger_base::metric_names as names;
 use messenger_base::rpc::gossip::Gossip;
-use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCall, PresenceChange};
+use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCall, PresenceChange, PresenceStatus};
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
 use messenger_proto::limits::CONNECTED_DEVICES_MAX;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::BlocksAnswer;
 use messenger_proto::rpc::{RegisterConnection, SessionCall, SessionOutcome};
 use messenger_proto::slot::Slot;
+use messenger_raft::blocking;
 use messenger_router::{Router, SlotWatch};
+use messenger_service::access::rates::{Priority, Rates};
 use messenger_service::users::presence::{Audience, audience};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::{Notify, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, watch};
+use tokio::task::JoinHandle;
 
 /// Changes that are being told at a time; of each the user's threads are read, 10,000 at most.
 const PUBLISHING: usize = 64;
@@ -53,22 +60,71 @@ struct Shared {
     relay: Relay,
     clock: Clock,
     leads: Leads,
+    rates: Rates,
+    in_flight: Mutex<InFlight>,
     table: Mutex<PresenceTable>,
     last_known: Mutex<LastKnown>,
+    checkpoint: Option<Arc<tokio::sync::Mutex<CheckpointFile>>>,
     stirred: Notify,
     room: Arc<Semaphore>,
+}
+
+/// The number of each user's latest change, while it is being published.
+#[derive(Default)]
+struct InFlight {
+    started: u64,
+    latest: HashMap<UserId, u64>,
+}
+
+impl InFlight {
+    fn start(&mut self, user: &UserId) -> u64 {
+        self.started += 1;
+        self.latest.insert(user.clone(), self.started);
+        self.started
+    }
+
+    /// Returns whether the change is still the user's latest.
+    fn finish(&mut self, user: &UserId, number: u64) -> bool {
+        self.latest.get(user) == Some(&number) && self.latest.remove(user).is_some()
+    }
 }
 
 impl PresencePublisher {
     /// A publisher, at work until its last handle is gone. Needs a runtime.
     #[must_use]
-    pub fn start(gossip: Gossip, router: Router, relay: Relay, clock: Clock, leads: Leads) -> Self {
-        let (table, last_known, stirred) = (Mutex::default(), Mutex::default(), Notify::new());
-        let (node, room) = (gossip.process().0, Arc::new(Semaphore::new(PUBLISHING)));
-        let shared = Arc::new(Shared { node, gossip, router, relay, clock, leads, table, last_known, stirred, room });
+    pub fn start(parts: &RealtimeParts, relay: Relay) -> Self {
+        let file = parts.last_seen_file.clone().map(CheckpointFile::new);
+        let last_known = Mutex::new(LastKnown::restore(file.as_ref().map(CheckpointFile::read).unwrap_or_default()));
+        let checkpoint = file.map(|file| Arc::new(tokio::sync::Mutex::new(file)));
+        let (table, stirred) = (Mutex::default(), Notify::new());
+        let (node, room) = (parts.gossip.process().0, Arc::new(Semaphore::new(PUBLISHING)));
+        let shared = Arc::new(Shared {
+            node,
+            gossip: parts.gossip.clone(),
+            router: parts.router.clone(),
+            rates: parts.rates.clone(),
+            relay,
+            clock: Arc::clone(&parts.clock),
+            leads: Arc::clone(&parts.leads),
+            in_flight: Mutex::default(),
+            table,
+            last_known,
+            checkpoint,
+            stirred,
+            room,
+        });
         messenger_erased::spawn(brief_new_replicas(Arc::downgrade(&shared), shared.router.watch_record()));
         messenger_erased::spawn(work(Arc::downgrade(&shared), shared.router.watch_slots()));
         Self { shared }
+    }
+
+    /// Saves the last-seen times before a shutdown.
+    pub(crate) async fn flush(&self) {
+        if let Some(file) = &self.shared.checkpoint
+            && let Some(write) = self.shared.save(Arc::clone(file).lock_owned().await, true)
+        {
+            let _ = write.await;
+        }
     }
 
     /// Applies a call to a shard that this node leads in `term`. Returns the response, and the connections that were displaced.
@@ -131,12 +187,18 @@ impl PresencePublisher {
         let people = match call {
             PresenceCall::Ask(ask) if ask.published => {
                 let last_known = lock(&self.shared.last_known);
-                ask.users.iter().filter_map(|user| last_known.of(user).cloned()).collect()
+                ask.users.iter().filter_map(|user| last_known.latest(user).cloned()).collect()
             }
             PresenceCall::Ask(ask) => {
                 let last_known = lock(&self.shared.last_known);
                 let mut table = lock(&self.shared.table);
-                let known = |user| table.ask((shard, term), user, last_known.of(user).cloned(), now.0);
+                let known = |user| {
+                    let mut presence = table.ask((shard, term), user, last_known.of(user).cloned(), now.0);
+                    if presence.status == PresenceStatus::Offline {
+                        presence.last_seen = presence.last_seen.or_else(|| last_known.latest(user)?.last_seen);
+                    }
+                    presence
+                };
                 ask.users.iter().map(known).collect()
             }
             PresenceCall::Shown(shown) => {
@@ -195,6 +257,8 @@ async fn work(publisher: Weak<Shared>, mut slots: SlotWatch) {
         };
         if all {
             shared.keep();
+            let idle = shared.checkpoint.clone().and_then(|file| file.try_lock_owned().ok());
+            drop(idle.and_then(|file| shared.save(file, false)));
         }
         shared.publish_due(all);
     }
@@ -232,6 +296,21 @@ impl Shared {
         self.relay.tell(&Ephemeral::Presence(PresenceChange { of, threads, shard, term, leader, away, version }));
     }
 
+    /// Starts to write a checkpoint if one is due. The file stays locked until the write ends.
+    fn save(&self, mut file: OwnedMutexGuard<CheckpointFile>, is_last: bool) -> Option<JoinHandle<()>> {
+        let last_known = lock(&self.last_known);
+        let revision = last_known.revision();
+        if !file.is_due(revision, is_last) {
+            return None;
+        }
+        let (table, now, mut has_sessions) = (lock(&self.table), (Instant::now(), (self.clock)()), false);
+        let people = last_known.checkpoint(|user| {
+            has_sessions = true;
+            table.disconnected_at(self.router.shard_of(Slot::of_user(user)), user, now.0).unwrap_or(now.1)
+        });
+        Some(blocking::run(move || file.write(Checkpoint { people, revision, has_sessions })))
+    }
+
     fn keep(&self) {
         let mut table = lock(&self.table);
         table.keep(|shard| (self.leads)(shard));
@@ -247,7 +326,8 @@ impl Shared {
         for due in due {
             // There is one for each, as nobody else takes any.
             let permit = Arc::clone(&self.room).try_acquire_owned().ok();
-            messenger_erased::spawn(publish(Arc::clone(self), due, permit));
+            let number = lock(&self.in_flight).start(&due.presence.user);
+            messenger_erased::spawn(publish(Arc::clone(self), due, number, permit));
         }
     }
 
@@ -264,16 +344,31 @@ impl Shared {
     }
 }
 
-async fn publish(shared: Arc<Shared>, due: Due, permit: Option<OwnedSemaphorePermit>) {
+async fn publish(shared: Arc<Shared>, due: Due, number: u64, permit: Option<OwnedSemaphorePermit>) {
+    let _turn = turns::wait(&shared.rates, Priority::Resume, &due.presence.user).await;
     let audience = shared.audience(&due).await;
+    let is_latest = lock(&shared.in_flight).finish(&due.presence.user, number);
     let new_shard = shared.router.slot_table().and_then(|slots| moved_to(&slots, due.shard, &due.presence.user));
     match audience {
         // A replica that applied the split late can have accepted the user after the others were forgotten.
         _ if new_shard.is_some() => lock(&shared.table).forget(due.shard, &due.presence.user),
-        None => lock(&shared.table).untold(&due, Instant::now()),
-        Some(_) if (shared.leads)(due.shard) != Some(due.term) => {}
-        Some(audience) => shared.tell(due, audience),
+        None if is_latest => lock(&shared.table).untold(&due, Instant::now()),
+        Some(audience) if is_latest && (shared.leads)(due.shard) == Some(due.term) => shared.tell(due, audience),
+        _ => {}
     }
     drop(permit);
     shared.stirred.notify_one();
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overtaken_change_is_dropped_whenever_it_finishes() {
+        let (mut in_flight, user) = (InFlight::default(), UserId::new("ann").unwrap());
+        let [first, second, third] = [(); 3].map(|()| in_flight.start(&user));
+        assert_eq!([first, third, second].map(|number| in_flight.finish(&user, number)), [false, true, false]);
+        assert!(in_flight.latest.is_empty());
+    }
 }

@@ -190,6 +190,12 @@ impl PresenceTable {
         known.any(|person| person.connections.alive(now).any(|connection| connection.device == *device))
     }
 
+    /// When the last connection of a user ended, if this node knows the user and none is open.
+    pub(super) fn disconnected_at(&self, shard: ShardId, user: &UserId, now: Instant) -> Option<Millis> {
+        let person = self.shards.get(&shard)?.people.get(user)?;
+        person.connections.alive(now).next().is_none().then_some(person.seen.1)
+    }
+
     /// The live connections of a user.
     pub(super) fn connections_of(&self, shard: ShardId, user: &UserId, now: Instant) -> Vec<RegisterConnection> {
         let person = self.shards.get(&shard).and_then(|shard| shard.people.get(user));

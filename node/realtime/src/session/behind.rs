@@ -38,6 +38,12 @@ impl Session {
         }
     }
 
+    /// Delays `caught_up` while `is_held`. The replay continues meanwhile.
+    pub fn hold_caught_up(&mut self, is_held: bool) {
+        self.is_held = is_held;
+        self.catch_up();
+    }
+
     /// Whether [`Session::take_behind`] may have anything to give.
     #[must_use]
     pub fn is_behind(&self) -> bool {

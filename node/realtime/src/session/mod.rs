@@ -67,6 +67,8 @@ pub struct Session {
     /// Threads that `caught_up` still waits for; `None` before the index is known and once it was sent.
     replaying: Option<usize>,
     began: bool,
+    /// `caught_up` also waits for a step outside the session.
+    is_held: bool,
 }
 
 impl Session {
@@ -89,6 +91,7 @@ impl Session {
             requests: Vec::new(),
             replaying: None,
             began: false,
+            is_held: false,
         }
     }
 
@@ -201,7 +204,7 @@ impl Session {
     }
 
     fn catch_up(&mut self) {
-        if self.replaying == Some(0) {
+        if self.replaying == Some(0) && !self.is_held {
             self.replaying = None;
             let seq = self.window.stamp();
             self.frames.push(Frame { seq, body: FrameBody::CaughtUp });

@@ -25,7 +25,7 @@ use messenger_gateway::peer_of;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::ConnectionId;
 use messenger_router::Topic;
-use messenger_service::access::rates::{Class, Standing};
+use messenger_service::access::rates::{Class, Priority, Standing};
 use messenger_service::access::revocations::Decides;
 use messenger_service::devices::sessions;
 use messenger_service::users::profiles;
@@ -126,7 +126,7 @@ impl Realtime {
         let peer = peer_of(&request);
         let ask = upgrade::check(self, request.uri(), request.headers(), peer, standing).await?;
         if let Some(identity) = &ask.identity {
-            self.revocations().check(identity, Decides::Gateway).await?;
+            upgrade::check_device(self, identity).await?;
         }
         let detail = "The node has reached its connection limit; try another node.";
         let seat = Seat::take(self, &mut request).ok_or_else(|| ApiError::new(ErrorCode::Overloaded, detail))?;
@@ -158,7 +158,8 @@ impl Channel {
     /// Authenticates the connection with `token`, or else with the token of the handshake.
     ///
     /// # Errors
-    /// The token is missing, invalid or lacks `chat.read`; a rate limit is exceeded; the user's shard does not respond.
+    /// The token is missing, invalid or lacks `chat.read`; a rate limit is exceeded; the node is overloaded; the user's shard
+    /// does not respond.
     pub async fn authenticate(&mut self, token: Option<&str>) -> Result<Arc<Identity>, ApiError> {
         let node = &self.node;
         let identity = match token {
@@ -171,6 +172,7 @@ impl Channel {
                 identity
             }
         };
+        let _turn = node.rates().enter(Priority::Read, &identity).await?;
         let member = Member::new(node, &identity);
         let topics = vec![Topic::User(identity.user.clone())];
         let listening = node.hub().listen(topics, &member.mailbox);
@@ -263,9 +265,7 @@ impl Member {
         let (id, mailbox) = (next_connection_id(), Arc::new(Mailbox::of(owner, Proof::of(identity))));
         node.registrations().attach(id, &mailbox);
         // A drain or a key change that began before the mailbox was attached has not seen it.
-        if node.is_draining() {
-            mailbox.close(CloseReason::Draining);
-        }
+        node.close_if_dismissing(&mailbox);
         if !node.bearers().believes(identity.signed_by) {
             mailbox.close(CloseReason::Disowned);
         }
@@ -304,6 +304,7 @@ impl Member {
         loop {
             match self.mailbox.closing() {
                 Some(CloseReason::Draining) => return Err(Close::DRAINING),
+                Some(CloseReason::CutOff) => return Err(Close::CUT_OFF),
                 Some(CloseReason::Rewound) => return Err(Close::REWOUND),
                 Some(CloseReason::Replaced) => return Err(Close::REPLACED),
                 Some(CloseReason::Disowned) => return Err(Close::UNAUTHENTICATED),
@@ -315,7 +316,8 @@ impl Member {
                 None if Instant::now() >= until => return Err(Close::UNCONFIRMED),
                 None => {}
             }
-            is_doubted = !Box::pin(self.query_status()).await;
+            let mailbox = Arc::clone(&self.mailbox);
+            is_doubted = mailbox.unless_closed(Box::pin(self.query_status())).await == Some(false);
             if is_doubted {
                 sleep(CONFIRM_PAUSE).await;
             }

@@ -22,7 +22,7 @@ use super::timers::{Due, Timers};
 use super::transport::Transport;
 use super::typists::Typists;
 use super::wire::{BURST, Close, Heard, WireEvent};
-use super::work::{Done, Indexed, Work};
+use super::work::{Done, Work};
 use crate::mailbox::{CloseReason, Mail, Mailbox, Owner, Proof};
 use crate::registry::next_connection_id;
 use crate::session::Session;
@@ -113,7 +113,7 @@ impl Connection {
             id: next_connection_id(),
             mailbox: Arc::new(Mailbox::of(Owner { user: user.clone(), device: device.clone() }, Proof::of(&identity))),
             session: Session::new(user.clone(), device.clone()),
-            replay: Replay::new(user, device, last_seen),
+            replay: Replay::new(user, device, last_seen, node.unavailable().clone()),
             wire,
             work: Work::new(),
             sends: Sends::default(),
@@ -170,16 +170,16 @@ impl Connection {
         let connection = self.id;
         self.node.registrations().opened(registration, &self.mailbox);
         // Either a drain finds it there, or it finds the drain.
-        if self.node.is_draining() {
-            self.mailbox.close(CloseReason::Draining);
-        }
+        self.node.close_if_dismissing(&self.mailbox);
         // The same with keys that are replaced.
         if !self.node.bearers().believes(self.identity.signed_by) {
             self.mailbox.close(CloseReason::Disowned);
         }
-        let node = self.node.clone();
+        let (node, mailbox) = (self.node.clone(), Arc::clone(&self.mailbox));
+        let topics = vec![Topic::User(self.identity.user.clone())];
+        // Neither waits for a turn: both are sent in batches, and the events of the user's topic are not replayed.
         self.work.push(Box::pin(async move {
-            node.registrations().register(connection).await;
+            tokio::join!(node.registrations().register(connection), node.hub().listen(topics, &mailbox));
             Done::Registered
         }));
     }
@@ -229,7 +229,7 @@ impl Connection {
 
     fn deadline(&self) -> Instant {
         let timers = self.timers.deadline(self.node.tuning());
-        let others = [self.replay.deadline(Instant::now()), self.held];
+        let others = [self.replay.deadline(), self.held];
         others.into_iter().flatten().fold(timers, Instant::min)
     }
 
@@ -249,6 +249,7 @@ impl Connection {
         match self.mailbox.closing() {
             Some(CloseReason::Replaced) => return Err(Over(Some(Close::REPLACED))),
             Some(CloseReason::Draining) => return Err(Over(Some(Close::DRAINING))),
+            Some(CloseReason::CutOff) => return Err(Over(Some(Close::CUT_OFF))),
             Some(CloseReason::Rewound) => return Err(Over(Some(Close::REWOUND))),
             Some(CloseReason::Disowned) => return Err(Over(Some(Close::UNAUTHENTICATED))),
             Some(CloseReason::Revoked) => {
@@ -331,6 +332,8 @@ impl Connection {
                 Some(Mail::Chunk(chunk)) => self.session.chunk(&chunk),
                 Some(Mail::Late(late)) => self.session.late(&late),
                 Some(Mail::Read(read)) => self.session.own_read(&read),
+                // The thread list will include this change, and no thread may be followed before the blocks are read.
+                Some(Mail::Index(_)) if self.replay.is_queued() => {}
                 Some(Mail::Index(event)) if event.present => self.session.joined(event.thread, event.source_seq),
                 Some(Mail::Index(event)) => self.session.left(event.thread, event.source_seq),
                 Some(
@@ -372,25 +375,10 @@ impl Connection {
         match done {
             Done::Probed => self.replay.gaps.is_probing = false,
             Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
-            Done::Indexed(answers) => {
-                let Indexed { index, status, blocks } = *answers;
-                // What could not be asked is asked with the index again; all are of one shard.
-                let asked = status.as_ref().map(drop).and(blocks.as_ref().map(drop)).map_err(Clone::clone);
-                let index = asked.and(index);
-                if let Ok(blocks) = blocks {
-                    self.session.keep_away(blocks.users, blocks.version);
-                }
-                self.replay.indexed(&mut self.session, index, now);
-                if let Ok(status) = status {
-                    self.stands(&status);
-                }
-            }
-            Done::Listening(threads) => {
-                for thread in threads {
-                    self.session.listening(thread);
-                }
-            }
-            Done::Turn(permit) => self.replay.turn(permit, now),
+            Done::Indexed(state) => self.indexed(*state, now),
+            Done::Listed => self.session.hold_caught_up(false),
+            Done::Listening(threads) => self.replay.listening(&mut self.session, threads),
+            Done::Turn(turn) => self.replay.admitted(Some(turn)),
             Done::Resumed(answered) => self.replay.resumed(&mut self.session, answered, now),
             Done::Greeted(greeting, found) => self.hints.greet(&mut self.session, greeting, found),
             Done::Completed(greeting, found) => self.hints.complete(&mut self.session, greeting, &found),
@@ -399,6 +387,7 @@ impl Connection {
             Done::Appended { at, request_ids, outcome } => self.appended(at, &request_ids, outcome),
             Done::Sent { thread, bytes, request_ids, outcomes } => {
                 self.sends.ended(thread, outcomes.len(), bytes);
+                self.sends.adapt(matches!(outcomes.last(), Some(Err(why)) if why.code == ErrorCode::Overloaded));
                 for (request_id, outcome) in request_ids.iter().zip(outcomes) {
                     self.answer_send(request_id, outcome);
                 }

@@ -10,7 +10,7 @@ use super::typists::Typists;
 use crate::event::{EphemeralKind, EventKind};
 use crate::mailbox::{Mail, Mailbox, Owner, Proof};
 use crate::session::{Frame, FrameBody, Session};
-use crate::{Realtime, encode};
+use crate::{Realtime, encode, turns};
 use messenger_base::auth::Identity;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Position, Seq, ThreadId, UserId};
@@ -94,6 +94,8 @@ pub struct ThreadFeed {
     /// `None` if the consumer does not want typing frames.
     typists: Option<Typists>,
     must_read_blocks: bool,
+    /// Whether the first read from storage has succeeded.
+    is_live: bool,
 }
 
 impl ThreadFeed {
@@ -116,7 +118,15 @@ impl ThreadFeed {
         let position = Position { seq: current.last_seq, rev: current.rev };
         let session = Session::of_thread(identity.user.clone(), identity.device.clone(), thread, position);
         let typists = with_typing.then(Typists::default);
-        Ok(Self { listener, thread, start: position.seq, session, typists, must_read_blocks: with_typing })
+        Ok(Self {
+            listener,
+            thread,
+            start: position.seq,
+            session,
+            typists,
+            must_read_blocks: with_typing,
+            is_live: false,
+        })
     }
 
     /// The sequence number of the last event before the feed's first one.
@@ -192,9 +202,14 @@ impl ThreadFeed {
 
     /// Reads the block list and the next batch of missed events, with retries.
     async fn catch_up(&mut self) -> Result<(), Refusal> {
-        let until = Instant::now() + RETRY_FOR;
+        let mut first_attempt = None;
         loop {
-            match self.read_storage().await {
+            let turn = self.listener.node.turn(turns::priority(self.is_live), &self.listener.identity.user).await;
+            let until = *first_attempt.get_or_insert_with(Instant::now) + RETRY_FOR;
+            let outcome = self.read_storage().await;
+            drop(turn);
+            self.is_live |= outcome.is_ok();
+            match outcome {
                 Err(refusal) if refusal.code.retryable() && Instant::now() < until => sleep(RETRY_PAUSE).await,
                 outcome => return outcome,
             }
@@ -208,9 +223,6 @@ impl ThreadFeed {
             self.session.keep_away(blocks.users, blocks.version);
             self.must_read_blocks = false;
         }
-        let Ok(_turn) = timeout_at(deadline(), node.resumes().acquire()).await else {
-            return Err(Refusal::new(ErrorCode::Overloaded, "too many sessions are reading from storage"));
-        };
         let threads = self.session.take_behind(1);
         if threads.is_empty() {
             return Ok(());

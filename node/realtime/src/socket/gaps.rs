@@ -10,6 +10,7 @@ use crate::mailbox::{CloseReason, Mailbox};
 use messenger_proto::cold::UpdateGap;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::query::{ResumeFrom, ResumeQuery};
+use messenger_service::access::rates::Priority;
 use messenger_service::devices::sessions;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -55,6 +56,7 @@ impl Gaps {
 pub(super) async fn probe(node: Realtime, pause: Duration, query: ResumeQuery, mailbox: Arc<Mailbox>) -> Done {
     let pause = pause.mul_f64(rand::random_range(0.5..1.0));
     tokio::time::sleep(pause).await;
+    let _turn = node.turn(Priority::Resume, &query.user).await;
     let answer = sessions::missed(node.router(), query, deadline()).await;
     if answer.is_ok_and(|answer| answer.gaps.iter().any(|gap| gap.rewinds)) {
         mailbox.close(CloseReason::Rewound);

@@ -15,6 +15,7 @@ mod outlet;
 mod pace;
 mod replay;
 mod sends;
+mod slow_shards;
 mod timers;
 mod transport;
 mod typists;
@@ -24,6 +25,7 @@ mod work;
 
 pub use self::channel::{Channel, ChannelEvent};
 pub use self::feed::{FeedItem, PresenceFeed, ThreadFeed};
+pub(super) use self::slow_shards::UnavailableShards;
 pub(super) use self::upgrade::upgrade;
 pub use self::wire::Close;
 

@@ -6,46 +6,36 @@
 //! many threads it is announced, as long as it is among the last few; a profile never comes behind a newer one.
 
 use super::replay::deadline;
-use super::work::{Done, Indexed};
-use crate::mailbox::{Mail, Mailbox, Owner};
+use super::work::Done;
+use crate::mailbox::{Mail, Mailbox};
 use crate::{Realtime, encode};
 use bytes::Bytes;
 use messenger_base::auth::Identity;
 use messenger_proto::command::Bearer;
-use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, UserId};
-use messenger_router::{Router, Topic};
+use messenger_router::Topic;
 use messenger_service::devices::sessions;
-use messenger_service::users::presence;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// Changes of a kind that are remembered as told.
 const TOLD_MAX: usize = 16;
 
-/// Listens to the user's shard, then asks it for the user's threads, whom it keeps away and how the device stands. A device
-/// of which nothing is known is listed.
+/// Reads the user's threads, blocks and device status, once the subscription to their changes is active.
 pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
     node.hub().listen(vec![Topic::User(user.clone())], &mailbox).await;
-    let (router, until) = (node.router(), deadline());
-    let (index, status, blocks) = tokio::join!(
-        sessions::threads(router, user.clone(), node.now(), until),
-        sessions::device_status(router, user.clone(), device, until),
-        presence::blocks(router, &user, until)
-    );
-    if status.as_ref().is_ok_and(|status| status.unlisted) && router.has(Feature::KeylessDevices) {
-        list(router, &mailbox).await;
-    }
-    Done::Indexed(Box::new(Indexed { index, status, blocks }))
+    let state = sessions::user_state(node.router(), &user, &device, node.now(), deadline()).await;
+    node.unavailable().note(node.shard_of_user(&user), state.index.as_ref().err());
+    Done::Indexed(Box::new(state))
 }
 
-/// Has a device listed that is new: once, since a log entry is the price.
-async fn list(router: &Router, mailbox: &Mailbox) {
-    let Some((Owner { user, device }, proof)) = mailbox.owner().zip(mailbox.proof()) else { return };
-    let bearer = Bearer { device: device.clone(), issued_at: proof.issued_at };
-    if let Err(refusal) = sessions::list_device(router, user.clone(), bearer, deadline()).await {
+/// Adds a new device to its user's list.
+pub(super) async fn list(node: Realtime, identity: Arc<Identity>) -> Done {
+    let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
+    if let Err(refusal) = sessions::list_device(node.router(), identity.user.clone(), bearer, deadline()).await {
         tracing::debug!(%refusal, "failed to record a device; retrying when it reconnects");
     }
+    Done::Listed
 }
 
 /// Which changes were told.

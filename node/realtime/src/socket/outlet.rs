@@ -116,6 +116,9 @@ impl Outlet {
             Close::DELETED => Some(AuthError::Deleted.into()),
             Close::UNAUTHENTICATED => Some(AuthError::RetiredKey.into()),
             Close::UNCONFIRMED => Some(AuthError::Unconfirmed.into()),
+            Close::CUT_OFF => {
+                Some(ApiError::new(ErrorCode::Unavailable, "The node is cut off from its peers. Use another node."))
+            }
             Close::REPLACED => {
                 Some(ApiError::new(ErrorCode::Conflict, "A newer connection from this device replaced this request."))
             }

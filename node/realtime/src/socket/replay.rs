@@ -1,39 +1,39 @@
 //! Replay of missed events from the shards.
 //!
-//! Owns: the user's index, listening, and resuming: what is asked when, what is asked together, and when to try again.
-//! Must not know: sockets and frames; what an answer means is the session's matter.
-//! Invariants: what a session asks of storage together is of bounded size, shard by shard, and asked only when there is
-//! nothing left to send; a turn among the node's sessions is kept until it was sent; a shard that does not answer holds
-//! nobody else's threads back; a thread is resumed only after its shard's stream carries it; a failure is tried again,
-//! later each time.
+//! A device connects and waits for a turn in the node's admission queue. In that turn it reads its user's threads, subscribes to
+//! them, and requests one batch from all their shards at once. The turn ends with the last response. If more events remain, the
+//! device waits for another turn after its socket has accepted the batch.
+//!
+//! Owns: when the user's thread list and the missed events are read, which reads are combined, and their retries.
+//! Must not know: sockets and frames, or what a response means to the session.
+//! Invariants: every read starts in a turn, and no turn waits for the client. A batch has a bounded size, and is requested only
+//! when nothing is left to send. An unresponsive shard delays the others by up to [`SLOW`] per step. A thread is resumed only
+//! after its subscription is active.
 
 use super::gaps::{self, Gaps};
 use super::notices;
+use super::slow_shards::{Preparation, SLOW, UnavailableShards};
 use super::work::{Done, Work};
 use crate::mailbox::{Losses, Mailbox};
 use crate::session::{Resumed, Session};
-use crate::{Realtime, encode};
-use messenger_proto::error::{ErrorCode, Refusal};
+use crate::{Realtime, encode, turns};
+use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread, UserThread, UserThreadsAnswer};
 use messenger_router::Topic;
+use messenger_service::access::rates::Turn;
 use messenger_service::devices::sessions;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::OwnedSemaphorePermit;
 
-/// Threads asked for together.
-const THREADS: usize = 64;
-/// Bytes of events asked for together, over all shards; each may give one message more.
+/// The most threads in one batch.
+const THREADS: usize = 128;
+/// The bytes of events in one batch. Each shard may exceed its share by one message.
 const BYTES: usize = 192 * 1024;
-/// Bytes asked of one shard at least, which bounds how many are asked together.
-const SHARD_BYTES: usize = 16 * 1024;
-/// A shard that takes longer is not counted any more: it has no leader, most likely, and nothing to send.
-const SLOW: Duration = Duration::from_millis(300);
-/// A turn is given back after this, even if its frames are not sent yet: clients that read slowly don't stop the others.
-const TURN_MAX: Duration = Duration::from_secs(5);
+/// The smallest share of a shard, which limits a batch to 32 shards.
+const SHARD_BYTES: usize = 6 * 1024;
 /// How long one question may take.
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Between the first failure and the next try; doubled up to the second.
@@ -47,12 +47,17 @@ pub(super) struct Answered {
     outcome: Result<ResumeAnswer, Refusal>,
 }
 
-/// A place among the sessions of the node that read from storage.
-#[derive(Debug)]
-enum Turn {
-    Without,
-    Awaited,
-    Taken { _permit: Option<OwnedSemaphorePermit>, since: Instant },
+/// The session's state in the node's admission queue.
+enum Admission {
+    Idle,
+    Waiting {
+        is_live: bool,
+    },
+    /// A turn is spent once its batch has been requested. It is `None` only in tests.
+    Admitted {
+        _turn: Option<Turn>,
+        is_spent: bool,
+    },
 }
 
 /// A shard that is being asked.
@@ -65,16 +70,17 @@ struct Asked {
 }
 
 /// What a session has under way with the shards.
-#[derive(Debug)]
 pub(super) struct Replay {
     user: UserId,
     device: DeviceId,
     last_seen: Option<MessageId>,
     index: Asking,
-    turn: Turn,
+    admission: Admission,
+    preparation: Preparation,
+    /// The time of the last call to [`Replay::start`].
+    started_at: Option<Instant>,
     asked: BTreeMap<ShardId, Asked>,
-    /// Shards that did not answer the last time: no turn is kept for them.
-    silent: BTreeSet<ShardId>,
+    unavailable: UnavailableShards,
     /// Threads whose storage could not be asked, until it is tried again.
     parked: Vec<ThreadId>,
     retry: Option<Instant>,
@@ -84,6 +90,8 @@ pub(super) struct Replay {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Asking {
+    /// Wanted for the first time.
+    Queued,
     Wanted,
     UnderWay,
     /// Under way, and out of date already.
@@ -93,20 +101,38 @@ enum Asking {
 }
 
 impl Replay {
-    pub(super) fn new(user: UserId, device: DeviceId, last_seen: Option<MessageId>) -> Self {
-        let (index, turn, asked) = (Asking::Wanted, Turn::Without, BTreeMap::new());
-        let (silent, parked, gaps) = (BTreeSet::new(), Vec::new(), Gaps::default());
-        Self { user, device, last_seen, index, turn, asked, silent, parked, retry: None, failures: 0, gaps }
+    pub(super) fn new(
+        user: UserId,
+        device: DeviceId,
+        last_seen: Option<MessageId>,
+        unavailable: UnavailableShards,
+    ) -> Self {
+        Self {
+            user,
+            device,
+            last_seen,
+            index: Asking::Queued,
+            admission: Admission::Idle,
+            preparation: Preparation::default(),
+            started_at: None,
+            asked: BTreeMap::new(),
+            unavailable,
+            parked: Vec::new(),
+            retry: None,
+            failures: 0,
+            gaps: Gaps::default(),
+        }
     }
 
-    /// When there is something to do without an answer.
-    pub(super) fn deadline(&self, now: Instant) -> Option<Instant> {
-        let slow = self.asked.values().map(|asked| asked.since + SLOW).filter(|slow| *slow > now).min();
-        let turn = match &self.turn {
-            Turn::Taken { since, .. } => Some(*since + TURN_MAX),
-            Turn::Without | Turn::Awaited => None,
-        };
-        [self.retry, slow, turn].into_iter().flatten().min()
+    /// Whether the replay is waiting for its first turn.
+    pub(super) fn is_queued(&self) -> bool {
+        self.index == Asking::Queued
+    }
+
+    /// When [`Replay::retry`] and [`Replay::start`] must be called even if no response arrives.
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        let slow = self.asked.values().map(|asked| asked.since + SLOW).chain(self.preparation.until);
+        slow.filter(|slow| Some(*slow) > self.started_at).chain(self.retry).min()
     }
 
     /// Tries again what failed, if it is time.
@@ -133,7 +159,7 @@ impl Replay {
         if losses.index || losses.shards.contains(&node.shard_of_user(&self.user)) {
             self.index = match self.index {
                 Asking::UnderWay | Asking::Again => Asking::Again,
-                Asking::Failed => Asking::Failed,
+                Asking::Queued | Asking::Failed => self.index,
                 Asking::Wanted | Asking::Known => Asking::Wanted,
             };
         }
@@ -149,65 +175,80 @@ impl Replay {
         work: &mut Work,
     ) {
         let now = Instant::now();
-        if self.index == Asking::Wanted {
-            self.index = Asking::UnderWay;
-            work.push(Box::pin(notices::ask(
-                node.clone(),
-                self.user.clone(),
-                self.device.clone(),
-                Arc::clone(mailbox),
-            )));
-        }
+        self.started_at = Some(now);
         if let Some((pause, threads)) = self.gaps.next_probe() {
             let (user, device) = (self.user.clone(), self.device.clone());
             let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: 0 };
             work.push(Box::pin(gaps::probe(node.clone(), pause, query, Arc::clone(mailbox))));
         }
         let shard_of = |thread| node.shard_of_thread(thread);
-        for threads in by_shard(shard_of, session.take_listen(), |thread| *thread).into_values() {
+        for (shard, threads) in by_shard(shard_of, session.take_listen(), |thread| *thread) {
+            self.preparation.start(!self.unavailable.contains(shard), now);
             work.push(Box::pin(listen(node.clone(), threads, Arc::clone(mailbox))));
         }
         node.hub().forget(session.take_forget().into_iter().map(Topic::Thread), mailbox);
         for (thread, is_request) in session.take_requests() {
             mailbox.let_in(thread, !is_request);
         }
-        self.keep_turn(session, idle, now);
-        if !idle || !session.is_behind() {
-            return;
-        }
-        match &self.turn {
-            Turn::Taken { .. } => {
+        if matches!(self.admission, Admission::Admitted { is_spent: false, .. }) {
+            if idle && self.wants_batch(session, now) {
                 for (shard, query) in self.queries(shard_of, session, now) {
                     work.push(Box::pin(resume(node.clone(), shard, query)));
                 }
             }
-            Turn::Awaited => {}
-            Turn::Without => {
-                self.turn = Turn::Awaited;
-                let turns = Arc::clone(node.resumes());
-                // The semaphore is never closed; without it there would only be no bound.
-                work.push(Box::pin(async move { Done::Turn(turns.acquire_owned().await.ok()) }));
+            if self.wants_index() {
+                self.index = Asking::UnderWay;
+                self.preparation.start(!self.unavailable.contains(node.shard_of_user(&self.user)), now);
+                let (user, device) = (self.user.clone(), self.device.clone());
+                work.push(Box::pin(notices::ask(node.clone(), user, device, Arc::clone(mailbox))));
             }
+        }
+        self.release_turn(now);
+        let is_live = session.is_caught_up();
+        let may_queue = match self.admission {
+            Admission::Idle => true,
+            // A session that has caught up meanwhile does not stay behind the connecting ones.
+            Admission::Waiting { is_live: was_live } => is_live && !was_live,
+            Admission::Admitted { .. } => false,
+        };
+        if may_queue && (self.wants_index() || (idle && self.wants_batch(session, now))) {
+            self.admission = Admission::Waiting { is_live };
+            let (node, user) = (node.clone(), self.user.clone());
+            work.push(Box::pin(async move { Done::Turn(node.turn(turns::priority(is_live), &user).await) }));
         }
     }
 
-    /// It is this session's turn to read from storage.
-    pub(super) fn turn(&mut self, permit: Option<OwnedSemaphorePermit>, now: Instant) {
-        self.turn = Turn::Taken { _permit: permit, since: now };
+    fn wants_index(&self) -> bool {
+        matches!(self.index, Asking::Queued | Asking::Wanted)
     }
 
-    /// Gives the turn back: the connection is over.
+    fn wants_batch(&self, session: &Session, now: Instant) -> bool {
+        session.is_behind() && !self.preparation.is_pending(now) && self.bytes(now) == 0
+    }
+
+    /// Starts a turn.
+    pub(super) fn admitted(&mut self, turn: Option<Turn>) {
+        self.admission = Admission::Admitted { _turn: turn, is_spent: false };
+    }
+
+    /// Ends the turn, because the connection is closing.
     pub(super) fn end(&mut self) {
-        self.turn = Turn::Without;
+        self.admission = Admission::Idle;
     }
 
-    /// Gives the turn back when all that it brought is sent, or when it takes too long.
-    fn keep_turn(&mut self, session: &Session, idle: bool, now: Instant) {
-        if let Turn::Taken { since, .. } = &self.turn {
-            let done = idle && !session.is_behind() && self.bytes(now) == 0;
-            if done || now >= *since + TURN_MAX {
-                self.turn = Turn::Without;
-            }
+    /// Ends the turn unless a responsive shard is working for it.
+    fn release_turn(&mut self, now: Instant) {
+        let is_working = self.preparation.is_pending(now) || self.bytes(now) > 0;
+        if !is_working && matches!(self.admission, Admission::Admitted { .. }) {
+            self.admission = Admission::Idle;
+        }
+    }
+
+    /// Records that the subscriptions to these threads are active.
+    pub(super) fn listening(&mut self, session: &mut Session, threads: Vec<ThreadId>) {
+        self.preparation.finish();
+        for thread in threads {
+            session.listening(thread);
         }
     }
 
@@ -236,26 +277,23 @@ impl Replay {
             }
         }
         let bytes = room / shards.len().max(1);
-        let (user, device, last_seen) = (&self.user, &self.device, self.last_seen);
-        let queries = shards.into_iter().map(|(shard, threads)| {
-            let (user, device) = (user.clone(), device.clone());
-            // Nobody's turn bounds how many ask a shard that is back.
-            let bytes = if self.silent.contains(&shard) { SHARD_BYTES } else { bytes };
-            (shard, ResumeQuery { user, device, threads, last_seen, max_bytes: bytes as u32 })
-        });
-        let queries: Vec<_> = queries.collect();
-        let asked = |(shard, _): &(ShardId, _)| {
-            let bytes = if self.silent.contains(shard) { 0 } else { bytes };
-            (*shard, Asked { since: now, bytes, waiting: Vec::new() })
-        };
-        self.asked.extend(queries.iter().map(asked));
-        // There may be nobody among them for whom a turn is kept.
-        self.keep_turn(session, true, now);
+        let mut queries = Vec::new();
+        for (shard, threads) in shards {
+            // No turn limits the queries that wait for an unavailable shard, so each gets the smallest share.
+            let bytes = if self.unavailable.contains(shard) { 0 } else { bytes };
+            self.asked.insert(shard, Asked { since: now, bytes, waiting: Vec::new() });
+            let (user, device, max_bytes) = (self.user.clone(), self.device.clone(), bytes.max(SHARD_BYTES) as u32);
+            queries.push((shard, ResumeQuery { user, device, threads, last_seen: self.last_seen, max_bytes }));
+        }
+        if let Admission::Admitted { is_spent, .. } = &mut self.admission {
+            *is_spent = true;
+        }
         queries
     }
 
     /// The index was told.
     pub(super) fn indexed(&mut self, session: &mut Session, outcome: Result<UserThreadsAnswer, Refusal>, now: Instant) {
+        self.preparation.finish();
         self.index = match outcome {
             Ok(answer) => {
                 let rows = |rows: Vec<UserThread>| rows.into_iter().map(|row| (row.thread, row.source_seq)).collect();
@@ -274,9 +312,9 @@ impl Replay {
     pub(super) fn resumed(&mut self, session: &mut Session, answered: Answered, now: Instant) {
         let Answered { shard, threads, outcome } = answered;
         let waiting = self.asked.remove(&shard).map(|asked| asked.waiting).unwrap_or_default();
+        self.unavailable.note(shard, outcome.as_ref().err());
         match outcome {
             Ok(answer) if !answer.threads.is_empty() => {
-                self.silent.remove(&shard);
                 self.gaps.note(&answer.gaps);
                 if self.parked.is_empty() {
                     self.failures = 0;
@@ -296,9 +334,6 @@ impl Replay {
             }
             other => {
                 let refusal = other.err();
-                if refusal.as_ref().is_some_and(|refusal| refusal.code == ErrorCode::Unavailable) {
-                    self.silent.insert(shard);
-                }
                 self.parked.extend(threads.into_iter().chain(waiting));
                 self.failed(refusal.as_ref(), now);
             }
@@ -363,6 +398,7 @@ pub(super) fn deadline() -> tokio::time::Instant {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use messenger_proto::error::ErrorCode;
     use messenger_proto::ids::{Position, Seq};
     use messenger_proto::query::ResumeAnswer;
 
@@ -385,7 +421,7 @@ mod tests {
         for thread in session.take_listen() {
             session.listening(thread);
         }
-        (session, Replay::new(user, device, None))
+        (session, Replay::new(user, device, None, UnavailableShards::default()))
     }
 
     /// The shard has nothing for any of the threads.
@@ -409,6 +445,25 @@ mod tests {
     fn unavailable((shard, query): (ShardId, ResumeQuery)) -> Answered {
         let threads = query.threads.iter().map(|from| from.thread).collect();
         Answered { shard, threads, outcome: Err(Refusal::new(ErrorCode::Unavailable, "no leader")) }
+    }
+
+    #[test]
+    fn one_batch_waits_for_the_subscriptions_and_covers_all_shards() {
+        let (mut session, mut replay) = behind(32, 4);
+        let now = Instant::now();
+        replay.admitted(None);
+        replay.preparation.start(true, now);
+        assert!(!replay.wants_batch(&session, now) && replay.wants_batch(&session, now + SLOW));
+        assert_eq!(replay.deadline(), Some(now + SLOW));
+        replay.listening(&mut session, Vec::new());
+        assert!(replay.wants_batch(&session, now));
+        for query in replay.queries(shard_of, &mut session, now) {
+            assert!(matches!(replay.admission, Admission::Admitted { is_spent: true, .. }));
+            replay.resumed(&mut session, answered(query), now);
+            replay.release_turn(now);
+        }
+        assert!(session.is_caught_up() && session.pending() > 0);
+        assert!(matches!(replay.admission, Admission::Idle), "the turn does not wait for the client");
     }
 
     #[test]
@@ -445,7 +500,7 @@ mod tests {
             replay.resumed(&mut session, answered(asked), now);
         }
         let late = now + SLOW;
-        assert_eq!(replay.deadline(now), Some(late));
+        assert_eq!(replay.deadline(), Some(late));
         let (mut seen, mut rounds) = (0, 0);
         while session.is_behind() {
             rounds += 1;
@@ -483,9 +538,10 @@ mod tests {
         let (mut session, mut replay) = behind(1, 1);
         let now = Instant::now();
         let mut ask = |answer: fn((ShardId, ResumeQuery)) -> Answered| {
-            replay.turn(None, now);
+            replay.admitted(None);
             let asked = replay.queries(shard_of, &mut session, now).remove(0);
-            let keeps = matches!(replay.turn, Turn::Taken { .. });
+            replay.release_turn(now);
+            let keeps = matches!(replay.admission, Admission::Admitted { .. });
             let thread = asked.1.threads[0].thread;
             replay.resumed(&mut session, answer(asked), now);
             replay.retry(&mut session, now + RETRY.1);

@@ -17,6 +17,8 @@ use tokio::time::Instant;
 
 /// Sends of one socket that wait or are under way, at most.
 const SENDS_MAX: usize = 64;
+/// The lowest value to which overload reduces that limit.
+const SENDS_MIN: usize = 16;
 /// Bytes of them, at most, and one more.
 const BYTES_MAX: usize = 256 * 1024;
 
@@ -35,6 +37,7 @@ pub(super) struct Send {
     /// The frame that it came in.
     pub(super) payload: Payload,
     pub(super) bytes: usize,
+    pub(super) arrived: Instant,
     /// When it must have ended.
     pub(super) until: Instant,
 }
@@ -62,13 +65,21 @@ pub(super) struct Sends {
     /// Threads whose sends may begin.
     ready: VecDeque<ThreadId>,
     count: usize,
+    /// The part of [`SENDS_MAX`] that is unavailable because of overload.
+    withheld: usize,
     bytes: usize,
 }
 
 impl Sends {
     /// Whether another one may come.
     pub(super) fn has_room(&self) -> bool {
-        self.count < SENDS_MAX && self.bytes < BYTES_MAX
+        self.count + self.withheld < SENDS_MAX && self.bytes < BYTES_MAX
+    }
+
+    /// Adapts the limit to the outcome of a run. Rejecting a frame costs almost as much as executing it, so an overloaded node leaves
+    /// a flooding client's frames unread.
+    pub(super) fn adapt(&mut self, is_overloaded: bool) {
+        self.withheld = if is_overloaded { SENDS_MAX - SENDS_MIN } else { self.withheld.saturating_sub(1) };
     }
 
     /// Takes a send in.
@@ -157,6 +168,7 @@ mod tests {
             draft,
             payload: Payload::of(b""),
             bytes: 1_000,
+            arrived: Instant::now(),
             until: Instant::now(),
         }
     }
@@ -195,6 +207,19 @@ mod tests {
         for expected in [vec![1], vec![2], vec![3, 4], vec![5]] {
             assert_eq!((begun(&mut sends), begun(&mut sends)), (Some(expected.clone()), None));
             sends.ended(ThreadId([1; 16]), expected.len(), 10);
+        }
+    }
+
+    #[test]
+    fn overload_lowers_the_limit_until_sends_succeed_again() {
+        let mut sends = Sends::default();
+        sends.adapt(true);
+        for (successes, limit) in [(0, SENDS_MIN), (1, SENDS_MIN + 1), (100, SENDS_MAX)] {
+            (0..successes).for_each(|_| sends.adapt(false));
+            while sends.has_room() {
+                sends.enter(send(1, 0));
+            }
+            assert_eq!(sends.count, limit);
         }
     }
 

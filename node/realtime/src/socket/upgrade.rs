@@ -23,7 +23,7 @@ use messenger_gateway::server::ConnectionRoom;
 use messenger_gateway::{ACTS_FOR, bearer_of, peer_of};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId};
-use messenger_service::access::rates::{Class, Standing, Unknown};
+use messenger_service::access::rates::{Class, Priority, Standing, Unknown};
 use messenger_service::access::revocations::Decides;
 use messenger_service::users::profiles;
 use std::future::poll_fn;
@@ -91,9 +91,9 @@ async fn answer(node: Realtime, mut request: Request, standing: &mut Option<Stan
         Err(error) => return error.into_response(),
     };
     if let Some(identity) = &ask.identity
-        && let Err(error) = node.revocations().check(identity, Decides::Gateway).await
+        && let Err(error) = check_device(&node, identity).await
     {
-        return ApiError::from(error).into_response();
+        return error.into_response();
     }
     let Some(seat) = Seat::take(&node, &mut request) else {
         let detail = "The node has reached its connection limit; try another node.";
@@ -194,6 +194,13 @@ pub(super) async fn check(
         admit(identity, ask.device.as_ref())?;
     }
     Ok(ask)
+}
+
+/// Admits a handshake, and checks that its device is not revoked. It ranks as a read, because clients wait only a few seconds for
+/// `hello`. The expensive steps of connecting wait on the open connection.
+pub(super) async fn check_device(node: &Realtime, identity: &Identity) -> Result<(), ApiError> {
+    let _turn = node.rates().enter(Priority::Read, identity).await?;
+    Ok(node.revocations().check(identity, Decides::Gateway).await?)
 }
 
 /// Browsers name the page's origin: it must be one of ours, or the host that is asked itself.
@@ -306,6 +313,7 @@ async fn first_frame(
             Ok(identity) => return Some(identity),
             // Nothing is wrong with the token.
             Err(error) if error.code() == ErrorCode::RateLimited => (Some(error), Close::LIMITED),
+            Err(error) if error.code() == ErrorCode::Overloaded => (Some(error), Close::OVERLOADED),
             Err(error) if error.code() == ErrorCode::Unavailable => (Some(error), Close::UNCONFIRMED),
             Err(error) => (Some(error), Close::UNAUTHENTICATED),
         },
@@ -336,7 +344,7 @@ async fn authenticate(
     node.rates().pace(Class::Reads, Some(&identity), None).await;
     node.rates().charge_identity(Class::Reads, &identity).outcome?;
     admit(&identity, device)?;
-    node.revocations().check(&identity, Decides::Gateway).await?;
+    check_device(node, &identity).await?;
     Ok(identity)
 }
 

@@ -85,6 +85,7 @@ pub struct Close {
 
 impl Close {
     pub(super) const DRAINING: Self = Self { code: 1001, reason: "the node is draining" };
+    pub(super) const CUT_OFF: Self = Self { code: 1001, reason: "the node is cut off from its peers" };
     pub(super) const REWOUND: Self = Self { code: 1001, reason: "reconnect to receive older messages" };
     pub(super) const UNCONFIRMED: Self = Self { code: 1001, reason: "the device cannot be verified right now" };
     pub(super) const PROTOCOL: Self = Self { code: 1002, reason: "not a WebSocket frame" };
@@ -100,6 +101,7 @@ impl Close {
     pub(super) const NO_PONG: Self = Self { code: 4408, reason: "no pong" };
     pub(super) const REPLACED: Self = Self { code: 4409, reason: "replaced by a newer connection" };
     pub(super) const LIMITED: Self = Self { code: 4429, reason: "rate limit exceeded" };
+    pub(super) const OVERLOADED: Self = Self { code: 4429, reason: "the node is overloaded" };
     pub(super) const STALLED: Self = Self { code: 4429, reason: "the client stopped reading" };
 }
 

@@ -12,24 +12,16 @@ use messenger_base::auth::Identity;
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{MessageId, ThreadId};
-use messenger_proto::keys::DeviceStatus;
-use messenger_proto::query::{BlocksAnswer, UserThreadsAnswer};
 use messenger_proto::request::Replied;
+use messenger_service::access::rates::Turn;
+use messenger_service::devices::sessions::UserState;
 use messenger_service::integrations::streams::Appended;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
-use tokio::sync::OwnedSemaphorePermit;
 
 /// The futures; each is boxed, so that an idle connection holds none of their state.
 pub(super) type Work = FuturesUnordered<Pin<Box<dyn Future<Output = Done> + Send>>>;
-
-/// What a user's shard answered when it was asked for the user's index, how its device stands, and whom the user keeps away.
-pub(super) struct Indexed {
-    pub(super) index: Result<UserThreadsAnswer, Refusal>,
-    pub(super) status: Result<DeviceStatus, Refusal>,
-    pub(super) blocks: Result<BlocksAnswer, Refusal>,
-}
 
 /// What came of a send.
 pub(super) type SendOutcome = Result<Replied<MessageReply>, Refusal>;
@@ -42,13 +34,15 @@ pub(super) enum Done {
     /// The device's gaps in cold history were probed.
     Probed,
     /// The user's shard was asked.
-    Indexed(Box<Indexed>),
+    Indexed(Box<UserState>),
+    /// The attempt to add a new device to its user's list has ended.
+    Listed,
     /// The streams carry these threads.
     Listening(Vec<ThreadId>),
     /// Storage was asked.
     Resumed(Answered),
-    /// Storage may be asked.
-    Turn(Option<OwnedSemaphorePermit>),
+    /// The node has admitted the next step of the replay.
+    Turn(Turn),
     /// Sends to a thread have ended that were begun together.
     Sent { thread: ThreadId, bytes: usize, request_ids: Vec<RequestId>, outcomes: Vec<SendOutcome> },
     /// Append frames of one stream were executed together.

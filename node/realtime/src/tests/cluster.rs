@@ -14,7 +14,7 @@ use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::server::{ServeLimits, serve};
 use messenger_gateway::{AdmissionLimits, GatewayParts, GatewayState, Room, router_with};
 use messenger_proto::command::{Command, CommandResult, CreateThread, Op, ReplyBody, Retention, SendMessage};
-use messenger_proto::error::Refusal;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{ClientSeq, DeviceId, Millis, NodeId, ShardId, Term, ThreadId, UserId};
 use messenger_proto::meta::{ClusterState, NodeInfo};
@@ -30,6 +30,7 @@ use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::moderation::audit::Audit;
+use messenger_service::notifications::push::{Pusher, Services};
 use messenger_service::threads::AsksConsent;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -99,8 +100,14 @@ pub(super) struct Shared {
     stuck: watch::Sender<Option<ShardId>>,
     /// Whether streams carry anything.
     deaf: AtomicBool,
+    /// Whether shards reject sends as overloaded.
+    pub(super) rejects_sends: AtomicBool,
     /// Questions for what was missed.
     pub(super) resumes: AtomicU64,
+    /// The number of queries of all kinds.
+    pub(super) queries: AtomicU64,
+    /// Whether the commands that list a new device are applied.
+    pub(super) listing: watch::Sender<bool>,
     acknowledgements: AtomicU64,
     /// How many commands came together.
     runs: Mutex<Vec<usize>>,
@@ -161,6 +168,12 @@ impl Shared {
             || matches!(&request.call, ShardCall::Run(run) if run.commands.iter().any(is_send))
         {
             self.taking.subscribe().wait_for(|taking| *taking).await.unwrap();
+            if self.rejects_sends.load(Ordering::SeqCst) {
+                return ShardOutcome::Refused(Refusal::new(ErrorCode::Overloaded, "injected"));
+            }
+        }
+        if matches!(&request.call, ShardCall::Command(command) if matches!(command.op, Op::ListDevice(_))) {
+            self.listing.subscribe().wait_for(|listing| *listing).await.unwrap();
         }
         if let Some(outcome) = self.after_split(&request) {
             return outcome;
@@ -180,6 +193,7 @@ impl Shared {
                 ShardOutcome::Run(RunOutcome { outcomes: outcomes.collect() })
             }
             ShardCall::Query(query) => {
+                self.queries.fetch_add(1, Ordering::SeqCst);
                 if let Query::Resume(resume) = &query {
                     self.resumed.lock().unwrap().extend(resume.threads.iter().map(|from| from.thread));
                     self.resumes.fetch_add(1, Ordering::SeqCst);
@@ -298,7 +312,10 @@ impl Shared {
             taking: watch::Sender::new(true),
             stuck: watch::Sender::new(None),
             deaf: AtomicBool::new(false),
+            rejects_sends: AtomicBool::new(false),
             resumes: AtomicU64::new(0),
+            queries: AtomicU64::new(0),
+            listing: watch::Sender::new(true),
             acknowledgements: AtomicU64::new(0),
             runs: Mutex::default(),
             split: OnceLock::new(),
@@ -352,6 +369,7 @@ impl Cluster {
                     })
                 },
                 gossip: Gossip::new(node),
+                last_seen_file: None,
                 streams: shared.peers.streams(node),
                 sockets_max,
                 tuning,
@@ -377,9 +395,7 @@ impl Cluster {
                 pages: Pages::default(),
                 media: None,
                 webhook_sender: messenger_service::integrations::webhooks::WebhookSender::default(),
-                pusher: messenger_service::notifications::push::Pusher::new(
-                    messenger_service::notifications::push::Services::configured(None).unwrap(),
-                ),
+                pusher: Pusher::new(Services::configured(None).unwrap()),
             });
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             addresses.push(listener.local_addr().unwrap());

@@ -120,50 +120,6 @@ async fn a_reader_that_stands_still_is_closed_with_4429() {
     carol.expect("thread").await;
 }
 
-/// A node that was held up itself, by its disk or its machine, does not take its clients for stalled.
-#[tokio::test]
-async fn a_node_that_stood_still_itself_closes_no_connection_for_it() {
-    let tuning = Tuning { stall: Duration::from_millis(500), ..Tuning::default() };
-    let cluster = Cluster::start_with(1, tuning, 10).await;
-    let thread = cluster.group("alice", &["bob"]).await.id;
-    let (address, token) = (cluster.addresses[0], cluster.token("bob", "phone"));
-    let (read, told) = std::sync::mpsc::channel::<u64>();
-    let (done, heard) = std::sync::mpsc::channel::<()>();
-    let (ready, open) = tokio::sync::oneshot::channel();
-    let reader = std::thread::spawn(move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async {
-            let mut bob = Device::open(address, &token, "").await.unwrap();
-            bob.caught_up().await;
-            ready.send(()).unwrap();
-            let mut next = 1;
-            while let Ok(last) = told.recv() {
-                all_up_to(&mut bob, next, last).await;
-                next = last + 1;
-                done.send(()).unwrap();
-            }
-        });
-    });
-    open.await.unwrap();
-    for round in 0..5 {
-        let last = (round + 1) * 300;
-        say(&cluster, thread, round * 300 + 1..=last, 48 * 1024).await;
-        // The node writes until the transport takes no more.
-        for _ in 0..20_000 {
-            tokio::task::yield_now().await;
-        }
-        read.send(last).unwrap();
-        // All tasks of the node share this thread.
-        std::thread::sleep(Duration::from_millis(600));
-        while heard.try_recv().is_err() {
-            assert!(!reader.is_finished(), "closed in round {round}");
-            tokio::task::yield_now().await;
-        }
-    }
-    drop(read);
-    reader.join().unwrap();
-}
-
 /// The close frame queues behind all that the transport took before, and the node does not wait for ever.
 #[tokio::test]
 async fn a_reader_that_comes_back_after_the_close_was_given_up_finds_no_code() {

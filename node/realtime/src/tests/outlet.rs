@@ -14,7 +14,7 @@ use tokio::time::timeout;
 const PATIENCE: Duration = Duration::from_secs(30);
 const MESSAGE_BYTES: usize = 48 * 1024;
 
-async fn subscribe(cluster: &Cluster, user: &str, frames: Frames) -> Result<Subscription, ApiError> {
+pub(super) async fn subscribe(cluster: &Cluster, user: &str, frames: Frames) -> Result<Subscription, ApiError> {
     let (node, token) = (&cluster.nodes[0], cluster.token(user, "phone"));
     let identity = node.bearers().identify(Ok(&token), None).await?;
     node.subscribe(identity, frames)
@@ -85,4 +85,38 @@ async fn a_session_counts_toward_the_connection_limit_until_its_subscriber_leave
         }
     };
     timeout(PATIENCE, freed).await.unwrap();
+}
+
+/// A node that was paused offers its output again before it decides that the client has stalled.
+#[tokio::test]
+async fn a_node_that_stood_still_itself_closes_no_connection_for_it() {
+    let mut stall = Duration::from_millis(250);
+    loop {
+        let cluster = Cluster::start_with(1, Tuning { stall, ..Tuning::default() }, 10).await;
+        let thread = cluster.group("alice", &["bob"]).await.id;
+        let mut witness = cluster.online(1, "alice", "phone").await;
+        let began = std::time::Instant::now();
+        let mut bob = subscribe(&cluster, "bob", Frames::Stored).await.unwrap();
+        while bob.batches.recv().await.is_some_and(|batch| !batch.caught_up) {}
+        // The first message fills the channel, and the session blocks on the second.
+        for client_seq in 1..=2 {
+            cluster.say(thread, "alice", client_seq, MESSAGE_BYTES).await;
+            witness.expect("msg").await;
+        }
+        let first = bob.batches.recv().await;
+        if began.elapsed() >= stall {
+            // The machine was so slow that the client may really have stalled.
+            stall *= 2;
+            continue;
+        }
+        assert!(first.is_some());
+        // All tasks of the node share this thread. When they resume, the session also has another reason to wake.
+        std::thread::sleep(stall);
+        for mailbox in cluster.nodes[0].registrations().mailboxes() {
+            mailbox.doubt();
+        }
+        assert_eq!(next(&mut bob).await.0[0]["client_seq"], 2);
+        assert!(bob.end.try_recv().is_err(), "the session has ended");
+        return;
+    }
 }

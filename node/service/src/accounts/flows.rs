@@ -9,6 +9,7 @@ mod addresses;
 mod admission;
 pub mod apps;
 pub mod batch;
+mod claims;
 mod codes;
 mod confusables;
 mod directory;
@@ -19,42 +20,44 @@ mod kinds;
 mod managed;
 mod names;
 mod passwords;
+mod registration;
 mod schemas;
 mod second_step;
 mod totp_secrets;
 mod upgrade;
 
 pub use admission::Admission;
+pub use claims::{CLAIM_LINKS_MAX, ClaimStatus, ClaimTerms, IssuedLink, NoLink};
 pub use codes::OneTimeCode;
 pub use directory::is_emergency_entry_for;
 pub(crate) use directory::provisioned_names;
 pub use factors::AddedFactor;
 pub use identities::{Begun, Proof};
 pub use passwords::{Authenticated, Candidate};
+pub use registration::Applicant;
 pub use second_step::{Consent, FactorAnswer};
 pub use totp_secrets::Reencrypted;
 pub use upgrade::upgrade_names;
 
 use crate::access::revocations::Revocations;
 use crate::accounts::credentials;
-use crate::accounts::{AccessToken, Accounts, Email, Password, RefreshToken, Username};
-use crate::actor::idempotency::IdempotencyKey;
+use crate::accounts::{AccessToken, Accounts, Email, RefreshToken, Username};
 use futures_util::future::try_join_all;
 use messenger_base::auth::Identity;
 use messenger_base::config::Registration;
+use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::accounts::{
-    Account, AccountAnswer, AccountChange, AccountQuery, ChangeAccount, EndSignIns, KeptSignIn, LinkedIdentity,
-    ListedAccount, NameHolder, NameId, NameQuery, NewRole, PasswordHash, RefreshSignIn, ServerRole, SignIn, SignInId,
-    SignInsQuery, SignedIn,
+    Account, AccountChange, AccountQuery, ChangeAccount, EndSignIns, KeptSignIn, LinkedIdentity, ListedAccount,
+    NameHolder, NameId, NameQuery, NewRole, PasswordHash, RefreshSignIn, ServerRole, SignIn, SignInId, SignInsQuery,
+    SignedIn,
 };
 use messenger_proto::app::AppGrant;
-use messenger_proto::command::{Bearer, ClaimKey, Retention};
+use messenger_proto::command::{Bearer, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, DeviceId, Millis, UserId};
 use messenger_proto::profile::Profile;
 use messenger_proto::request::{CommandHeader, Operation, Routed, ShardQuery};
-use messenger_proto::slot::Slot;
 use messenger_router::Router;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -115,6 +118,8 @@ pub struct Admitted {
     pub refresh: String,
     /// Identifies this client at its next sign-in with a password; see [`crate::accounts::device_tokens`].
     pub device_token: Option<String>,
+    /// The profile, if it was read while the session was written; see [`AccountContext::profile_of`].
+    profile: Option<Box<Profile>>,
 }
 
 /// What somebody names the account by.
@@ -243,35 +248,24 @@ impl AccountContext<'_> {
         Ok(self.find_login(login).await?.map(|(user, _)| user))
     }
 
-    /// Returns the id of the user who registers. If a request with the same key has created the account already, also returns
-    /// the proof of authentication. A key is not secret, so a repeated request must have the account's current password.
+    /// The profile of a user who has just signed in.
     ///
     /// # Errors
-    /// [`ErrorCode::IdempotencyKeyReused`], [`ErrorCode::Overloaded`]; a shard's refusal.
-    pub async fn newcomer(
+    /// The shard's refusal.
+    pub async fn profile_of(&self, admitted: &Admitted) -> Result<Profile, Refusal> {
+        match &admitted.profile {
+            Some(profile) => Ok(Profile::clone(profile)),
+            None => self.profile(&admitted.user).await,
+        }
+    }
+
+    /// Reads a profile during a write. A failed read does not interrupt the write.
+    async fn with_profile<T>(
         &self,
-        key: Option<&IdempotencyKey>,
-        (username, email): (&Username, Option<&Email>),
-        password: &Password,
-    ) -> Result<(UserId, Option<Authenticated>), Refusal> {
-        let Some(key) = key else { return Ok((new_user(rand::random()), None)) };
-        let names: Vec<NameId> = std::iter::once(username.legacy_id()).chain(email.map(Email::legacy_id)).collect();
-        let (seed, body_hash) = self.accounts.secrets()?.registration(key.as_str(), &names, password);
-        let user = new_user(seed);
-        let header = CommandHeader { id: CommandId(seed), retention: Retention::Keyed, body_hash, bearer: None };
-        self.router.run_at(Slot::of_user(&user), header, ClaimKey {}, self.deadline).await?;
-        let AccountAnswer { account, profile, .. } = self.ask(AccountQuery { user: user.clone() }).await?;
-        if profile.is_none() {
-            return Ok((user, None));
-        }
-        // A deleted user has a profile, but no account.
-        let account = account.map(|account| *account).unwrap_or_default();
-        let right = self.accounts.passwords().verify(password.clone(), account.password.clone()).await?;
-        let has_email = email.is_none_or(|email| addresses::has(&account, email));
-        if right && has_email && account.names.contains(&username.legacy_id()) {
-            return Ok((user.clone(), Some(Authenticated::by_password(user, &account))));
-        }
-        refused(ErrorCode::IdempotencyKeyReused, "The idempotency key was used for a different registration.")
+        user: &UserId,
+        write: BoxFuture<'_, Result<T, Refusal>>,
+    ) -> Result<(T, Option<Box<Profile>>), Refusal> {
+        tokio::try_join!(write, boxed(async { Ok(self.profile(user).await.ok().map(Box::new)) }))
     }
 
     /// Whether somebody may register, and the name of the invitation that is used up by it.
@@ -299,12 +293,12 @@ impl AccountContext<'_> {
 
     /// Opens the session of a user who has passed all steps of [`Self::sign_in`].
     async fn open_session(&self, authenticated: Authenticated, device: NewDevice) -> Result<Admitted, Refusal> {
-        let Authenticated { user, password_mark } = authenticated;
+        let Authenticated { user, password_mark, .. } = authenticated;
         let NewDevice { id: device, device_type, platform } = device;
         let (id, app) = (SignInId(rand::random()), None);
         let sign_in =
             SignIn { user: user.clone(), device: device.clone(), id, device_type, platform, app, password_mark };
-        let signed_in = self.run(sign_in).await?;
+        let (signed_in, profile) = self.with_profile(&user, boxed(self.run(sign_in))).await?;
         if signed_in.has_revoked_tokens {
             self.revocations.forget_everywhere(&user, &device).await;
         } else {
@@ -316,7 +310,7 @@ impl AccountContext<'_> {
             .filter(|_| self.router.has(Feature::BoundSignIns))
             .map(|mark| secrets.device_token(&user, mark, now));
         let admitted = self.admit(RefreshToken { user, device, id, generation: 0, app: None }, &signed_in)?;
-        Ok(Admitted { device_token, ..admitted })
+        Ok(Admitted { device_token, profile, ..admitted })
     }
 
     fn admit(&self, token: RefreshToken, signed_in: &SignedIn) -> Result<Admitted, Refusal> {
@@ -331,7 +325,7 @@ impl AccountContext<'_> {
         };
         let access = access.map_err(|error| Refusal::new(ErrorCode::Internal, error.to_string()))?;
         let refresh = secrets.seal(&token, now);
-        Ok(Admitted { user: token.user, device: token.device, access, refresh, device_token: None })
+        Ok(Admitted { user: token.user, device: token.device, access, refresh, device_token: None, profile: None })
     }
 
     /// Goes on with a sign-in.
@@ -345,7 +339,8 @@ impl AccountContext<'_> {
                 "The refresh token is outdated or was not issued by this cluster.",
             );
         };
-        self.go_on(token).await
+        let (admitted, profile) = self.with_profile(&token.user, boxed(self.go_on(token.clone()))).await?;
+        Ok(Admitted { profile, ..admitted })
     }
 
     async fn go_on(&self, token: RefreshToken) -> Result<Admitted, Refusal> {

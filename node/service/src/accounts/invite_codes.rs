@@ -12,6 +12,7 @@ use messenger_proto::accounts::{NameId, NameKind, SignInId};
 use messenger_proto::administration::{AccountInvite, AccountInvitePlace};
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::meta::SigningSecret;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// The prefix of a code.
 const PREFIX: &str = "join_";
@@ -31,6 +32,12 @@ pub fn place_of(code: &str) -> Option<AccountInvitePlace> {
     let bytes = URL_SAFE_NO_PAD.decode(code.strip_prefix(PREFIX)?).ok()?;
     let user = UserId::new(std::str::from_utf8(bytes.get(SECRET_BYTES..)?).ok()?).ok()?;
     Some(AccountInvitePlace { user, id: NameId::of(NameKind::Invitation, code) })
+}
+
+/// The address at which the web client redeems the code of an imported account.
+#[must_use]
+pub fn claim_url(origin: &str, username: &str, code: &str) -> String {
+    format!("{origin}/#code={code}&for={}&claim=1", utf8_percent_encode(username, NON_ALPHANUMERIC))
 }
 
 fn derive(secret: &SigningSecret, creator: &UserId, nonce: SignInId) -> String {

@@ -118,6 +118,11 @@ impl Email {
         Ok(Self(address))
     }
 
+    /// Reads an address that a provider has verified, unless normalizing it would name another mailbox.
+    pub(crate) fn verified(address: &str) -> Option<Self> {
+        Self::new(address).ok().filter(|email| super::spellings::is_same_address(email.as_str(), address))
+    }
+
     /// The address.
     #[must_use]
     pub fn as_str(&self) -> &str {

@@ -1,12 +1,13 @@
-//! The spellings of one external id.
+//! The spellings of one external id, name or address.
 //!
-//! Owns: which external ids are equal. A GUID is text in any case, with or without braces, or its bytes in Base64. An address and
+//! Owns: which of them are equal. A GUID is text in any case, with or without braces, or its bytes in Base64. An address and
 //! a `DOMAIN\name` ignore case. Every other id is compared exactly.
 //! Must not know: where ids are stored.
 //! Invariants: only the last line of an id varies. The lines before it name a SAML issuer.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use icu_normalizer::ComposingNormalizer;
 
 /// The lengths of the groups of digits in the text form of a GUID.
 const GROUPS: [usize; 5] = [8, 4, 4, 4, 12];
@@ -59,6 +60,25 @@ pub(crate) fn has_domain(text: &str) -> bool {
 /// Lowercases a letter only if the mapping is reversible. Case folding would merge different names, such as `weiß` and `weiss`.
 fn lowercase(letter: char) -> char {
     letter.to_lowercase().next().filter(|lower| lower.to_uppercase().eq([letter])).unwrap_or(letter)
+}
+
+/// A name without differences of case and composition.
+pub(crate) fn caseless(name: &str) -> String {
+    ComposingNormalizer::new_nfc().normalize(&name.trim().chars().map(lowercase).collect::<String>()).into_owned()
+}
+
+/// Whether two names can identify the same person.
+pub(crate) fn is_same_name(one: &str, other: &str) -> bool {
+    caseless(one) == caseless(other)
+}
+
+/// Whether two addresses name the same mailbox.
+pub(crate) fn is_same_address(one: &str, other: &str) -> bool {
+    let mailbox = |address: &str| {
+        let (local, domain) = address.trim().rsplit_once('@')?;
+        Some((caseless(local), idna::domain_to_ascii(domain).ok()?))
+    };
+    is_same_name(one, other) || mailbox(one).is_some_and(|one| Some(one) == mailbox(other))
 }
 
 /// The spelling that all equal ids share.
@@ -115,6 +135,24 @@ mod tests {
             ("00uAbC", "00uabc", false),
         ] {
             assert_eq!(are_equal(one, other), expected, "{one} {other}");
+        }
+    }
+
+    #[test]
+    fn names_and_addresses_ignore_only_case_and_composition() {
+        for (one, other, expected) in [
+            ("JÖRG", "jo\u{308}rg", true),
+            ("weiß", "weiss", false),
+            ("\u{212a}im", "kim", false),
+            ("ışık", "işik", false),
+            ("\u{fb01}n", "fin", false),
+            ("ann²", "ann2", false),
+        ] {
+            assert_eq!(is_same_name(one, other), expected, "{one}");
+            assert_eq!(
+                is_same_address(&format!("{one}@Bücher.example"), &format!("{other}@xn--bcher-kva.example")),
+                expected
+            );
         }
     }
 

@@ -45,6 +45,13 @@ impl<'a> Actor<'a> {
         Self { deadline: Instant::now() + time, ..self }
     }
 
+    /// Rejects an actor whose credential has ended, or whose status cannot be confirmed. It precedes an effect that no shard
+    /// authorizes, and costs no query if the gateway has just checked the request.
+    pub(crate) async fn confirm(&self) -> Result<(), Refusal> {
+        // The guest flag is part of the current status, which is returned only for a valid credential.
+        self.is_guest().await.map(drop)
+    }
+
     /// Rejects a request unless a feature is active.
     pub(crate) fn require(&self, feature: Feature) -> Result<(), Refusal> {
         self.router.require(feature)

@@ -5,6 +5,7 @@
 //! Invariants: a command is first sent without a claim. Its shard therefore authorizes it before any name is looked up or claimed, and
 //! a command that names no public channel costs nothing extra. A crash at any step leaves only a claim that can be taken over.
 
+use super::Listing;
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use messenger_proto::accounts::NameId;
@@ -14,9 +15,11 @@ use messenger_proto::channel_names::{
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::ThreadId;
+use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::request::{CommandHeader, Operation, Routed};
 use messenger_text::channel_name_forms;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The number of times that a request tries again after a concurrent request has displaced it.
@@ -70,12 +73,72 @@ async fn obtain(actor: Actor<'_>, thread: ThreadId, title: Option<&str>) -> Resu
         check_unused(actor, thread, name).await?;
     }
     for name in &names {
-        claim(actor, thread, name).await?;
+        if claim(actor, thread, name).await?.is_some() {
+            return Err(taken());
+        }
     }
     Ok(NamePermit { title: Some(title.to_owned()), epoch: own.epoch })
 }
 
-/// Rejects the name of an existing channel. This also finds channels without a claim: imported ones, and those from before version 9.
+/// The result of [`PublicNames::reserve`].
+pub(crate) enum Reservation {
+    Granted(NamePermit),
+    /// The public channel that has the name, and its title.
+    Taken(ThreadId, String),
+}
+
+/// The names of all public channels at one time, for a caller that names many channels and would otherwise scan the directory for
+/// each. A channel that gets its name later has a claim.
+#[derive(Default)]
+pub(crate) struct PublicNames(BTreeMap<String, Vec<ThreadId>>);
+
+impl PublicNames {
+    /// Reads the directory, and allows `step` for each page.
+    pub(crate) async fn read(actor: Actor<'_>, step: Duration) -> Result<Self, Refusal> {
+        let (mut names, mut after) = (Self::default(), None);
+        loop {
+            let listing = Listing { words: Vec::new(), private_too: false, archived_too: true, after, limit: PAGE_MAX };
+            let (channels, next) = super::list(actor.within(step), listing).await?;
+            for channel in channels {
+                for name in channel_name_forms(channel.title.as_deref().unwrap_or_default()) {
+                    names.0.entry(name).or_default().push(channel.id);
+                }
+            }
+            after = next;
+            if after.is_none() {
+                return Ok(names);
+            }
+        }
+    }
+
+    /// Claims a title for a channel that is not public yet.
+    pub(crate) async fn reserve(
+        &self,
+        actor: Actor<'_>,
+        thread: ThreadId,
+        title: &str,
+    ) -> Result<Reservation, Refusal> {
+        let epoch = actor.ask(ChannelNamingQuery { thread }).await?.epoch;
+        let mut names = channel_name_forms(title);
+        for name in &names {
+            for other in self.0.get(name).map_or(&[][..], Vec::as_slice) {
+                let naming = actor.ask(ChannelNamingQuery { thread: *other }).await?;
+                if *other != thread && names_of(&naming).contains(name) {
+                    return Ok(Reservation::Taken(*other, naming.title.unwrap_or_default()));
+                }
+            }
+        }
+        names.sort_unstable();
+        for name in &names {
+            if let Some((other, title)) = claim(actor, thread, name).await? {
+                return Ok(Reservation::Taken(other, title));
+            }
+        }
+        Ok(Reservation::Granted(NamePermit { title: Some(title.to_owned()), epoch }))
+    }
+}
+
+/// Rejects the name of an existing channel. This also finds channels without a claim, which earlier releases created or imported.
 async fn check_unused(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<(), Refusal> {
     let mut query = NameInUseQuery { name: name.to_owned(), except: thread, after: None };
     loop {
@@ -91,19 +154,20 @@ async fn check_unused(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<
     }
 }
 
-async fn claim(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<(), Refusal> {
+/// Claims a name, or returns the channel that has it, with its title.
+async fn claim(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<Option<(ThreadId, String)>, Refusal> {
     let mut id = NameId([0; 16]);
     id.0.copy_from_slice(&Sha256::digest(name)[..16]);
     let mut instead_of = None;
     for _ in 0..=ATTEMPTS {
         let claim = run(actor, ClaimChannelName { name: id, thread, instead_of }).await?;
         if claim.thread == thread {
-            return Ok(());
+            return Ok(None);
         }
         tokio::time::sleep(GRACE.saturating_sub(Duration::from_millis(claim.age_ms))).await;
         let holder = run(actor, RevokeNamePermits { thread: claim.thread }).await?;
         if names_of(&holder).iter().any(|held| held == name) {
-            return Err(taken());
+            return Ok(Some((claim.thread, holder.title.unwrap_or_default())));
         }
         instead_of = Some(claim.number);
     }

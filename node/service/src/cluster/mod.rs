@@ -5,6 +5,7 @@
 
 pub mod acme;
 pub mod backup;
+pub mod bulk;
 pub mod cold;
 pub mod restore_confirmation;
 pub mod scrub;

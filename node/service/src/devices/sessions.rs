@@ -4,17 +4,46 @@
 //! Must not know: sockets, frames, or when a failed request is retried.
 
 use crate::actor::idempotency::Origin;
+use crate::users::presence;
 use futures_util::future::join_all;
 use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
-use messenger_proto::keys::{DeviceStatusQuery, ListDevice};
+use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery, ListDevice};
 use messenger_proto::limits::DEPARTURE_RETENTION;
-use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsQuery};
+use messenger_proto::query::{
+    BlocksAnswer, ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsAnswer, UserThreadsQuery,
+};
 use messenger_proto::request::{CommandHeader, ShardQuery};
 use messenger_proto::slot::Slot;
 use messenger_router::{Group, Router};
 use tokio::time::Instant;
+
+/// What a session reads from its user's shard.
+pub struct UserState {
+    /// See [`threads`].
+    pub index: Result<UserThreadsAnswer, Refusal>,
+    /// See [`device_status`].
+    pub status: Result<DeviceStatus, Refusal>,
+    /// The users whom the user blocks.
+    pub blocks: Result<BlocksAnswer, Refusal>,
+}
+
+/// Reads a [`UserState`] with concurrent queries.
+pub async fn user_state(
+    router: &Router,
+    user: &UserId,
+    device: &DeviceId,
+    now: Millis,
+    deadline: Instant,
+) -> UserState {
+    let (index, status, blocks) = tokio::join!(
+        threads(router, user.clone(), now, deadline),
+        device_status(router, user.clone(), device.clone(), deadline),
+        presence::blocks(router, user, deadline)
+    );
+    UserState { index, status, blocks }
+}
 
 /// Returns the user's threads, including those that the user left within [`DEPARTURE_RETENTION`] before `now`.
 ///

@@ -4,13 +4,14 @@
 //! Must not know: archive formats, or how a post becomes a message.
 //! Invariants: a thread accepts only messages that are newer than its last one. So a conversation has a sequence of threads, called
 //! generations, and a post belongs to the first that has it or can accept it. A thread's last id only grows, so every run assigns a
-//! post to the same generation. Nearly every conversation needs only generation 0.
+//! post to the same generation. Nearly every conversation needs only generation 0. That of a merged channel is the
+//! existing channel, which never receives a post that was private.
 
 use super::members::Cast;
 use super::messages::Placed;
 use super::report::{Journal, NAME_MAX, Notes};
 use super::users::{Usernames, Users};
-use super::{Import, clipped, deadline, digest, messages, retried};
+use super::{Import, clipped, deadline, digest, messages, naming, retried};
 use crate::integrations::tasks::Halt;
 use messenger_archive::{Conversation, ConversationKind, Post, Reason, Stamp};
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
@@ -23,6 +24,7 @@ use messenger_proto::limits::{DESCRIPTION_MAX, TITLE_MAX};
 use messenger_proto::model::{Encryption, ThreadKind};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
+use messenger_raft::background::WorkKind;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -36,7 +38,7 @@ const BATCH_FILES: usize = 8;
 /// The maximum number of authors in one command.
 const AUTHORS_AT_ONCE: usize = 1_000;
 /// The bytes of a channel's name that fit into a title, before the suffix of a later generation.
-const TITLE_BYTES: usize = TITLE_MAX - 20;
+pub(super) const TITLE_BYTES: usize = TITLE_MAX - 20;
 
 /// A post, and whether it is a reply.
 type Loaded = (Post, bool);
@@ -53,6 +55,8 @@ pub(super) struct Target<'a> {
     pub(super) name: String,
     /// The settings of its threads, if they are channels.
     pub(super) channel: Option<ChannelSettings>,
+    /// The existing channel that it is merged into.
+    pub(super) host: Option<ThreadId>,
     /// The number of generations that this run has prepared.
     prepared: AtomicUsize,
 }
@@ -68,15 +72,23 @@ pub(super) async fn store(
     let (source, count) = (&import.export.conversations[index], import.export.stamps(index).len());
     let name = clipped(source.title.as_ref().unwrap_or(&source.key), NAME_MAX).to_owned();
     let cast = Cast::of(import, users, index);
-    let first = match source.kind {
-        ConversationKind::Channel => {
-            Some(retried(|| import.status(ImportStatusQuery::of(group_id(import, source, 0)))).await?)
+    let host = retried(|| naming::host(import, source)).await?;
+    if host.is_some() != journal.state.is_merged {
+        // The conversation's threads have changed, so it starts again.
+        journal.state.done -= journal.state.posts as u64;
+        (journal.state.posts, journal.state.generation, journal.state.is_merged) = (0, 0, host.is_some());
+    }
+    let (mut channel, mut had_members) = (None, false);
+    if source.kind == ConversationKind::Channel {
+        let mut first = retried(|| import.status(ImportStatusQuery::of(group_id(import, source, 0)))).await?;
+        had_members = first.exists && !first.awaits_members;
+        if let Some(host) = host {
+            first = retried(|| import.status(ImportStatusQuery::of(host))).await?;
         }
-        ConversationKind::Direct => None,
-    };
-    let channel = first.as_ref().and_then(|first| settings(source, first));
-    let had_members = first.is_some_and(|first| first.exists && !first.awaits_members);
-    let target = Target { import, users, usernames, index, source, cast, name, channel, prepared: AtomicUsize::new(0) };
+        channel = settings(source, &first);
+    }
+    let prepared = AtomicUsize::new(0);
+    let target = Target { import, users, usernames, index, source, cast, name, channel, host, prepared };
     if target.cast.is_deserted || (source.kind == ConversationKind::Direct && count == 0) {
         let (mut notes, left) = (Notes::default(), count - journal.state.posts);
         notes.skip(Reason::DeletedUser, left, &target.name);
@@ -94,22 +106,29 @@ pub(super) async fn store(
             journal.state.done += posts.len() as u64;
             journal.save_if_due().await?;
         }
+        if host.is_none() && retried(|| naming::host(import, source)).await?.is_some() {
+            // A channel of this name was created meanwhile. The caller repeats the conversation.
+            return Ok(());
+        }
         for generation in 0..=journal.state.generation {
             journal.add(retried(|| target.publish(generation)).await?);
             let (id, thread) = (clipped(&source.key, NAME_MAX), target.thread(generation).to_string());
             journal.write(&json!({"type": "thread", "source_id": id, "name": target.name, "thread_id": thread}));
-            if had_members {
+            if had_members && !target.is_host(generation) {
                 journal.add(retried(|| target.leavers(generation)).await?);
             }
         }
         let last = journal.state.generation;
+        if let Some(title) = target.title(0).filter(|_| target.is_host(last)) {
+            retried(|| naming::retire(import, target.thread(1), &title)).await?;
+        }
         journal.add(retried(|| target.differences(last)).await?);
     }
     (journal.state.conversations, journal.state.posts, journal.state.generation) = (index + 1, 0, 0);
     journal.save_if_due().await
 }
 
-fn group_id(import: &Import, source: &Conversation, generation: usize) -> ThreadId {
+pub(super) fn group_id(import: &Import, source: &Conversation, generation: usize) -> ThreadId {
     import.derive(&format!("thread {generation}"), &source.key)
 }
 
@@ -135,7 +154,32 @@ impl Target<'_> {
         if self.is_pair(generation) {
             return self.import.node.secret.pair(&self.cast.members[0], &self.cast.members[1], Encryption::Server);
         }
-        group_id(self.import, self.source, generation)
+        match self.host {
+            Some(host) if generation == 0 => host,
+            Some(_) => group_id(self.import, self.source, generation - 1),
+            None => group_id(self.import, self.source, generation),
+        }
+    }
+
+    pub(super) fn is_host(&self, generation: usize) -> bool {
+        generation == 0 && self.host.is_some()
+    }
+
+    pub(super) fn title(&self, generation: usize) -> Option<String> {
+        let title = self.source.title.as_deref().map(|title| clipped(title, TITLE_BYTES));
+        let title = title.filter(|title| !title.trim().is_empty()).or(self.channel.map(|_| "Imported channel"));
+        match (generation, title) {
+            (0, title) => title.map(str::to_owned),
+            (1, Some(title)) if self.host.is_some() && self.source.is_public => Some(format!("{title} (history)")),
+            (_, Some(title)) => Some(format!("{title} (import {})", generation + 1)),
+            (_, None) => Some("Imported messages".to_owned()),
+        }
+    }
+
+    /// Whether a thread of a merged channel has readers who must not see the export's new posts, because those are private.
+    fn is_too_open(&self, thread: ThreadId, status: &ImportStatus) -> bool {
+        let is_public = status.channel.is_some_and(|now| now.visibility == ChannelVisibility::Public);
+        !self.source.is_public && self.host.is_some_and(|host| host == thread || is_public)
     }
 
     /// Whether the title or the description is truncated.
@@ -173,7 +217,7 @@ impl Target<'_> {
     async fn load(&self, from: usize) -> Result<Vec<Loaded>, Halt> {
         let (export, index) = (Arc::clone(&self.import.export), self.index);
         let size = self.import.node.background.batch_size(IMPORT_BATCH_MAX);
-        let reading = spawn_blocking(move || {
+        let read = move || {
             let (mut posts, mut bytes, mut files) = (Vec::new(), 0, 0);
             for position in (from..export.stamps(index).len()).take(size) {
                 let (post, is_reply) = export.post(index, position)?;
@@ -185,7 +229,8 @@ impl Target<'_> {
                 }
             }
             Ok::<_, messenger_archive::Error>(posts)
-        });
+        };
+        let reading = self.import.node.background.run(WorkKind::Import, async { spawn_blocking(read).await });
         let read = reading.await.map_err(|error| Halt::Retry(error.to_string()))?;
         read.map_err(|error| Halt::Retry(error.to_string()))
     }
@@ -194,13 +239,6 @@ impl Target<'_> {
     async fn prepare(&self, generation: usize) -> Result<(), Refusal> {
         let (import, source, thread) = (self.import, self.source, self.thread(generation));
         let partner = self.is_pair(generation).then(|| self.cast.members[1].clone());
-        let title = source.title.as_deref().map(|title| clipped(title, TITLE_BYTES));
-        let title = title.filter(|title| !title.trim().is_empty()).or(self.channel.map(|_| "Imported channel"));
-        let title = match (generation, title) {
-            (0, title) => title.map(str::to_owned),
-            (_, Some(title)) => Some(format!("{title} (import {})", generation + 1)),
-            (_, None) => Some("Imported messages".to_owned()),
-        };
         let first_post = import.export.stamps(self.index).next().map(|stamp| stamp.ms);
         let create = CreateImportedThread {
             thread,
@@ -211,7 +249,7 @@ impl Target<'_> {
             },
             creator: self.cast.members.first().unwrap_or(&import.admin).clone(),
             partner,
-            title,
+            title: self.title(generation),
             description: source.description.as_deref().map(|text| clipped(text, DESCRIPTION_MAX).to_owned()),
             created_at: source.created_at.into_iter().chain(first_post).min().map_or(import.started_at, Millis),
         };
@@ -252,7 +290,7 @@ impl Target<'_> {
         Err(Refusal::new(ErrorCode::QuotaExceeded, detail))
     }
 
-    /// Stores the posts that a thread can accept, and returns those that are too old for it.
+    /// Stores the posts that a thread can accept, and returns the others.
     async fn store_in<'p>(
         &self,
         thread: ThreadId,
@@ -267,13 +305,13 @@ impl Target<'_> {
             import.status(ImportStatusQuery { thread, ids: ids.clone(), users: Vec::new(), roots: wanted }).await?;
         let is_stored_here =
             |root: &MessageId| status.roots.contains(root) || (ids.contains(root) && Some(*root) > status.last);
-        let (mut messages, mut too_old) = (Vec::new(), Vec::new());
+        let (mut messages, mut rest) = (Vec::new(), Vec::new());
         for ((loaded, id), root) in posts.into_iter().zip(ids.iter().copied()).zip(roots) {
             let placed = Placed { post: &loaded.0, is_reply: loaded.1, id, root: root.filter(is_stored_here) };
             match status.stored.iter().find(|stored| stored.id == id) {
                 Some(stored) if stored.run == import.run => messages::recount(self, &placed, stored, notes),
                 Some(_) => notes.counts.messages_already_imported += 1,
-                None if Some(id) < status.last => too_old.push(loaded),
+                None if Some(id) < status.last || self.is_too_open(thread, &status) => rest.push(loaded),
                 None => messages.extend(messages::convert(self, &placed, notes).await?),
             }
         }
@@ -285,6 +323,6 @@ impl Target<'_> {
             }
             import.run(ImportMessages { thread, run: import.run, messages, quiet: true }).await?;
         }
-        Ok(too_old)
+        Ok(rest)
     }
 }

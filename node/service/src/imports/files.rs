@@ -18,6 +18,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::file_name;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::import::ImportedMessage;
+use messenger_raft::background::WorkKind;
 use std::io::Read;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -58,6 +59,10 @@ pub(super) async fn store(import: &Import, owner: &UserId, file: &Attachment) ->
     if let Some(reason) = absence(import, file) {
         return Ok(Err((reason, String::new())));
     }
+    import.node.background.run(WorkKind::Import, Box::pin(copy(import, owner, file))).await
+}
+
+async fn copy(import: &Import, owner: &UserId, file: &Attachment) -> Result<Stored, Refusal> {
     let why = match open(import, file).await {
         Ok((body, size)) => match upload(import, owner, name(file), (body, size)).await {
             Ok(kept) => return Ok(Ok(kept)),

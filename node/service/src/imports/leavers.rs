@@ -24,8 +24,7 @@ impl Target<'_> {
     /// the export's users are reported for it.
     pub(super) async fn leavers(&self, generation: usize) -> Result<Notes, Refusal> {
         let mut notes = Notes::default();
-        let name =
-            if generation == 0 { self.name.clone() } else { format!("{} (import {})", self.name, generation + 1) };
+        let name = self.title(generation).filter(|_| generation > 0).unwrap_or_else(|| self.name.clone());
         let Some(members) = self.current_members(self.thread(generation)).await? else {
             notes.skip(Reason::MembersUnchecked, 1, &name);
             return Ok(notes);

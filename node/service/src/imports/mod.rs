@@ -12,6 +12,7 @@ mod files;
 mod leavers;
 mod members;
 mod messages;
+mod naming;
 mod profile;
 mod publishing;
 mod report;
@@ -21,6 +22,7 @@ mod users;
 use crate::accounts::Accounts;
 use crate::actor::Actor;
 use crate::actor::idempotency::IdempotencyKey;
+use crate::channels::names::PublicNames;
 use crate::files::assets;
 use crate::files::media::Media;
 use crate::integrations::tasks::{self, Halt, NewTask, Run};
@@ -127,6 +129,8 @@ struct Import {
     admin: UserId,
     options: ImportOptions,
     export: Arc<Export>,
+    /// `None` before version 11, when imports do not check the names of channels.
+    names: Option<PublicNames>,
     started_at: Millis,
     /// Identifies this task in the messages that it stores; never 0.
     run: u64,
@@ -148,8 +152,14 @@ impl Importer {
             router.require(Feature::QuietImports)?;
             let export = staging::read(&self, actor(), archive, &mut journal).await?;
             let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
+            let names = if router.has(Feature::MergedImports) {
+                Some(retried(|| PublicNames::read(actor(), STEP)).await?)
+            } else {
+                None
+            };
             let (router, started_at) = (router.clone(), task.begun_at());
-            let import = Import { node: self, router, admin, options, export: Arc::new(export), started_at, run };
+            let import =
+                Import { node: self, router, admin, options, export: Arc::new(export), names, started_at, run };
             if journal.state.users == 0 {
                 users::check_map(&import).await?;
             }

@@ -67,6 +67,8 @@ pub(super) struct State {
     pub(super) posts: usize,
     /// The last of that conversation's threads that was needed so far, counted from 0.
     pub(super) generation: usize,
+    /// Those posts were stored with an existing channel as the first thread.
+    pub(super) is_merged: bool,
     /// The users and posts that are done.
     pub(super) done: u64,
     pub(super) is_complete: bool,

@@ -14,10 +14,12 @@ use crate::accounts::{Email, Username};
 use crate::integrations::tasks::Halt;
 use futures_util::future::try_join_all;
 use messenger_archive::{Reason, User};
-use messenger_proto::accounts::{AccountAnswer, AccountQuery, ClaimName, NameId, NameQuery, ServerRole};
+use messenger_proto::accounts::{Account, AccountAnswer, AccountQuery, ClaimName, NameId, NameQuery, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
 use messenger_proto::import::MarkImportedGuest;
+use messenger_proto::people::Person;
 use messenger_raft::background::WorkKind;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -171,14 +173,16 @@ async fn departed(import: &Import) -> Result<BTreeSet<UserId>, Halt> {
     Ok(users)
 }
 
-/// Drops a match by address or username if the account's user has left, because the name may have been reused since.
-async fn unless_departed(
-    context: AccountContext<'_>,
-    found: Option<UserId>,
-    departed: &BTreeSet<UserId>,
-) -> Result<Option<UserId>, Refusal> {
-    let Some(user) = found.filter(|user| !departed.contains(user)) else { return Ok(None) };
-    Ok(context.profile(&user).await?.deactivated_at.is_none().then_some(user))
+/// A user of the export in the terms of a directory.
+fn described(person: &User) -> Person {
+    Person {
+        user_name: person.username.clone(),
+        first_name: person.first_name.clone(),
+        last_name: person.last_name.clone(),
+        email: person.email.clone(),
+        active: true,
+        ..Person::default()
+    }
 }
 
 /// The key under which a user is assigned. An integration has an account for each name that it posted under. Which of them has the
@@ -210,6 +214,14 @@ fn compare_access(person: &User, (user, is_own): (&UserId, bool), known: &Accoun
     notes.skip(Reason::AdminNotPromoted, (person.is_admin && person.is_active && lacks_role).into(), &label);
 }
 
+/// Whether an account that an import created lacks what the export says about its owner. Bots and external users have no owner.
+fn needs_mark(person: &User, account: &Account) -> bool {
+    match &account.import {
+        Some(record) => person.is_deactivated && !record.has_left,
+        None => person.is_active || person.is_deactivated,
+    }
+}
+
 async fn assign_one(
     import: &Import,
     revocations: &Revocations,
@@ -227,13 +239,9 @@ async fn assign_one(
     let mut holder = holder(import, &key).await?;
     if holder.is_none() {
         let mut found = mapped.cloned();
-        if let (None, Some(email)) = (&found, &email) {
-            found = unless_departed(context, context.verified_owner(email).await?, departed).await?;
-        }
-        let username =
-            Username::new(&person.username).ok().filter(|_| import.options.match_usernames && person.is_active);
-        if let (None, Some(username)) = (&found, username) {
-            found = unless_departed(context, context.user_of(&Login::Username(username)).await?, departed).await?;
+        if found.is_none() && person.is_active {
+            let owned = context.accounts_of_imported(&described(person), import.options.match_usernames).await?;
+            found = owned.into_iter().find(|user| !departed.contains(user));
         }
         let user = found.unwrap_or_else(|| own.clone());
         holder = Some(import.run(ClaimName { name, user, instead_of: None }).await?.user);
@@ -265,6 +273,9 @@ async fn assign_one(
     if person.is_guest && account.as_ref().is_some_and(|account| !account.is_guest) {
         import.run(MarkImportedGuest { user: user.clone() }).await?;
         context.revocations.forget_user_everywhere(&user).await;
+    }
+    if account.as_ref().is_some_and(|account| needs_mark(person, account)) && router.has(Feature::ClaimLinks) {
+        AccountContext { deadline: deadline(), ..context }.mark_imported(&user, person.is_deactivated).await?;
     }
     let created = account.filter(|account| account.created_at >= import.started_at);
     if let Some(account) = &created {

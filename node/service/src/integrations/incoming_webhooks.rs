@@ -39,7 +39,6 @@ use messenger_proto::thread_policy::{self, Rules};
 use messenger_router::Router;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 use tokio::time::Instant;
 
 /// The beginning of every secret, by which scanners and the gateway recognize one.
@@ -265,7 +264,7 @@ pub async fn post(
         extras: extras.if_any(),
     };
     let screening = (hook, Source::IncomingWebhook);
-    messages::send_from(actor, (rates, Duration::ZERO), screening, key.as_ref(), thread, draft).await
+    messages::send_from(actor, rates, screening, key.as_ref(), thread, draft).await
 }
 
 /// Whether the thread's rules let the webhook's creator mention everyone. If not, the message is posted without the mention,

@@ -54,11 +54,18 @@ pub(crate) async fn screen(
     thread: ThreadId,
     drafts: &mut [(Option<IdempotencyKey>, Draft)],
 ) -> Vec<Screened> {
+    // A leader from before this feature's version ignores `issued_at`, so the node checks the token.
+    if let Some(revocations) = actor.revocations.filter(|_| !actor.router.has(Feature::Succession))
+        && let Err(error) = revocations.recheck(actor.identity).await
+    {
+        return vec![Err(Refusal::new(error.code(), error.to_string())); drafts.len()];
+    }
     let (sender, device) = (actor.identity.user.clone(), actor.identity.device.clone());
     let ids: Vec<CommandId> = drafts.iter().map(|(key, _)| Origin::of_send(&sender, thread, key.as_ref()).id).collect();
     let planned = ids.iter().zip(&*drafts);
     let sends = planned.map(|(id, (_, draft))| PlannedSend { command: *id, client_seq: draft.client_seq }).collect();
-    let check = actor.ask(SendCheckQuery { thread, sender, device, sends, audience: None }).await;
+    let issued_at = Some(actor.identity.issued_at);
+    let check = actor.ask(SendCheckQuery { thread, sender, device, sends, audience: None, issued_at }).await;
     let SendCheck { repeats, refusal } =
         check.unwrap_or_else(|refusal| SendCheck { repeats: Vec::new(), refusal: Some(refusal) });
 
@@ -148,6 +155,8 @@ pub(crate) async fn screen_edit(
     id: MessageId,
     (content, reason): (Sealed, Option<&str>),
 ) -> Result<Sealed, Refusal> {
+    // The hook receives the text before the shard checks the credential.
+    actor.confirm().await?;
     let (sender, device) = (&actor.identity.user, &actor.identity.device);
     let message = actor.ask(MessageQuery { id, viewer: sender.clone(), device: device.clone() }).await?;
     // None of these facts can change back, so the shard is certain to reject the edit.

@@ -122,6 +122,8 @@ pub async fn append(
     offset: Option<u32>,
     text: String,
 ) -> Result<Appended, Refusal> {
+    // An append is not a command, so no shard checks its credential.
+    actor.confirm().await?;
     let device = actor.identity.device.clone();
     let append = Append { device, offset, text, nonce: rand::random(), is_withheld: hook.is_configured() };
     let outcome = call(actor, at, StreamAccess::Append, Some(append)).await?;

@@ -15,7 +15,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::message_batch::{ATOMIC_BYTES_MAX, BatchedSend, SendMessages, SentMessage, item_at_fault};
 use messenger_proto::request::Replied;
-use std::time::Duration;
+use messenger_router::effects::{self, ReportedError};
 use tokio::time::Instant;
 
 /// The result of one item.
@@ -60,21 +60,22 @@ pub async fn send_atomically(
     actor.require(Feature::Batches)?;
     let count = items.len();
     let mut batch = SendMessages { thread, items: Vec::with_capacity(count) };
-    for (index, prepared) in messages::prepare_each(actor, hook, thread, items).await.into_iter().enumerate() {
+    let (prepared, effect) = effects::observe(|| messages::prepare_each(actor, hook, thread, items)).await;
+    for (index, prepared) in prepared.into_iter().enumerate() {
         match prepared {
             Ok((header, message)) => {
                 batch.items.push(BatchedSend { id: header.id, body_hash: header.body_hash, message });
             }
-            Err(refusal) => return Ok(aborted(count, &(index, refusal))),
+            Err(refusal) => return Ok(aborted(count, &(index, refusal.after(effect)))),
         }
     }
     if batch.content_size() > ATOMIC_BYTES_MAX {
         let detail = format!("The messages of an atomic batch must total at most {ATOMIC_BYTES_MAX} bytes.");
         return Err(Refusal::new(ErrorCode::BodyTooLarge, detail));
     }
-    let under_way = rates.begin_send(Duration::ZERO);
+    let routed = tokio::time::Instant::now();
     let sent = actor.run(Origin::unremembered(), 0, batch).await;
-    under_way.end(&sent);
+    rates.record_sends(std::slice::from_ref(&sent), routed);
     let stored =
         |SentMessage { message, replayed }| Ok(Replied { replayed, body: MessageReply { message, duplicate: false } });
     let outcomes = match sent {

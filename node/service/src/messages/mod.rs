@@ -40,8 +40,9 @@ use messenger_proto::request::{CommandHeader, Replied};
 use messenger_proto::slot::Slot;
 use messenger_proto::wake::Notify;
 use messenger_raft::send_phase::SendPhase;
+use messenger_router::effects::{self, ReportedError};
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 /// A message to be stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -68,33 +69,24 @@ pub struct Draft {
     pub body_hash: u64,
 }
 
-/// Whether sending a draft calls a hook, resolves a slash command or user groups, or attaches files. Those steps run before the
-/// thread's shard checks the sender's device.
-#[must_use]
-pub fn acts_before_shard(actor: Actor<'_>, hook: &SendHook, draft: &Draft) -> bool {
-    screening::is_needed(actor, hook, &draft.content)
-        || !draft.assets.is_empty()
-        || draft.extras.as_ref().is_some_and(|extras| !extras.audience.groups.is_empty())
-}
-
-/// Stores a message. Limits learn from how long it takes, the `looked_at` before it included.
+/// Stores a message. Its duration is reported to admission control.
 ///
 /// # Errors
 /// The refusal of the send hook or of the shard.
 pub fn send<'a>(
     actor: Actor<'a>,
-    limits: (&'a Rates, Duration),
+    rates: &'a Rates,
     hook: &'a SendHook,
     key: Option<&'a IdempotencyKey>,
     thread: ThreadId,
     draft: Draft,
 ) -> impl Future<Output = Result<Replied<MessageReply>, Refusal>> + 'a {
-    send_from(actor, limits, (hook, Source::Client), key, thread, draft)
+    send_from(actor, rates, (hook, Source::Client), key, thread, draft)
 }
 
 pub(crate) async fn send_from(
     actor: Actor<'_>,
-    (rates, looked_at): (&Rates, Duration),
+    rates: &Rates,
     (hook, source): (&SendHook, Source),
     key: Option<&IdempotencyKey>,
     thread: ThreadId,
@@ -107,9 +99,9 @@ pub(crate) async fn send_from(
     } else {
         prepare(actor, key, thread, (draft, None), Instant::now()).await?
     };
-    let under_way = rates.begin_send(looked_at);
+    let routed = tokio::time::Instant::now();
     let mut outcome = actor.router.run(header, op, actor.deadline).await;
-    under_way.end(&outcome);
+    rates.record_sends(std::slice::from_ref(&outcome), routed);
     actor.conceal_in(&mut outcome).await;
     match &mut outcome {
         Ok(Replied { replayed, body }) if *replayed || body.duplicate => actor.redact_repeated(&mut body.message),
@@ -128,19 +120,20 @@ pub async fn send_each(
     drafts: Vec<(Option<IdempotencyKey>, Draft)>,
 ) -> Vec<Result<Replied<MessageReply>, Refusal>> {
     let (mut outcomes, mut run) = (Vec::with_capacity(drafts.len()), Vec::with_capacity(drafts.len()));
-    for prepared in prepare_each(actor, hook, thread, drafts).await {
-        outcomes.push(prepared.map(|prepared| run.push((prepared, rates.begin_send(Duration::ZERO)))));
+    // Preparing a message attaches its files.
+    let (prepared, effect) = effects::observe(|| prepare_each(actor, hook, thread, drafts)).await;
+    for prepared in prepared {
+        outcomes.push(prepared.map(|prepared| run.push(prepared)));
     }
-    let (run, under_way): (Vec<_>, Vec<_>) = run.into_iter().unzip();
+    let routed = tokio::time::Instant::now();
     let mut sent = actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await;
-    for (outcome, under_way) in sent.iter().zip(under_way) {
-        under_way.end(outcome);
-    }
+    rates.record_sends(&sent, routed);
     for outcome in &mut sent {
         actor.conceal_in(outcome).await;
     }
     let mut sent = sent.into_iter();
-    outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result))).collect()
+    let outcomes = outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result)));
+    outcomes.map(|outcome| outcome.map_err(|refusal| refusal.after(effect))).collect()
 }
 
 fn no_result<T>() -> Result<T, Refusal> {

@@ -5,18 +5,14 @@
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
+use crate::cluster::bulk::BulkWork;
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use messenger_proto::polls::{Ballot, ClosePoll, EraseVotes, Poll, Vote, VotesAnswer, VotesQuery};
-use messenger_proto::request::{CommandHeader, Replied};
+use messenger_proto::request::Replied;
 use messenger_router::Router;
-use std::time::Duration;
-use tokio::time::Instant;
-
-/// The time limit of one command of the job.
-const STEP_WITHIN: Duration = Duration::from_secs(10);
 
 fn poll_in(reply: MessageReply) -> Result<Poll, Refusal> {
     let poll = reply.message.extras.and_then(|extras| extras.poll);
@@ -58,7 +54,7 @@ pub async fn votes(actor: Actor<'_>, id: MessageId, after: Option<UserId>, limit
 ///
 /// # Errors
 /// The shard's refusal. The next run continues where this one stopped.
-pub async fn erase_votes(router: &Router, thread: ThreadId) -> Result<(), Refusal> {
-    while router.run(CommandHeader::INTERNAL, EraseVotes { thread }, Instant::now() + STEP_WITHIN).await?.body.more {}
+pub async fn erase_votes(router: &Router, work: &BulkWork, thread: ThreadId) -> Result<(), Refusal> {
+    while work.execute(router, EraseVotes { thread }).await?.more {}
     Ok(())
 }

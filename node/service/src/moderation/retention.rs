@@ -6,6 +6,7 @@
 //! change stops a pass that is in progress.
 
 use crate::actor::Actor;
+use crate::cluster::bulk::BulkWork;
 use crate::threads;
 use futures_util::future::join_all;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -136,8 +137,8 @@ pub async fn preserved(actor: Actor<'_>, query: PreservedVersionsQuery) -> Resul
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn erase_preserved(router: &Router, thread: ThreadId) -> Result<(), Refusal> {
-    while router.run(CommandHeader::INTERNAL, ErasePreserved { thread }, deadline()).await?.body.more {}
+pub async fn erase_preserved(router: &Router, work: &BulkWork, thread: ThreadId) -> Result<(), Refusal> {
+    while work.execute(router, ErasePreserved { thread }).await?.more {}
     Ok(())
 }
 
@@ -145,16 +146,21 @@ pub async fn erase_preserved(router: &Router, thread: ThreadId) -> Result<(), Re
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn enforce_in_thread(router: &Router, thread: ThreadId, run: &RetentionRun) -> Result<(), Refusal> {
+pub async fn enforce_in_thread(
+    router: &Router,
+    work: &BulkWork,
+    thread: ThreadId,
+    run: &RetentionRun,
+) -> Result<(), Refusal> {
     let op = EraseOldMessages { thread, cluster_max_age_s: None, run: Some(run.due) };
-    router.run(CommandHeader::INTERNAL, op, deadline()).await.map(drop)
+    work.execute(router, op).await.map(drop)
 }
 
 /// Runs the cluster's job: continues the pass for a limited time, and schedules the next run.
 ///
 /// # Errors
 /// A shard's refusal.
-pub async fn enforce_in_cluster(router: &Router, run: &RetentionRun) -> Result<(), Refusal> {
+pub async fn enforce_in_cluster(router: &Router, work: &BulkWork, run: &RetentionRun) -> Result<(), Refusal> {
     let until = Instant::now() + RUN_FOR;
     let mut from = Some(run.from);
     while let Some(cursor) = from.filter(|_| Instant::now() < until) {
@@ -166,8 +172,8 @@ pub async fn enforce_in_cluster(router: &Router, run: &RetentionRun) -> Result<(
             break;
         }
         let query = OverdueThreadsQuery { max_age_s, after: cursor.after };
-        let page = router.ask_on(ShardId(cursor.shard), query, deadline()).await?;
-        if erase(router, page.threads.into(), until).await? {
+        let page = work.step(|deadline| router.ask_on(ShardId(cursor.shard), query, deadline)).await?;
+        if erase(router, work, page.threads.into(), until).await? {
             from = Some(SweepCursor { shard: cursor.shard + u32::from(page.next.is_none()), after: page.next });
         }
     }
@@ -175,12 +181,21 @@ pub async fn enforce_in_cluster(router: &Router, run: &RetentionRun) -> Result<(
 }
 
 /// Erases the overdue messages of threads in turns. Returns false if some remain at `until`.
-async fn erase(router: &Router, mut threads: VecDeque<ThreadId>, until: Instant) -> Result<bool, Refusal> {
+async fn erase(
+    router: &Router,
+    work: &BulkWork,
+    mut threads: VecDeque<ThreadId>,
+    until: Instant,
+) -> Result<bool, Refusal> {
     while !threads.is_empty() && Instant::now() < until {
-        let cluster_max_age_s = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds;
-        let round: Vec<ThreadId> = threads.drain(..threads.len().min(CONCURRENT_BATCHES)).collect();
-        let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
-        let replies = join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await;
+        let round: Vec<ThreadId> = threads.drain(..threads.len().min(work.batch_size(CONCURRENT_BATCHES))).collect();
+        // The age is read after the wait for admission, during which an admin may have removed it.
+        let erasing = async {
+            let cluster_max_age_s = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds;
+            let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
+            Ok::<_, Refusal>(join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await)
+        };
+        let replies = work.step(|_| erasing).await?;
         if replies.iter().all(|reply| matches!(reply, Err(Refusal { code: ErrorCode::RateLimited, .. }))) {
             tokio::time::sleep(PACED_PAUSE).await;
         }

@@ -9,6 +9,7 @@ use crate::accounts::Secrets;
 use crate::notifications::account_mail::Mails;
 use crate::notifications::mail::digest::{Digest, LISTED_MAX};
 use crate::notifications::mail::{self, Language, MailError};
+use crate::organization::people::ownership::trusts_address;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_base::config::DigestConfig;
 use messenger_proto::accounts::{AccountAnswer, AccountQuery};
@@ -123,7 +124,10 @@ impl Digests {
         }
         let account = router.ask(AccountQuery { user: user.clone() }, deadline()).await.map_err(Failure::new)?;
         let mut finish = FinishDigest { user, job: job.number, done: Vec::new(), sent: false, delay_ms: 0 };
-        if let (Some(config), Some(address)) = (self.mails.mailer.digests(), subscribed_address(&account)) {
+        if let (Some(config), Some(address)) = (self.mails.mailer.digests(), subscribed_address(&account))
+            && let Some(stored) = account.account.as_deref()
+            && trusts_address(&router, (&finish.user, stored), deadline()).await.map_err(Failure::new)?
+        {
             let threads = read(&router, &finish.user, &pending).await.map_err(Failure::new)?;
             let is_delayed =
                 (self.is_active)(&finish.user) || pending.notifications.is_paused(self.mails.clock.agreed());

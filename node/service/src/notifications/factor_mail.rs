@@ -8,6 +8,7 @@ use crate::notifications::account_mail::Mails;
 use crate::notifications::mail::{Language, MailError, Notice};
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::accounts::AccountQuery;
+use messenger_proto::ids::UserId;
 use messenger_proto::job::JobSubject;
 use messenger_proto::mail::{FactorEvent, FactorMail};
 use messenger_proto::wire::Wire;
@@ -55,10 +56,15 @@ pub async fn send(mails: Mails, task: Task) -> Result<(), Failure> {
     let language = Language::chosen(known.mail.as_ref());
     let (title, text) =
         (language.text("factorSubject", &[("service", &service)]), text(language, &mail, &service, &name));
-    match mails.mailer.send_notice(Notice { id: task.id.0, address: &address, subject: title, text }).await {
+    deliver(&mails, &subject.user, Notice { id: task.id.0, address: &address, subject: title, text }).await
+}
+
+/// Sends a security notice, and decides whether a failure is retried.
+pub(super) async fn deliver(mails: &Mails, user: &UserId, notice: Notice<'_>) -> Result<(), Failure> {
+    match mails.mailer.send_notice(notice).await {
         Ok(()) => Ok(()),
         Err(MailError::Undeliverable(why)) => {
-            tracing::info!(user = %subject.user, %why, "a user's email address is undeliverable");
+            tracing::info!(%user, %why, "a user's email address is undeliverable");
             Ok(())
         }
         Err(error @ MailError::Refused(_)) => Err(Failure::for_good(error)),

@@ -1,15 +1,16 @@
-//! The job that mails an account invite.
+//! The jobs that mail an account invite, or the personal link of an imported account.
 //!
 //! Owns: the text of the mail, and whether a failure is retried.
 //! Must not know: who may invite.
 //! Invariants: a revoked, used or expired invite is not sent. The code is derived for each attempt and is never stored or logged.
 
-use crate::accounts::invite_codes;
+use crate::accounts::{Purpose, Secrets, invite_codes};
 use crate::notifications::account_mail::Mails;
 use crate::notifications::mail::{Language, MailError, Notice};
 use messenger_base::api::time::Rfc3339;
-use messenger_proto::accounts::{AccountQuery, NameId};
+use messenger_proto::accounts::{AccountAnswer, AccountQuery, NameId};
 use messenger_proto::administration::{AccountInvitePlace, AccountInviteQuery};
+use messenger_proto::ids::Millis;
 use messenger_proto::job::JobSubject;
 use messenger_raft::group::jobs::kinds::{Failure, Task};
 use std::time::Duration;
@@ -38,16 +39,62 @@ pub async fn send(mails: Mails, task: Task) -> Result<(), Failure> {
         .ok_or_else(|| Failure::for_good("the signing secret of the invite was retired; create a new invite"))?;
 
     let admin = router.ask(AccountQuery { user: place.user.clone() }, deadline).await.map_err(Failure::new)?;
+    let (url, expires) = (format!("{}/#join={code}", mail.origin), invite.expires_at);
+    let letter = Letter { id: task.id.0, address: &mail.address, instruction: "inviteOpen", url, code, expires };
+    deliver(&mails, admin, letter).await
+}
+
+/// Runs a job of the kind [`messenger_proto::claims::CLAIM_MAIL`].
+///
+/// # Errors
+/// A [`Failure`], which says whether the job is retried.
+pub async fn send_claim(mails: Mails, task: Task) -> Result<(), Failure> {
+    let JobSubject::User(subject) = task.subject else { return Err(Failure::for_good("the job names no user")) };
+    let starting = || Failure::new("the node is starting");
+    let (router, deadline) = (mails.cross.router().ok_or_else(starting)?, Instant::now() + QUERIES_WITHIN);
+    let known = router.ask(AccountQuery { user: subject.user.clone() }, deadline).await.map_err(Failure::new)?;
+    let (account, username) = (known.account.unwrap_or_default(), known.profile.and_then(|profile| profile.username));
+    let Some(link) = account.claim_link().filter(|link| link.challenge.nonce.0[..] == task.payload[..]) else {
+        return Ok(());
+    };
+    let (Some(origin), Some(address), Some(username)) = (&link.mail_origin, &account.email, username) else {
+        return Ok(());
+    };
+    let admin = router.ask(AccountQuery { user: link.issuer.user.clone() }, deadline).await.map_err(Failure::new)?;
+    let is_honored = admin.account.as_ref().is_some_and(|admin| admin.honors_as_admin(Some(&*link.issuer)));
+    let expires = link.challenge.expires;
+    if !is_honored || known.suspended || expires <= mails.clock.agreed() {
+        return Ok(());
+    }
+    let secrets = Secrets::of(&mails.record.get().ok_or_else(starting)?.borrow().signing_secrets);
+    let code = secrets.ok_or_else(starting)?.code(Purpose::Reset, subject.user.as_str(), &link.challenge);
+    let url = invite_codes::claim_url(origin, &username.text, &code);
+    deliver(&mails, admin, Letter { id: task.id.0, address, instruction: "inviteClaim", url, code, expires }).await
+}
+
+struct Letter<'a> {
+    id: u128,
+    address: &'a str,
+    /// The key of the sentence before the link.
+    instruction: &'static str,
+    url: String,
+    /// The secret in `url`, which is removed from errors.
+    code: String,
+    expires: Millis,
+}
+
+async fn deliver(mails: &Mails, admin: AccountAnswer, letter: Letter<'_>) -> Result<(), Failure> {
+    let Letter { id, address, instruction, url, code, expires } = letter;
     let name = admin.profile.and_then(|profile| profile.display_name.or(profile.username));
     let service = mails.mailer.service_name().ok_or_else(|| Failure::new(MailError::NotConfigured))?;
-    // The recipient has no account yet, so the mail is in the admin's language.
-    let (language, time) = (Language::chosen(admin.mail.as_ref()), Rfc3339(invite.expires_at).to_string());
+    // The recipient has not chosen a language yet, so the mail is in the admin's language.
+    let (language, time) = (Language::chosen(admin.mail.as_ref()), Rfc3339(expires).to_string());
     let values = [("name", name.as_ref().map_or("", |name| &name.text)), ("service", &service), ("time", &time)];
     let from = if name.is_some() { "inviteFrom" } else { "inviteFromAdmin" };
     let [title, from, open, expiry] =
-        ["inviteSubject", from, "inviteOpen", "inviteExpiry"].map(|key| language.text(key, &values));
-    let text = format!("{from}\n\n{open}\n\n{}/#join={code}\n\n{expiry}\n", mail.origin);
-    let notice = Notice { id: task.id.0, address: &mail.address, subject: title, text };
+        ["inviteSubject", from, instruction, "inviteExpiry"].map(|key| language.text(key, &values));
+    let text = format!("{from}\n\n{open}\n\n{url}\n\n{expiry}\n");
+    let notice = Notice { id, address, subject: title, text };
     match mails.mailer.send_notice(notice).await.map_err(|error| error.without(&[&code])) {
         Ok(()) => Ok(()),
         Err(error @ (MailError::Undeliverable(_) | MailError::Refused(_))) => Err(Failure::for_good(error)),

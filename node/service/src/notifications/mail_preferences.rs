@@ -33,17 +33,6 @@ pub async fn change(actor: Actor<'_>, digest: Option<bool>, language: Option<Tex
     actor.do_once(SetMailPreferences { user: actor.identity.user.clone(), digest, language }).await.map(drop)
 }
 
-/// Sets the language of a new account, so that its first mail uses it.
-///
-/// # Errors
-/// `unavailable` before version 9, or the shard's refusal.
-pub async fn set_language(context: AccountContext<'_>, user: UserId, language: &Language) -> Result<(), Refusal> {
-    context.router.require(Feature::MailDigests)?;
-    let language = Some(TextChange { to: Some(language.tag.to_owned()) });
-    let change = SetMailPreferences { user, digest: None, language };
-    context.router.run(CommandHeader::INTERNAL, change, context.deadline).await.map(drop)
-}
-
 /// Returns the user whom a valid unsubscribe token names, with that user's language.
 ///
 /// # Errors

@@ -4,6 +4,7 @@
 //! ([`account_mail`], [`wake`]); the use cases of push [`targets`]; the guarded HTTP client ([`outbound`]).
 //! Must not know: when a job runs or is retried.
 
+pub mod access_mail;
 pub mod account_mail;
 pub mod digest;
 pub mod factor_mail;

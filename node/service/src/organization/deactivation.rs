@@ -4,6 +4,7 @@
 //! Must not know: which credentials the user's shard ends, or the directories.
 //! Invariants: when a call returns, every node enforces its result.
 
+use super::people::ownership::{self, Witness};
 use crate::access::revocations::Revocations;
 use crate::accounts::credentials;
 use crate::accounts::flows::AccountContext;
@@ -24,7 +25,7 @@ use tokio::time::Instant;
 /// only calls that have a deadline.
 pub(super) static ADMIN_DEACTIVATIONS: Mutex<()> = Mutex::const_new(());
 
-/// Deactivates or reactivates a user, who need not have a built-in account.
+/// Deactivates or reactivates a user, who need not have a built-in account. A reactivation also confirms the owner's return.
 ///
 /// # Errors
 /// [`ErrorCode::Unavailable`] before version 9, [`ErrorCode::UserDeleted`]; the shard's refusal.
@@ -41,7 +42,11 @@ pub async fn set(
     // The command may have been applied even if its reply was lost.
     revocations.forget_user_everywhere(user).await;
     credentials::standing_changed((router, revocations), user, deadline).await;
-    done.map(drop)
+    done?;
+    if deactivated {
+        return Ok(());
+    }
+    Box::pin(ownership::confirm(router, user, Witness::Admin, deadline)).await
 }
 
 /// [`set`] on behalf of an admin, for another user's account. Returns that account.

@@ -67,8 +67,10 @@ pub(crate) async fn check_invite(actor: Actor<'_>, invite: &GuestInvite, now: Mi
     if invite.expires_at.is_some_and(|at| at <= now) {
         return Err(invalid("guest.expires_at".into(), "must be in the future".into()));
     }
-    for (index, thread) in invite.threads.iter().copied().enumerate() {
-        match actor.ask(GuestThreadQuery { thread, inviter: actor.identity.user.clone() }).await {
+    let query = |thread| actor.ask(GuestThreadQuery { thread, inviter: actor.identity.user.clone() });
+    let queries: Vec<_> = invite.threads.iter().copied().map(query).collect();
+    for (index, result) in join_all(queries).await.into_iter().enumerate() {
+        match result {
             Ok(_) => {}
             Err(refusal) if refusal.code.retryable() => return Err(refusal),
             Err(_) => {

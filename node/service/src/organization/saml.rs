@@ -121,7 +121,9 @@ pub(crate) async fn recognise(
     let external_id = asserted.person.external_id.as_deref().unwrap_or_default();
     let people = people(context, asserted);
     let Some(found) = people.find(external_id).await? else { return Ok(None) };
-    if people.is_dismissed(&asserted.person).await? {
+    if people.is_dismissed(&asserted.person).await?
+        || people.plan(&asserted.person).await?.action == Conflict::ReusedId.into()
+    {
         return Ok(None);
     }
     let account = context.account(&found.user).await?;

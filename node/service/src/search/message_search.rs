@@ -1,17 +1,19 @@
-//! Search in the messages of a user's server-readable threads.
+//! Search in the messages of a user's server-readable threads, and of public channels.
 //!
-//! Owns: querying the shards that hold those threads, and merging their hits into a page.
+//! Owns: which callers search channels that they have not joined, querying the shards, and merging their hits into a page.
 //! Must not know: the query syntax, the index, or who may read a message.
 //! Invariants: hits are in order of rank, and a page skips no hit of a shard that responded. A page is marked partial if a shard
 //! did not respond. The next page starts after a hit that was returned, so its position reveals nothing else.
 
 use crate::actor::Actor;
+use crate::users;
+use messenger_base::auth::Holder;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::message_search::{
-    Criteria, Hit, Rank, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer,
+    Criteria, Hit, PublicAccess, Rank, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::weight;
@@ -27,8 +29,10 @@ const ROUNDS_MAX: usize = 2;
 /// What to search for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Search {
-    /// The only thread to search. If `None`, all of the user's readable threads are searched.
+    /// The only thread to search. If `None`, all threads that the user can read are searched.
     pub thread: Option<ThreadId>,
+    /// Omits the public channels that the user has not joined.
+    pub joined_only: bool,
     /// The conditions.
     pub criteria: Criteria,
     /// The last hit of the previous page.
@@ -55,6 +59,21 @@ pub struct Results {
 pub async fn search(actor: Actor<'_>, search: Search) -> Result<Results, Refusal> {
     // Nodes of earlier versions cannot decode the queries.
     actor.require(Feature::ReadableThreads)?;
+    if search.criteria.text.is_empty() {
+        actor.require(Feature::WorkspaceSearch)?;
+    }
+    // A member's search of one thread does not depend on the user's shard, which has the block list.
+    if search.joined_only || search.thread.is_some() {
+        let results = search_with(actor, &search, None).await;
+        if search.joined_only || !results.as_ref().is_err_and(|refusal| refusal.code == ErrorCode::NotAMember) {
+            return results;
+        }
+    }
+    let public = public_access(actor).await?;
+    search_with(actor, &search, public.as_ref()).await
+}
+
+async fn search_with(actor: Actor<'_>, search: &Search, public: Option<&PublicAccess>) -> Result<Results, Refusal> {
     let threads = match search.thread {
         Some(thread) => vec![thread],
         None => actor.ask(ReadableThreadsQuery { user: actor.identity.user.clone() }).await?.threads,
@@ -62,19 +81,39 @@ pub async fn search(actor: Actor<'_>, search: Search) -> Result<Results, Refusal
     // The merge tracks a position in each shard, so it starts again after a split.
     loop {
         let known_shards = actor.router.shard_count();
-        let mut results = search_threads(actor, &search, &threads).await;
-        if !actor.router.is_outdated(&results, known_shards) {
+        let mut results = search_threads(actor, search, &threads, public).await;
+        if actor.router.shard_count() == known_shards {
             actor.conceal_in(&mut results).await;
             return results;
         }
     }
 }
 
-async fn search_threads(actor: Actor<'_>, search: &Search, threads: &[ThreadId]) -> Result<Results, Refusal> {
-    let &Search { thread, ref criteria, after, limit } = search;
+/// Only a full member on their own device searches channels without joining them. A key or an app has to join, which members see.
+async fn public_access(actor: Actor<'_>) -> Result<Option<PublicAccess>, Refusal> {
+    if actor.identity.holder != Holder::Device
+        || !actor.router.has(Feature::WorkspaceSearch)
+        || actor.is_guest().await?
+    {
+        return Ok(None);
+    }
+    Ok(Some(PublicAccess { blocked: users::blocks(actor).await? }))
+}
+
+async fn search_threads(
+    actor: Actor<'_>,
+    search: &Search,
+    threads: &[ThreadId],
+    public: Option<&PublicAccess>,
+) -> Result<Results, Refusal> {
+    let &Search { thread, ref criteria, after, limit, .. } = search;
     let (viewer, device) = (&actor.identity.user, &actor.identity.device);
     let known_shards = actor.router.shard_count();
     let mut shards: BTreeMap<ShardId, Vec<ThreadId>> = BTreeMap::new();
+    if public.is_some() && thread.is_none() {
+        // Each shard adds its own public channels.
+        shards.extend((0..known_shards).map(|shard| (ShardId(shard), Vec::new())));
+    }
     for &thread in threads {
         shards.entry(actor.router.shard_of(Slot::of_thread(thread))).or_default().push(thread);
     }
@@ -87,7 +126,19 @@ async fn search_threads(actor: Actor<'_>, search: &Search, threads: &[ThreadId])
         let query = |&Wanted { shard, after, limit }: &Wanted| {
             let (viewer, device, criteria) = (viewer.clone(), device.clone(), criteria.clone());
             let (threads, is_explicit) = (shards[&shard].clone(), thread.is_some());
-            (shard, SearchMessages { viewer, device, threads, is_explicit, criteria, after, limit })
+            (
+                shard,
+                SearchMessages {
+                    viewer,
+                    device,
+                    threads,
+                    is_explicit,
+                    criteria,
+                    after,
+                    limit,
+                    public: public.cloned(),
+                },
+            )
         };
         let deadline = actor.deadline.min(Instant::now() + SHARD_TIMEOUT);
         let answers = actor.router.ask_each(wanted.iter().map(query).collect(), deadline).await;

@@ -57,8 +57,13 @@ pub async fn summaries(actor: Actor<'_>, threads: &[ThreadId]) -> Result<Vec<Thr
     let (viewer, device) = (&actor.identity.user, &actor.identity.device);
     let ask = |threads| SummariesQuery { viewer: viewer.clone(), device: device.clone(), threads };
     let answers = each(actor, threads, ask).await?.into_iter().flat_map(|answer| answer.summaries);
-    let mut found: HashMap<_, _> = answers.map(|row| (row.thread.id, row)).collect();
-    Ok(threads.iter().filter_map(|thread| found.remove(thread)).collect())
+    Ok(in_order(answers, threads))
+}
+
+/// Selects the rows of `threads`, in that order.
+pub fn in_order(rows: impl IntoIterator<Item = ThreadSummary>, threads: &[ThreadId]) -> Vec<ThreadSummary> {
+    let mut found: HashMap<_, _> = rows.into_iter().map(|row| (row.thread.id, row)).collect();
+    threads.iter().filter_map(|thread| found.remove(thread)).collect()
 }
 
 /// Asks each thread's shard for its part; any refusal is the answer.

@@ -3,6 +3,7 @@
 //! Owns: making, finding and changing them, and who is in them.
 //! Must not know: how a thread is shown.
 
+mod creation;
 pub mod groups;
 pub mod inbox;
 mod list;
@@ -12,19 +13,19 @@ pub mod thread_invites;
 pub mod thread_limits;
 
 pub(crate) use list::ask_shards;
-pub use list::{accepted_by, active, of_user, summaries};
+pub use list::{accepted_by, active, in_order, of_user, summaries};
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
 use crate::channels;
 use crate::files::assets;
 use crate::users::contacts;
+use creation::{Creation, KeyClaim};
 use messenger_base::config::ThreadsConfig;
+use messenger_erased::boxed;
 use messenger_proto::asset::AssetId;
 use messenger_proto::channel::ChannelSettings;
-use messenger_proto::command::{
-    AddParticipants, BeginThread, ClaimKey, CreateThread, RemoveParticipant, Retention, ThreadReply,
-};
+use messenger_proto::command::{AddParticipants, BeginThread, CreateThread, RemoveParticipant, Retention, ThreadReply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ThreadId, UserId};
@@ -32,7 +33,7 @@ use messenger_proto::limits::{USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
 use messenger_proto::member_snapshot::KnownAccess;
 use messenger_proto::model::{Encryption, TextChange, Thread, ThreadKind};
 use messenger_proto::query::{ThreadCapacityAnswer, ThreadCapacityQuery, ThreadQuery};
-use messenger_proto::request::{CommandHeader, Replied};
+use messenger_proto::request::Replied;
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::thread_update::UpdateThread;
@@ -66,6 +67,11 @@ pub struct NewThread {
 }
 
 impl NewThread {
+    /// The other user of a 1:1.
+    fn partner(&self) -> Option<&UserId> {
+        self.others.first().filter(|_| self.kind == ThreadKind::OneToOne)
+    }
+
     fn body_hash(&self) -> u64 {
         let mut hash = BodyHash::new("thread");
         hash.bytes(self.kind.as_str().as_bytes());
@@ -148,40 +154,22 @@ pub async fn create(
 ) -> Result<Replied<ThreadReply>, Refusal> {
     let creator = &actor.identity.user;
     let (origin, body_hash) = (Origin::of(creator, PostPath::Threads, key), new.body_hash());
-    let NewThread { kind, named, others, title, description, encryption, channel, metadata, membership } = new;
-    let membership = membership.map(|content| Box::new(membership_log::entry_of(actor, content)));
+    let membership = new.membership.clone().map(|content| Box::new(membership_log::entry_of(actor, content)));
     let signed = membership.as_ref().map(|entry| entry.group_id());
     if signed.is_some() {
         actor.require(Feature::SignedGroups)?;
     }
-    if metadata.is_some() {
+    if new.metadata.is_some() {
         actor.require(Feature::Metadata)?;
     }
-    let sent = (title.clone(), description.clone());
     let group = secret.group(creator, origin.id);
-    let other = others.first().filter(|_| kind == ThreadKind::OneToOne);
-    match other {
-        Some(other) if !actor.sees(other).await? => return Err(Actor::missing()),
-        Some(_) => {}
-        None => actor.refuse_guest().await?,
-    }
-    let thread = other.map_or(signed.unwrap_or(group), |other| secret.pair(creator, other, encryption));
-    check_encryption(actor, allowed, encryption, other.map(|_| thread)).await?;
-    if channel.is_some_and(|channel| channel.is_default) {
-        channels::check_default_limit(actor, thread).await?;
-    }
-    let everyone: Vec<UserId> = others.iter().chain([creator]).cloned().collect();
-    let pair = other.is_some();
-    // Before the key is claimed, which a refusal leaves free.
-    let room = ThreadCapacityQuery { users: everyone, thread, creates: true, pair };
-    let said = check_thread_capacity(actor, room).await?;
-    let requests = contacts::requests(actor, asks.0, &others, said).await?;
-    let access = begin(actor, thread).await?;
-    let origin = if pair || signed.is_some() {
-        claim_key(actor, Slot::of_thread(group), origin, body_hash).await?
-    } else {
-        origin
-    };
+    let thread = new.partner().map_or(signed.unwrap_or(group), |other| secret.pair(creator, other, new.encryption));
+    let claims_key = (new.partner().is_some() || signed.is_some()) && origin.retention == Retention::Keyed;
+    let claim = claims_key.then(|| KeyClaim { slot: Slot::of_thread(group), origin, body_hash });
+    let (requests, access) = boxed(Creation { actor, asks, allowed, thread, new: &new, claim }.prepare()).await?;
+    let origin = if claims_key { origin.second_step() } else { origin };
+    let NewThread { kind, named, others, title, description, encryption, channel, metadata, .. } = new;
+    let sent = (title.clone(), description.clone());
     let op = CreateThread {
         thread,
         kind,
@@ -225,17 +213,6 @@ pub async fn prepare_join(actor: Actor<'_>, thread: ThreadId) -> Result<Option<K
     let query = ThreadCapacityQuery { users: vec![actor.identity.user.clone()], thread, creates: false, pair: false };
     let (access, capacity) = tokio::join!(begin(actor, thread), check_thread_capacity(actor, query));
     access.and_then(|access| capacity.map(|_| access))
-}
-
-/// Before a keyed creation of a direct thread or a signed group, whose shard depends on the body: remembers the key where a group made
-/// under it would be, so that the key meets any other body there. Gives the id of the creation itself.
-async fn claim_key(actor: Actor<'_>, slot: Slot, origin: Origin, body_hash: u64) -> Result<Origin, Refusal> {
-    if origin.retention != Retention::Keyed {
-        return Ok(origin);
-    }
-    let header = CommandHeader { bearer: None, ..actor.header(origin, body_hash) };
-    actor.router.run_at(slot, header, ClaimKey {}, actor.deadline).await?;
-    Ok(origin.second_step())
 }
 
 /// Asks the users' shards whether they can be in one more thread, and names who cannot; gives what else they say.
@@ -340,8 +317,7 @@ pub async fn add_participants(
     let by = &actor.identity.user;
     let origin = Origin::of(by, PostPath::Participants(thread), key);
     let room = ThreadCapacityQuery { users: users.clone(), thread, creates: false, pair: false };
-    let said = check_thread_capacity(actor, room).await?;
-    let requests = contacts::requests(actor, asks.0, &users, said).await?;
+    let requests = boxed(contacts::requests(actor, asks.0, &users, boxed(check_thread_capacity(actor, room)))).await?;
     let op = AddParticipants { thread, actor: by.clone(), users, requests };
     let Replied { replayed, body } = actor.run(origin, hash.finish(), op).await?;
     Ok(Replied { replayed, body: actor.redact_thread(body.thread, named, [false; 3]) })

@@ -7,7 +7,8 @@
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey};
-use crate::integrations::tasks::{self, Checkpoint, Halt, NewTask, Run, decode, step_deadline};
+use crate::cluster::bulk::BulkWork;
+use crate::integrations::tasks::{self, Checkpoint, Halt, NewTask, Run, decode};
 use crate::threads;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, Seq, ThreadId};
@@ -77,14 +78,14 @@ pub async fn begin(
 ///
 /// # Errors
 /// The task fails if the user has left the thread.
-pub async fn count(mut run: Run) -> Result<String, Halt> {
+pub async fn count(mut run: Run, work: BulkWork) -> Result<String, Halt> {
     let ThreadExport { thread, format, last_seq, device } = ThreadExport::of(&run.task)?;
     let mut counted: Counted = decode(&run.task.checkpoint)?;
     loop {
         for _ in 0..PAGES_PER_CHECKPOINT {
             let (viewer, range) = (run.user.clone(), HistoryRange::OldestAfter(SeqBound { seq: counted.after }));
             let query = HistoryQuery { thread, viewer, device: device.clone(), range, limit: PAGE_MAX };
-            let page = run.router.ask(query, step_deadline()).await?;
+            let page = work.step(|deadline| run.router.ask(query, deadline)).await?;
             counted.messages += page.messages.iter().filter(|message| message.seq <= last_seq).count() as u64;
             let Some(next) = page.next.filter(|next| *next < last_seq) else {
                 let result = json!({ "thread_id": thread, "format": format.as_str(), "messages": counted.messages });

@@ -5,6 +5,7 @@
 
 use crate::actor::Actor;
 use crate::threads;
+use messenger_erased::BoxFuture;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
@@ -32,8 +33,8 @@ pub async fn set(actor: Actor<'_>, contacts: Contacts) -> Result<(), Refusal> {
     actor.do_once(SetContacts { user: actor.identity.user.clone(), contacts }).await.map(drop)
 }
 
-/// Of users whom the actor is about to bring into a thread, those for whom it is a request; none where strangers are not held
-/// apart. `said` is what their shards said of them.
+/// Returns the users for whom joining the actor's thread is a message request. `capacity` queries their shards for their settings,
+/// concurrently with the lookup of strangers.
 ///
 /// # Errors
 /// [`ErrorCode::ContactRefused`] that names who does not let the actor near; a shard's refusal.
@@ -41,14 +42,19 @@ pub(crate) async fn requests(
     actor: Actor<'_>,
     asks: bool,
     users: &[UserId],
-    said: ThreadCapacityAnswer,
+    capacity: BoxFuture<'_, Result<ThreadCapacityAnswer, Refusal>>,
 ) -> Result<Vec<UserId>, Refusal> {
     let own = &actor.identity.user;
     let others = |users: Vec<UserId>| users.into_iter().filter(|user| user != own).collect::<Vec<_>>();
-    let (mut refused, wary) = (others(said.closed), others(said.wary));
     let asks = asks && actor.router.has(Feature::MessageRequests);
-    let asked = if asks { others(users.to_vec()) } else { wary.clone() };
-    let strangers = if refused.is_empty() { strangers(actor, asked).await? } else { BTreeSet::new() };
+    let asked = if asks { others(users.to_vec()) } else { Vec::new() };
+    let (settings, found) = tokio::try_join!(capacity, strangers(actor, asked))?;
+    let (mut refused, wary) = (others(settings.closed), others(settings.wary));
+    let strangers = match (refused.is_empty(), asks) {
+        (false, _) => BTreeSet::new(),
+        (true, true) => found,
+        (true, false) => strangers(actor, wary.clone()).await?,
+    };
     refused.extend(wary.into_iter().filter(|user| strangers.contains(user)));
     if !refused.is_empty() {
         let names: Vec<_> = refused.iter().map(UserId::as_str).collect();

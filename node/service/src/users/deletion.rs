@@ -7,6 +7,7 @@
 use crate::access::revocations::Revocations;
 use crate::accounts::credentials;
 use crate::actor::idempotency::Origin;
+use crate::cluster::bulk::BulkWork;
 use messenger_proto::accounts::ReleaseName;
 use messenger_proto::command::Bearer;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -49,7 +50,7 @@ pub async fn delete(
 ///
 /// # Errors
 /// A shard's refusal: another run goes on from there.
-pub async fn erase(router: &Router, user: &UserId) -> Result<(), Refusal> {
+pub async fn erase(router: &Router, work: &BulkWork, user: &UserId) -> Result<(), Refusal> {
     let (mut released, mut left) = (Vec::new(), Vec::new());
     loop {
         let next = run(router, EraseUser { user: user.clone(), released, left }).await?;
@@ -60,20 +61,21 @@ pub async fn erase(router: &Router, user: &UserId) -> Result<(), Refusal> {
         for name in &names {
             run(router, ReleaseName { name: *name, user: user.clone() }).await?;
         }
-        (released, left) = (names, leave_threads(router, user, threads, messages).await?);
+        (released, left) = (names, leave_threads(router, work, user, threads, messages).await?);
     }
 }
 
 /// Returns the threads that are done. A thread whose cold history is unavailable fails the run only after all others.
 async fn leave_threads(
     router: &Router,
+    work: &BulkWork,
     user: &UserId,
     threads: Vec<ThreadId>,
     messages: LeftMessages,
 ) -> Result<Vec<ThreadId>, Refusal> {
     let (mut left, mut failure, mut is_paced) = (Vec::new(), None, false);
     for thread in threads {
-        match leave(router, user, thread, messages).await {
+        match leave(router, work, user, thread, messages).await {
             Ok(()) => left.push(thread),
             Err(refusal) if refusal.code == ErrorCode::RateLimited => is_paced = true,
             Err(refusal) if refusal.code == ErrorCode::StorageUnavailable => failure = Some(refusal),
@@ -90,8 +92,14 @@ async fn leave_threads(
     }
 }
 
-async fn leave(router: &Router, user: &UserId, thread: ThreadId, messages: LeftMessages) -> Result<(), Refusal> {
-    while run(router, EraseMember { thread, user: user.clone(), messages }).await?.more {}
+async fn leave(
+    router: &Router,
+    work: &BulkWork,
+    user: &UserId,
+    thread: ThreadId,
+    messages: LeftMessages,
+) -> Result<(), Refusal> {
+    while work.execute(router, EraseMember { thread, user: user.clone(), messages }).await?.more {}
     Ok(())
 }
 

@@ -4,6 +4,7 @@
 //! Must not know: how an export is written.
 
 use crate::actor::Actor;
+use crate::cluster::bulk::BulkWork;
 use futures_util::future::join_all;
 use messenger_proto::accounts::{Account, AccountQuery, KeptSignIn, SignInsQuery};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -58,14 +59,14 @@ pub async fn sign_ins(actor: Actor<'_>) -> Result<Vec<KeptSignIn>, Refusal> {
 ///
 /// # Errors
 /// A shard's refusal: another run begins anew.
-pub async fn count(router: &Router, user: &UserId, id: TaskId) -> Result<(), Refusal> {
+pub async fn count(router: &Router, work: &BulkWork, user: &UserId, id: TaskId) -> Result<(), Refusal> {
     let until = || Instant::now() + STEP_WITHIN;
     let index = UserThreadsQuery { user: user.clone(), left_since: None, accepted: false };
     let threads = router.ask(index, until()).await?.threads;
     let mut size = ExportSize { of: Some(u32::try_from(threads.len()).unwrap_or(u32::MAX)), ..ExportSize::default() };
     for some in threads.chunks(AT_ONCE) {
         let ask = |thread| router.ask(ThreadQuery { thread, viewer: user.clone() }, until());
-        for thread in join_all(some.iter().map(|row| ask(row.thread))).await {
+        for thread in work.step(|_| join_all(some.iter().map(|row| ask(row.thread)))).await {
             size.events += match thread {
                 Ok(thread) => thread.last_seq.0,
                 // It was left meanwhile.

@@ -128,8 +128,7 @@ pub async fn set_privacy(
         tell(&Ephemeral::Privacy(PrivacyChange { user }));
     }
     done?;
-    let unread = |_| Refusal::new(ErrorCode::OutcomeUnknown, "The settings were saved, but could not be read back.");
-    privacy(actor).await.map_err(unread)
+    privacy(actor).await
 }
 
 /// Whom the actor keeps away, in order of name.

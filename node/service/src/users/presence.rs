@@ -5,8 +5,10 @@
 //! Invariants: a function that queries several shards returns one result for each, in the order of its argument.
 
 use messenger_proto::error::Refusal;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, ShardId, ThreadId, UserId};
-use messenger_proto::privacy::PresencePart;
+use messenger_proto::model::{Thread, ThreadKind};
+use messenger_proto::privacy::{PresenceMembersQuery, PresencePart};
 use messenger_proto::query::{ActivityQuery, BlocksAnswer, BlocksQuery, PrivacyQuery, ThreadQuery, UserThreadsQuery};
 use messenger_proto::request::ShardQuery;
 use messenger_proto::slot::Slot;
@@ -82,13 +84,46 @@ pub async fn activity(
     router.ask_each(threads.into_iter().map(|(shard, threads)| (shard, query(threads))).collect(), deadline).await
 }
 
-/// Returns each of `threads` with its members.
-pub async fn threads(
+/// Returns, for each of `threads`, the other members who share presence through it. It may omit the users of earlier threads, and
+/// those after the first `limit`. Without [`Feature::PresenceMembers`], each thread costs a query.
+pub async fn members(
     router: &Router,
     viewer: &UserId,
     threads: &[(ShardId, ThreadId)],
+    limit: u32,
     deadline: Instant,
-) -> Responses<ThreadQuery> {
-    let query = |thread| ThreadQuery { thread, viewer: viewer.clone() };
-    router.ask_each(threads.iter().map(|(shard, thread)| (*shard, query(*thread))).collect(), deadline).await
+) -> Vec<Result<Vec<UserId>, Refusal>> {
+    if !router.has(Feature::PresenceMembers) {
+        let query = |thread| ThreadQuery { thread, viewer: viewer.clone() };
+        let queries = threads.iter().map(|(shard, thread)| (*shard, query(*thread))).collect();
+        let answers = router.ask_each(queries, deadline).await;
+        return answers.into_iter().map(|thread| thread.map(|thread| others(thread, viewer))).collect();
+    }
+    let mut queries = BTreeMap::new();
+    for (shard, thread) in threads {
+        let empty = || PresenceMembersQuery { viewer: viewer.clone(), threads: Vec::new(), limit };
+        queries.entry(*shard).or_insert_with(empty).threads.push(*thread);
+    }
+    let shards: Vec<ShardId> = queries.keys().copied().collect();
+    let answers = router.ask_each(queries.into_iter().collect(), deadline).await;
+    let (mut found, mut failures) = (BTreeMap::new(), BTreeMap::<ShardId, Refusal>::new());
+    for (shard, answer) in shards.into_iter().zip(answers) {
+        match answer {
+            Ok(answer) => found.extend(answer.threads.into_iter().map(|it| (it.thread, it.users))),
+            Err(refusal) => drop(failures.insert(shard, refusal)),
+        }
+    }
+    let results = threads.iter().map(|(shard, thread)| match failures.get(shard) {
+        Some(refusal) => Err(refusal.clone()),
+        None => Ok(found.remove(thread).unwrap_or_default()),
+    });
+    results.collect()
+}
+
+fn others(thread: Thread, viewer: &UserId) -> Vec<UserId> {
+    if thread.kind == ThreadKind::Channel {
+        return Vec::new();
+    }
+    let accepted = thread.participants.into_iter().filter(|member| !member.requested);
+    accepted.map(|member| member.user).filter(|user| user != viewer).collect()
 }

@@ -95,7 +95,7 @@ pub(super) async fn send(call: Call<'_>, thread: &Thread, post: Post) -> Result<
         extras.broadcast = post.root.is_some() && call.args.flag("reply_broadcast") == Some(true);
     }
     (draft.extras, draft.content.slack_source) = (extras.if_any(), post.content.source);
-    let (rates, hook) = ((rest::rates(call.gateway()), Duration::ZERO), call.gateway().send_hook());
+    let (rates, hook) = (rest::rates(call.gateway()), call.gateway().send_hook());
     let message = messages::send(call.actor(), rates, hook, None, thread.id, draft).await?.body.message;
     call.subject.message.get_or_init(|| message.id);
     Ok(message)

@@ -32,6 +32,7 @@ pub(crate) use lookup::history_scope;
 
 use crate::Slack;
 use crate::auth::Caller;
+use messenger_base::api::effects;
 use messenger_base::auth::Identity;
 use messenger_gateway::GatewayState;
 use messenger_gateway::routes::graphql as rest;
@@ -110,10 +111,12 @@ async fn run(method: &Method, call: Call<'_>) -> Outcome {
             return Err(SlackError::new("not_allowed_token_type").because(hint));
         }
     };
-    rest::charge(gateway, client, operation.map_or(Ok(Class::Reads), rest::class_of)?).outcome?;
+    let class = operation.map_or(Ok(Class::Reads), rest::class_of)?;
+    rest::charge(gateway, client, class).outcome?;
+    let _turn = rest::enter(gateway, client, class).await?;
     call.require_scope(method.scopes)?;
     if let Some(operation) = operation {
         rest::authorize(gateway, client, operation).await?;
     }
-    (method.run)(call).await
+    effects::guard(|| (method.run)(call)).await
 }

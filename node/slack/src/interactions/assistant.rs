@@ -13,7 +13,6 @@ use messenger_proto::model::Message;
 use messenger_service::integrations::slack_apps::{App, TokenKind};
 use messenger_service::messages;
 use serde_json::json;
-use std::time::Duration;
 
 /// The metadata key that marks a root.
 const MARKER: &str = "assistant_thread";
@@ -34,6 +33,6 @@ pub(super) async fn create_root(slack: &Slack, app: &App, thread: ThreadId) -> R
         .map_err(|_| Refusal::new(ErrorCode::Internal, "the root of an assistant thread is invalid"))?
         .into_draft();
     let (gateway, bot) = (&slack.gateway, rest::actor(&slack.gateway, &identity));
-    let sent = messages::send(bot, (rest::rates(gateway), Duration::ZERO), gateway.send_hook(), None, thread, draft);
+    let sent = messages::send(bot, rest::rates(gateway), gateway.send_hook(), None, thread, draft);
     Ok(sent.await?.body.message.id)
 }

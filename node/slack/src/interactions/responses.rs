@@ -13,6 +13,7 @@ use axum::Extension;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use messenger_base::api::effects;
 use messenger_gateway::routes::graphql as rest;
 use messenger_gateway::routes::slack_api::{self as gateway, CallRecord};
 use messenger_proto::error::ErrorCode;
@@ -65,7 +66,8 @@ pub(crate) async fn respond(Extension(slack): Extension<Slack>, request: Request
             return Err(ended());
         }
         let response = serde_json::from_slice(&body).map_err(|_| SlackError::new("invalid_payload"))?;
-        apply(&slack, &origin.caller(app, identity, TokenKind::Bot), (&token, &grant), response).await
+        let caller = origin.caller(app, identity, TokenKind::Bot);
+        effects::guard(|| apply(&slack, &caller, (&token, &grant), response)).await
     };
     let mut response = match Box::pin(result).await {
         Ok(()) => axum::Json(json!({ "ok": true })).into_response(),
@@ -87,7 +89,8 @@ pub(crate) async fn acknowledged(
     token: &str,
     response: Map<String, Value>,
 ) -> Result<(), SlackError> {
-    match apply(slack, caller, (token, &grant(slack, token)?), response).await {
+    let grant = grant(slack, token)?;
+    match effects::guard(|| apply(slack, caller, (token, &grant), response)).await {
         Err(error) if error.code() == "no_text" => Ok(()),
         result => result,
     }
@@ -119,7 +122,9 @@ async fn apply(
     if is_public && !replaces {
         return post(slack, caller, grant, response).await;
     }
-    rest::charge(gateway, client, rest::class_of("sendMessage")?).outcome?;
+    let class = rest::class_of("sendMessage")?;
+    rest::charge(gateway, client, class).outcome?;
+    let _turn = rest::enter(gateway, client, class).await?;
     let content = Content { content: message.text, card: message.card };
     if replaces {
         interactions.update_with_source(bot, token, content, message.source).await?;

@@ -122,7 +122,7 @@ pub(super) async fn serve(slack: &Slack, identity: &Identity, secret: &ClusterSe
         tokio::select! {
             request = endpoint.next() => match request {
                 Ok(request) => connection.forward(request).await?,
-                Err(CloseReason::Draining | CloseReason::Replaced) => break "refresh_requested",
+                Err(CloseReason::Draining | CloseReason::CutOff | CloseReason::Replaced) => break "refresh_requested",
                 Err(_) => break "link_disabled",
             },
             read = connection.read() => read?,
@@ -131,7 +131,7 @@ pub(super) async fn serve(slack: &Slack, identity: &Identity, secret: &ClusterSe
                 if connection.heard_at.elapsed() > SILENCE_MAX {
                     return None;
                 }
-                if !is_allowed(slack, identity).await {
+                if endpoint.unless_closed(Box::pin(is_allowed(slack, identity))).await == Some(false) {
                     break "link_disabled";
                 }
                 connection.forget_expired();

@@ -3,6 +3,7 @@
 //! Owns: which ones are asked and in what order, and what it means when none answers; reading times on the command line.
 //! Must not know: what is asked.
 
+mod failover;
 mod pool;
 
 pub use pool::{AdminPool, pause_before_retry};
@@ -102,17 +103,7 @@ impl AdminArgs {
     /// # Errors
     /// [`CliError`] when none answers, or one refuses.
     pub async fn ask(&self, call: &Call) -> Result<Said, CliError> {
-        let mut silent = Vec::new();
-        for admin in &self.urls()? {
-            let (admin, call) = self.to(admin, call)?;
-            match ask(&admin, &call).await {
-                Ok(answer) => return Ok(answer),
-                Err(CliError::Unreachable(why)) => silent.push(why),
-                // Another one would say the same.
-                Err(error) => return Err(error),
-            }
-        }
-        Err(none_answers(&silent))
+        Box::pin(failover::first_response(self, call)).await
     }
 
     /// The same, and after the nodes that are named all others of the cluster, for who asks again and again: the ones named may

@@ -110,6 +110,9 @@ enum UserCommand {
     /// Link an account, or all accounts of a provider, to another external identity
     #[command(after_help = repair::RELINK_EXAMPLES)]
     Relink(repair::RelinkArgs),
+    /// List, keep or undo relinks and other changes to who can sign in to an account
+    #[command(after_help = repair::review::EXAMPLES)]
+    Review(repair::review::ReviewArgs),
     /// Print an invitation to register one account
     #[command(after_help = accounts::INVITE_EXAMPLES)]
     Invite(accounts::InviteArgs),
@@ -189,6 +192,7 @@ pub async fn run(args: UserArgs) -> Result<(), CliError> {
         UserCommand::Rename(args) => repair::rename(&args).await,
         UserCommand::Detach(args) => repair::detach(&args).await,
         UserCommand::Relink(args) => repair::relink(&args).await,
+        UserCommand::Review(args) => repair::review::run(&args).await,
         UserCommand::Invite(args) => accounts::invite(&args).await,
         UserCommand::Reset(args) => accounts::reset(&args).await,
         UserCommand::ResetTwoFactor(args) => accounts::reset_two_factor(&args).await,
@@ -224,7 +228,7 @@ async fn set_activation(args: &ShowArgs, action: &str) -> Result<(), CliError> {
     let call = Call::new(Method::POST, format!("/admin/users/{}/{action}", person.id));
     let said = args.admin.ask(&call).await?;
     if action == "reactivate" && matches!(args.output, Output::Text) {
-        outln!("{person} is not deactivated; a former password must be replaced with `messenger user reset`");
+        outln!("{person} is active and confirmed; a former password must be replaced with `messenger user reset`");
     }
     show(&said, &person, args.output)
 }

@@ -5,6 +5,7 @@
 //! Invariants: an account is changed only as whoever asks for it saw it; a registration one of whose names was given to
 //! somebody else never becomes an account; an invitation makes one account, whatever becomes of that.
 
+mod access_changes;
 mod factor_mail;
 pub(crate) mod kind;
 pub(crate) mod name_upgrade;
@@ -26,6 +27,7 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::imports::claims;
 use crate::integrations::webhooks;
 use crate::moderation::suspension;
 use crate::notifications::rows::user_mail::UserMailKey;
@@ -65,6 +67,7 @@ pub(crate) fn of(tables: &dyn Tables, user: &UserId) -> Result<Option<Account>, 
 /// Stores an account with its next version and its kind.
 pub(crate) fn put(step: &mut Step<'_>, user: &UserId, mut account: Account) -> Result<(), Stop> {
     kind::settle(step, user, &mut account)?;
+    claims::settle(step, user, &mut account)?;
     let (version, settled) = (account.version.saturating_add(1), account.kind);
     step.put(&AccountKey { user: user.clone() }, &AccountRow::There(Account { version, ..account }));
     settled.map_or(Ok(()), |settled| kind::label(step, user, settled))
@@ -171,6 +174,7 @@ fn change(
     let (binds_sign_ins, was_person) = (step.has(Feature::BoundSignIns), account.has_sign_in_method());
     match change {
         AccountChange::Password(new) => {
+            access_changes::password_set(step, (user, &account), new, command)?;
             (account.password, account.reset, account.reset_issuer) = (Some(new.hash.clone()), None, None);
             barrier = sign_ins::end(step, user, |device| new.keep.as_ref() != Some(device))?;
             barrier = standing::new_password(step, (user, &mut account), new.keep.as_ref(), command)?.or(barrier);
@@ -199,13 +203,7 @@ fn change(
             mail(step, command, user, MailKind::VerifyEmail, code)?;
             account.verification = Some(code.challenge.clone());
         }
-        AccountChange::EmailVerified(_) => {
-            (account.email_verified, account.verification) = (true, None);
-            if let Some(NewEmail { email, old, .. }) = account.next_email.take() {
-                account.email = Some(email);
-                account.names.retain(|name| Some(*name) != old);
-            }
-        }
+        AccountChange::EmailVerified(_) => verify_email(&mut account),
         AccountChange::Link(identity) => {
             rename(&mut account, identity.name, None)?;
             account.identities.retain(|known| known.issuer != identity.issuer);
@@ -217,6 +215,8 @@ fn change(
             account.identities.retain(|known| known.name != unlink.name);
             standing::note_link(step, &mut account, unlink.name);
         }
+        AccountChange::ClaimLink(link) => claims::issue(step, (user, &mut account), link, command)?,
+        AccountChange::Imported(person) => claims::mark(step, &mut account, person)?,
         AccountChange::Names(_) => {}
     }
     if binds_sign_ins && account.email != former_email {
@@ -250,6 +250,14 @@ pub(crate) fn set_role(
         if role == ServerRole::Admin { None } else { standing::lose_admin(step, (user, &mut *account), command)? };
     account.role = Some(role);
     Ok(barrier)
+}
+
+fn verify_email(account: &mut Account) {
+    (account.email_verified, account.verification) = (true, None);
+    if let Some(NewEmail { email, old, .. }) = account.next_email.take() {
+        account.email = Some(email);
+        account.names.retain(|name| Some(*name) != old);
+    }
 }
 
 fn change_email(account: &mut Account, new: &NewEmail) -> Result<(), Stop> {

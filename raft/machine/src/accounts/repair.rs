@@ -4,7 +4,7 @@
 //! Must not know: who requested the repair, or how names are claimed.
 //! Invariants: an account changes only from the version that the caller read. A deactivated account stays deactivated.
 
-use super::standing;
+use super::{access_changes, standing};
 use crate::engine::apply::Outcome;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
@@ -31,6 +31,9 @@ impl Rule for RepairAccount {
         if self.names.len() > ACCOUNT_NAMES_MAX {
             return refuse(ErrorCode::Conflict, "the account has too many names");
         }
+        if let Some(action) = self.action.as_deref() {
+            access_changes::record(step, (user, &account), action.clone(), command.id)?;
+        }
         let (was_person, was_welcomed) = (account.has_sign_in_method(), crate::channels::can_sign_in(&account));
         account.names.clone_from(&self.names);
         account.identities.clone_from(&self.identities);
@@ -44,6 +47,9 @@ impl Rule for RepairAccount {
             (account.next_email, account.verification) = (None, None);
             // The code may have been mailed to the former address.
             (account.reset, account.reset_issuer, account.reset_mailed_at) = (None, None, None);
+        }
+        if let Some(undo) = &self.undo {
+            access_changes::undo(step, (user, &mut account), undo, command.id)?;
         }
         change_entries(step, self, &mut account)?;
         let mut barrier = None;
@@ -79,7 +85,19 @@ fn change_entries(step: &mut Step<'_>, op: &RepairAccount, account: &mut Account
         step.delete(&DirectoryEntryKey { user: op.user.clone(), source });
         account.directories.retain(|known| *known != source);
     }
-    let Some(RepairedEntry { source, person, is_removed }) = op.entry.clone() else { return Ok(()) };
+    for entry in op.entry.iter().chain(op.undo.iter().flat_map(|undo| &undo.entries)) {
+        store_entry(step, op, entry.clone(), account)?;
+    }
+    Ok(())
+}
+
+fn store_entry(
+    step: &mut Step<'_>,
+    op: &RepairAccount,
+    entry: RepairedEntry,
+    account: &mut Account,
+) -> Result<(), Stop> {
+    let RepairedEntry { source, person, is_removed } = entry;
     if source == Source::Scim {
         scim::reindex(step, &op.user, (!is_removed).then_some(&*person))?;
     }

@@ -17,8 +17,8 @@ use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::users::blocks::hidden;
 use messenger_proto::channel::{
-    ChannelEntry, ChannelsAnswer, ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannels, DefaultChannelsQuery,
-    PlacedChannel,
+    ChannelEntry, ChannelVisibility, ChannelsAnswer, ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannels,
+    DefaultChannelsQuery, PlacedChannel,
 };
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
@@ -55,6 +55,13 @@ pub(crate) fn remove(step: &mut Step<'_>, thread: ThreadId, row: &ThreadRow) {
     if is_default(row) {
         step.delete(&DefaultChannelKey { thread });
     }
+}
+
+/// Up to `limit` public channels, including archived ones. Reads only the index.
+pub(crate) fn public(tables: &dyn Tables, limit: usize) -> Result<Vec<ThreadId>, TableError> {
+    let range = KeyWriter::of::<ChannelNameKey>().part(&ChannelVisibility::Public).range();
+    let found = rows::collect::<ChannelNameKey>(tables, &range, Direction::Forward, limit)?;
+    Ok(found.into_iter().map(|(key, _)| key.thread).collect())
 }
 
 /// The entry of a channel that exists, without any check of the viewer's access.

@@ -8,7 +8,7 @@
 pub(crate) mod bots;
 pub(crate) mod directory;
 pub(crate) mod names;
-mod preview;
+pub(crate) mod preview;
 pub(crate) mod reads;
 pub(crate) mod roster;
 pub(crate) mod rows;

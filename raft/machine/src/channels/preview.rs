@@ -1,6 +1,6 @@
 //! The preview of a channel, which does not require membership.
 //!
-//! Owns: who may see a channel's details and newest messages.
+//! Owns: who may see a channel's details and messages without joining it, in a preview or a search.
 //! Must not know: where the viewer's block list comes from.
 //! Invariants: a user who is not a member sees only public channels, and none that has banned the user. No message or reaction of
 //! a user whom the viewer blocks is returned.
@@ -16,7 +16,7 @@ use crate::messages::{disappear, own_deletions};
 use crate::threads::rows::member::SeqRange;
 use crate::threads::rows::thread::ThreadKey;
 use messenger_proto::channel::{ChannelPreview, ChannelPreviewQuery, ChannelVisibility};
-use messenger_proto::ids::{Millis, Seq, UserId};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::model::Message;
 use messenger_proto::weight;
@@ -43,13 +43,35 @@ impl Lookup for ChannelPreviewQuery {
     }
 }
 
+/// Whether a user may read a thread without joining it.
+pub(crate) fn is_open_to(tables: &dyn Tables, thread: ThreadId, viewer: &UserId) -> Result<bool, TableError> {
+    let channel = rows::get(tables, &ThreadKey { thread })?.and_then(|row| row.channel);
+    let is_public = channel.is_some_and(|channel| channel.visibility == ChannelVisibility::Public);
+    Ok(is_public && !crate::threads::bans::is_banned(tables, thread, viewer)?)
+}
+
+/// A message as a non-member sees it, unless it is hidden. `blocked` is the viewer's sorted block list.
+pub(crate) fn shown(
+    tables: &dyn Tables,
+    mut message: Message,
+    viewer: &UserId,
+    blocked: &[UserId],
+) -> Result<Option<Message>, TableError> {
+    let is_shown = |user: &UserId| blocked.binary_search(user).is_err();
+    if !is_shown(&message.sender) || own_deletions::contains(tables, message.thread, viewer, message.seq)? {
+        return Ok(None);
+    }
+    message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));
+    message.reactions.retain(|reaction| !reaction.by.is_empty());
+    crate::messages::reply_counts::corrected(tables, message, None).map(Some)
+}
+
 fn newest(tables: &dyn Tables, query: &ChannelPreviewQuery) -> Result<Vec<Message>, TableError> {
     let limit = query.limit.min(PAGE_MAX) as usize;
     let (mut messages, mut examined, mut bytes, mut unloaded) = (Vec::new(), 0, 0, 0);
     if limit == 0 {
         return Ok(messages);
     }
-    let is_shown = |user: &UserId| query.blocked.binary_search(user).is_err();
     message::newest_first(
         &Outlines(tables),
         query.thread,
@@ -57,12 +79,9 @@ fn newest(tables: &dyn Tables, query: &ChannelPreviewQuery) -> Result<Vec<Messag
         |key, row| {
             let row = cold::optional(tables, cold::full_row(tables, key, row))?;
             unloaded += usize::from(row.is_none() && tables.awaits_blocks());
-            if let Some(mut message) = row.map(|row| row.into_message(key))
-                && is_shown(&message.sender)
-                && !own_deletions::contains(tables, query.thread, &query.viewer, key.seq)?
+            if let Some(row) = row
+                && let Some(message) = shown(tables, row.into_message(key), &query.viewer, &query.blocked)?
             {
-                message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));
-                message.reactions.retain(|reaction| !reaction.by.is_empty());
                 bytes += weight::BASE + weight::of_message(&message);
                 messages.push(message);
             }

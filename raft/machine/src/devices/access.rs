@@ -69,7 +69,12 @@ pub(crate) fn check_member(
         let detail = "the thread has not received its new member's devices yet; try again shortly";
         return refuse(ErrorCode::Unavailable, detail);
     }
-    let known = step.get(&MemberAccessKey { user: user.clone() })?;
+    check_snapshot(&step.rows, user, bearer)
+}
+
+/// Rejects a token that has ended according to the user's latest snapshot in a thread's shard.
+pub(crate) fn check_snapshot(tables: &dyn Tables, user: &UserId, bearer: &Bearer) -> Result<(), Stop> {
+    let known = rows::get(tables, &MemberAccessKey { user: user.clone() })?;
     known.and_then(|row| row.access.refuses(bearer)).map_or(Ok(()), refused)
 }
 

@@ -5,11 +5,11 @@
 //! Invariants: an expired command counts as unknown, whether or not its row was deleted.
 
 use super::rows::dedupe::{DedupeKey, DedupeRow, DoneRef, Reference};
-use super::rule::reused;
+use super::rule::{Rule, reused};
 use super::step::{Step, Stop};
 use super::{apply, expiry};
 use messenger_proto::bug_injection::{self, Bug};
-use messenger_proto::command::{Command, Done, Op, Reply, ReplyBody, Retention};
+use messenger_proto::command::{Command, Done, Op, ReleaseKey, Reply, ReplyBody, Retention};
 use messenger_proto::feature::Feature;
 use messenger_proto::limits::{KEYED_RETENTION, MINTED_RETENTION};
 use std::time::Duration;
@@ -75,4 +75,18 @@ pub(crate) fn remember(
         &DedupeRow { body_hash: command.body_hash, expires, reference, nonce, bucket },
     );
     Ok(())
+}
+
+impl Rule for ReleaseKey {
+    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<apply::Outcome, Stop> {
+        let key = DedupeKey { command: self.id };
+        if let Some(row) = step.get(&key)?
+            && matches!(row.reference, Reference::Claimed(_))
+            && row.body_hash == self.body_hash
+        {
+            expiry::cancel(step, self.id, &row)?;
+            step.delete(&key);
+        }
+        Ok(apply::Outcome::done(None))
+    }
 }

@@ -34,7 +34,7 @@ use messenger_proto::import::{
     IMPORT_BATCH_MAX, IMPORT_DEVICE, ImportMessages, ImportStatus, ImportStatusQuery, ImportedMessage, StoredImport,
 };
 use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, THREAD_MEMBERS_MAX};
-use messenger_proto::model::{Message, ReceiptCounts, ReceiptKind};
+use messenger_proto::model::{Message, ReceiptKind};
 use messenger_proto::pins::Pin;
 use messenger_proto::replies::{Audience, MENTIONS_MAX};
 use messenger_proto::slot::Slot;
@@ -163,7 +163,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
         return Ok(());
     }
     let hidden_from = blocks::keeping_away(&step.rows, head, thread, &message.sender)?;
-    let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
+    let receipts = crate::messages::query::receipts::initial_counts(&step.rows, (key.thread, head), &row.meta.sender)?;
     let body = ThreadEventBody::Message(Message { receipts: Some(receipts), ..row.into_message(key) });
     let event = ThreadEvent::new(thread, rev, Some(seq), id.created_at(), body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
@@ -270,6 +270,7 @@ impl Lookup for ImportStatusQuery {
         }
         let row = rows::expect(tables, &ThreadKey { thread })?;
         let (pins, awaits_members) = (row.pins.iter().map(|pinned| pinned.pin.message).collect(), head.awaits_members);
-        Ok(ImportStatus { exists: true, last, stored, channel: row.channel, awaits_members, pins, strangers, roots })
+        let (channel, accepts_merge) = (row.channel, super::merging::accepts(tables, thread, &row)?);
+        Ok(ImportStatus { exists: true, last, stored, channel, awaits_members, pins, strangers, roots, accepts_merge })
     }
 }

@@ -5,12 +5,14 @@
 //! Invariants: no rule here queues a webhook event or a notification. An imported group or channel has no member rows until it is
 //! published, and its members then join at its first event, so that they receive no event about each other.
 
+pub(crate) mod claims;
+mod merging;
 mod messages;
 pub(crate) mod quiet;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use crate::channels::{directory, roster};
+use crate::channels::{directory, names, roster};
 use crate::devices::access;
 use crate::engine::apply::Outcome;
 use crate::engine::outbox::{self, Word};
@@ -179,7 +181,7 @@ impl Rule for PublishImportedThread {
             return Err(TableError("a thread has no creation event".into()).into());
         };
         if head.channel {
-            users = newcomers(step, self, &head)?;
+            users = newcomers(step, (thread, &head), &self.members)?;
             head.awaits_members = self.has_more;
         }
         join(step, &mut head, &mut created.thread, &users, &admins);
@@ -193,8 +195,14 @@ impl Rule for PublishImportedThread {
             let mut row = rows::expect(&step.rows, &ThreadKey { thread })?;
             directory::remove(step, thread, &row);
             row.channel = Some(settings);
+            if let Some(title) = self.name.as_ref().and_then(|permit| permit.title.as_ref()) {
+                (row.title, created.thread.title) = (Some(title.clone()), Some(title.clone()));
+                created.thread.participants.clear();
+                step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created) });
+            }
             directory::insert(step, thread, &row);
             step.put(&ThreadKey { thread }, &row);
+            names::check_permit(step, thread, None, self.name.as_deref())?;
         }
         step.put(&HeadKey { thread }, &head);
         crate::threads::succession::ensure(step, thread)?;
@@ -203,11 +211,15 @@ impl Rule for PublishImportedThread {
 }
 
 /// Those of a command's users who have never been members of the channel and are not banned, as far as it has capacity.
-fn newcomers<'a>(step: &Step<'_>, op: &'a PublishImportedThread, head: &HeadRow) -> Result<BTreeSet<&'a UserId>, Stop> {
+fn newcomers<'a>(
+    step: &Step<'_>,
+    (thread, head): (ThreadId, &HeadRow),
+    wanted: &'a [UserId],
+) -> Result<BTreeSet<&'a UserId>, Stop> {
     let (mut users, capacity) = (BTreeSet::new(), CHANNEL_MEMBERS_MAX.saturating_sub(head.members as usize));
-    for user in &op.members {
-        if users.len() < capacity && step.get(&MemberKey { thread: op.thread, user: user.clone() })?.is_none() {
-            match crate::threads::bans::check(step, op.thread, user) {
+    for user in wanted {
+        if users.len() < capacity && step.get(&MemberKey { thread, user: user.clone() })?.is_none() {
+            match crate::threads::bans::check(step, thread, user) {
                 Ok(()) => users.extend([user]),
                 Err(Stop::Refused(_)) => {}
                 Err(failed) => return Err(failed),

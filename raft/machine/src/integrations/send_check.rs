@@ -4,6 +4,7 @@
 //! Must not know: the content of a message, or what the hook does.
 //! Invariants: a send that is reported as a repeat cannot store a new message, so skipping the hook for it is safe.
 
+use crate::devices::access;
 use crate::engine::rows;
 use crate::engine::rows::dedupe::{DedupeKey, Reference};
 use crate::engine::rule::Lookup;
@@ -13,6 +14,7 @@ use crate::messages::readable::Form;
 use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberKey;
+use messenger_proto::command::Bearer;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::Millis;
 use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
@@ -50,6 +52,9 @@ fn accepts_text(tables: &dyn Tables, query: &SendCheckQuery) -> Result<(), Stop>
     let Some(member) = member.filter(crate::threads::rows::member::MemberRow::present) else {
         return refuse(ErrorCode::NotAMember, "only participants of the thread may do this");
     };
+    if let Some(issued_at) = query.issued_at.filter(|issued_at| *issued_at <= member.look_up_to) {
+        access::check_snapshot(tables, &query.sender, &Bearer { device: query.device.clone(), issued_at })?;
+    }
     crate::channels::check_open(tables, query.thread, &head)?;
     crate::threads::thread_policy::check(tables, query.thread, &member, crate::threads::thread_policy::Action::Post)?;
     // Only the kind of the content is known here. The send itself rejects an empty message.

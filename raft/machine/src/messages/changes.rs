@@ -15,7 +15,7 @@ use super::readable::Form;
 use super::resend;
 use super::rows::event::{EventKey, EventRow};
 use super::rows::message::{MessageKey, MessageRow};
-use super::{link_previews, polls};
+use super::{link_previews, polls, reply_counts};
 use crate::devices::access;
 use crate::devices::envelopes::{self, Viewer};
 use crate::engine::apply::Outcome;
@@ -246,7 +246,7 @@ pub(crate) fn erase(
         (extras.webhook_name, extras.persona, extras.broadcast) = (None, None, false);
     }
     polls::forget(step, key, &mut row)?;
-    row.meta.deleted = true;
+    reply_counts::set_deleted(step, key.thread, &mut row.meta, true)?;
     if reason == DeletionReason::Expired {
         resend::expired(step, key)?;
     }

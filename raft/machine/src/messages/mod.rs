@@ -20,6 +20,7 @@ pub(crate) mod reactions;
 pub(crate) mod readable;
 pub(crate) mod receipts;
 pub(crate) mod replies;
+pub(crate) mod reply_counts;
 pub(crate) mod resend;
 pub(crate) mod rows;
 pub(crate) mod senders;
@@ -54,7 +55,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ClientSeq, MessageId, Millis, Rev, Seq, ThreadId, UserId};
 use messenger_proto::limits::{CIPHERTEXT_MAX, MINTED_RETENTION, TTL_MAX};
-use messenger_proto::model::{Message, ReceiptCounts};
+use messenger_proto::model::Message;
 use messenger_proto::slot::Slot;
 
 impl Rule for SendMessage {
@@ -148,10 +149,8 @@ fn announce(
 ) -> Result<Reply, TableError> {
     let (rev, wants_reply) = (row.meta.rev, step.outputs.replies);
     let unused = || Reply { replayed: false, body: ReplyBody::Done(Done {}), barrier: None };
-    let message = || {
-        let receipts = ReceiptCounts { of: head.members.saturating_sub(1), delivered: 0, read: 0 };
-        Message { receipts: (!head.channel).then_some(receipts), ..row.into_message(key) }
-    };
+    let counts = query::receipts::initial_counts(&step.rows, (key.thread, head), &row.meta.sender)?;
+    let message = || Message { receipts: (!head.channel).then_some(counts), ..row.into_message(key) };
     // Every replica indexes readable messages from their events.
     if !step.has_audience() && !head.readable {
         step.omitted.messages += 1;

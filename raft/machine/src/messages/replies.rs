@@ -142,7 +142,9 @@ fn link(
     let before = step.get(&ReplyThreadKey { thread, root })?;
     let replies = ReplySummary { count: next_number(before.as_ref()), last: reply.id };
     let mut row = rows::expect(&step.rows, &MessageKey { thread, seq: root })?;
-    step.put(&ReplyThreadKey { thread, root }, &ReplyThreadRow { root: row.meta.id, replies, last_seq: reply.seq });
+    let deleted = super::reply_counts::stored_count(step, &ReplyThreadKey { thread, root }, before.as_ref())?;
+    let after = ReplyThreadRow { root: row.meta.id, replies, last_seq: reply.seq, deleted };
+    step.put(&ReplyThreadKey { thread, root }, &after);
     step.put(&ReplyKey { thread, root, seq: reply.seq }, &Nothing {});
     row.extras.get_or_insert_default().replies = Some(replies);
     step.put(&MessageKey { thread, seq: root }, &row);
@@ -217,7 +219,7 @@ fn store(step: &mut Step<'_>, key: FollowedRootKey, state: &FollowedRootRow) {
 impl Rule for UpdateReplyThread {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Replies)?;
-        let (View { member, .. }, MessageKey { thread, seq: root }, row) = look(&step.rows, self.id, &self.user)?;
+        let (View { head, member, .. }, MessageKey { thread, seq: root }, row) = look(&step.rows, self.id, &self.user)?;
         access::check_member(step, (thread, &self.user), &member)?;
         check_root(&row, "message_id")?;
         let key = FollowedRootKey { thread, user: self.user.clone(), root };
@@ -235,8 +237,12 @@ impl Rule for UpdateReplyThread {
                 state.read = Some(LastMessage { id, seq });
             }
         }
-        // A read alone must not create the row, because its presence records an unfollow.
-        if before.as_ref() == Some(&state) || (before.is_none() && self.following.is_none()) {
+        // A read alone creates the row only to clear a mention, and never for the root's author, for whom the row records an unfollow.
+        let may_clear_mention = step.has(Feature::UnfollowedReads)
+            && self.read_up_to.is_some()
+            && row.meta.sender != self.user
+            && head.activity.and_then(|latest| latest.everyone) >= Some(self.id.created_at());
+        if before.as_ref() == Some(&state) || (before.is_none() && self.following.is_none() && !may_clear_mention) {
             return Ok(Outcome::done(None));
         }
         store(step, key, &state);

@@ -138,7 +138,7 @@ fn send_again(
             stored.poll = super::polls::of_sent(op);
         }
         row.edited_at = None;
-        row.meta.deleted = false;
+        super::reply_counts::set_deleted(step, thread, &mut row.meta, false)?;
     }
     row.meta.changed = seq;
     step.put(&key, &row);
@@ -157,7 +157,7 @@ fn send_again(
     for guarded in std::mem::take(&mut row.guarded) {
         reactions::take_off(&mut row.reactions, &guarded.emoji, &guarded.by);
     }
-    let body = ThreadEventBody::Message(row.into_message(key));
+    let body = ThreadEventBody::Message(super::reply_counts::corrected(&step.rows, row.into_message(key), None)?);
     let event = ThreadEvent::new(thread, rev, Some(seq), at, body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, envelopes, ..event }));
     Ok(())

@@ -102,7 +102,7 @@ pub(crate) fn restore_row(step: &mut Step<'_>, key: &[u8], value: Bytes) -> Resu
     Ok(())
 }
 
-fn of_thread(tables: &dyn Tables, thread: ThreadId) -> Result<MaxAgeSetting, Stop> {
+pub(crate) fn of_thread(tables: &dyn Tables, thread: ThreadId) -> Result<MaxAgeSetting, Stop> {
     let Some(head) = rows::get(tables, &HeadKey { thread })? else {
         return refuse(ErrorCode::NotFound, "there is no such thread");
     };

@@ -13,6 +13,7 @@ use crate::messages::query::reply_threads;
 use crate::messages::rows::followed_root::FollowedRootKey;
 use crate::messages::rows::message::{MessageKey, MessageMeta};
 use crate::messages::rows::message_id::MessageIdKey;
+use crate::search::message_search::searched_text;
 use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::MemberRow;
 use crate::threads::view::View;
@@ -35,7 +36,7 @@ pub(crate) fn level(head: &HeadRow, member: &MemberRow, known: Option<&MemberDev
 /// The texts of one thread's messages, which a query reads once for all members.
 #[derive(Default)]
 pub(crate) struct Texts {
-    /// Each text as it was sent, and normalized.
+    /// Each text as search reads it, and normalized.
     loaded: BTreeMap<Seq, Option<(String, Text)>>,
     bytes: usize,
 }
@@ -44,8 +45,12 @@ impl Texts {
     /// The text of a readable message. `None` if it has none, or if [`SEARCHED_BYTES_MAX`] has been reached.
     fn get(&mut self, tables: &dyn Tables, key: MessageKey) -> Result<Option<&(String, Text)>, TableError> {
         if self.bytes < SEARCHED_BYTES_MAX && !self.loaded.contains_key(&key.seq) {
-            let content = rows::get(tables, &key)?.filter(|row| row.readable).and_then(|row| row.ciphertext);
-            let text = content.as_deref().and_then(|content| std::str::from_utf8(content).ok());
+            let row = rows::get(tables, &key)?.filter(|row| row.readable);
+            let searched = row.as_ref().and_then(|row| {
+                let poll = row.extras.as_ref().and_then(|extras| extras.poll.as_deref());
+                Some(searched_text(str::from_utf8(row.ciphertext.as_deref()?).ok()?, poll))
+            });
+            let text = searched.as_deref();
             self.bytes += text.map_or(0, str::len);
             self.loaded.insert(key.seq, text.map(|text| (text.to_owned(), Text::new(text))));
         }
@@ -55,7 +60,7 @@ impl Texts {
     /// The terms under which a channel may index the keywords in a message, including keywords that have not been upgraded.
     pub(crate) fn terms(&mut self, tables: &dyn Tables, key: MessageKey) -> Result<Vec<u64>, TableError> {
         let Some((sent, text)) = self.get(tables, key)? else { return Ok(Vec::new()) };
-        Ok(text.words().map(term).chain(legacy_words(sent).iter().map(String::as_str).map(term)).collect())
+        Ok(text.terms().iter().copied().chain(legacy_words(sent).iter().map(String::as_str).map(term)).collect())
     }
 }
 

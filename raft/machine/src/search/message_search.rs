@@ -3,8 +3,10 @@
 //! Owns: which messages of a readable thread changed in a range of events, and which of them a viewer can read.
 //! Must not know: how the index works, or the query syntax.
 //! Invariants: changes nothing. Every change to the text of a message has an event number in its thread, so an index that is
-//! current up to one event is brought up to date by [`changes`] alone. [`ViewerAccess`] applies the same rules as history.
+//! current up to one event is brought up to date by [`changes`] alone. [`ViewerAccess`] applies the same rules as history,
+//! or as the preview in a public channel that the viewer has not joined.
 
+use crate::channels::{directory, preview};
 use crate::cold::{self, Outlines};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
@@ -31,6 +33,7 @@ use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::message_search::{ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer};
 use messenger_proto::model::Message;
 use messenger_proto::polls::Poll;
+use messenger_proto::reach::Reach;
 use messenger_proto::slot::Slot;
 use std::borrow::Cow;
 use std::collections::btree_map::Entry;
@@ -39,6 +42,8 @@ use std::ops::{ControlFlow, Range};
 
 /// The number of bytes that reading a row counts for, in addition to its text.
 pub const ROW_COST: usize = 400;
+/// The number of public channels that a search covers in one shard, in addition to the viewer's own threads.
+const PUBLIC_CHANNELS_MAX: usize = 10_000;
 
 impl Lookup for ReadableThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ReadableThreads, Stop> {
@@ -68,7 +73,7 @@ impl Read for SearchMessages {
         now: Millis,
     ) -> Result<Option<SearchMessagesAnswer>, Stop> {
         for thread in self.threads.iter().filter(|_| self.is_explicit) {
-            if !View::open(tables, *thread, &self.viewer)?.head.readable {
+            if !is_open(tables, self, *thread)? && !View::open(tables, *thread, &self.viewer)?.head.readable {
                 let detail = "the thread is end-to-end encrypted, so only its members' devices can search it";
                 return refuse(ErrorCode::NotSearchable, detail);
             }
@@ -84,6 +89,25 @@ impl Read for SearchMessages {
         }
         Ok(Some(self))
     }
+}
+
+/// Whether a search may read a thread without membership.
+fn is_open(tables: &dyn Tables, query: &SearchMessages, thread: ThreadId) -> Result<bool, TableError> {
+    Ok(query.public.is_some() && preview::is_open_to(tables, thread, &query.viewer)?)
+}
+
+/// The threads in which a search looks for candidates, and whether some were omitted. [`ViewerAccess`] checks each candidate.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn searched_threads(tables: &dyn Tables, query: &SearchMessages) -> Result<(Vec<ThreadId>, bool), TableError> {
+    let mut threads =
+        if query.is_shard_wide() { directory::public(tables, PUBLIC_CHANNELS_MAX + 1)? } else { Vec::new() };
+    let is_truncated = threads.len() > PUBLIC_CHANNELS_MAX;
+    threads.extend(&query.threads);
+    threads.sort_unstable();
+    threads.dedup();
+    Ok((threads, is_truncated))
 }
 
 /// Up to `limit` readable threads of the shard that follow `after` in key order. There are none while a backup is being loaded,
@@ -266,11 +290,29 @@ fn change(tables: &dyn Tables, key: MessageKey, row: MessageRow, replaces: bool)
     Ok(Change { id: row.meta.id, sender: row.meta.sender, has_attachments, texts, replaces })
 }
 
-/// The text that a search matches: the message's content, followed by one line for each option of its poll.
+/// The text that searches and keywords match: the message's content, followed by one line for each option of its poll.
 #[must_use]
 pub fn searched_text<'a>(content: &'a str, poll: Option<&Poll>) -> Cow<'a, str> {
     let Some(poll) = poll else { return content.into() };
     poll.options.iter().fold(content.to_owned(), |text, option| text + "\n" + &option.text).into()
+}
+
+/// The basis on which a viewer reads a thread.
+enum Access<'a> {
+    Member(Box<View<'a>>),
+    /// A public channel that the viewer has not joined.
+    Public,
+    Denied,
+}
+
+impl Access<'_> {
+    fn covers(&self, seq: Seq) -> bool {
+        match self {
+            Self::Member(view) => view.member.sees(seq),
+            Self::Public => true,
+            Self::Denied => false,
+        }
+    }
 }
 
 /// What the viewer of a search can read. A thread's rows are read when the thread is first needed.
@@ -278,7 +320,7 @@ pub struct ViewerAccess<'a> {
     tables: &'a dyn Tables,
     query: &'a SearchMessages,
     now: Millis,
-    views: BTreeMap<ThreadId, Option<View<'a>>>,
+    threads: BTreeMap<ThreadId, Access<'a>>,
 }
 
 impl<'a> ViewerAccess<'a> {
@@ -288,26 +330,30 @@ impl<'a> ViewerAccess<'a> {
     /// [`TableError`] when storage fails or a row is corrupt.
     pub fn new(tables: &'a dyn Tables, query: &'a SearchMessages, clock: Millis) -> Result<Self, TableError> {
         let now = rows::get(tables, &ShardKey)?.map_or(clock, |shard| shard.last.max(clock));
-        Ok(Self { tables, query, now, views: BTreeMap::new() })
+        Ok(Self { tables, query, now, threads: BTreeMap::new() })
     }
 
-    fn view(&mut self, thread: ThreadId) -> Result<Option<&View<'a>>, TableError> {
-        let view = match self.views.entry(thread) {
+    fn access(&mut self, thread: ThreadId) -> Result<&Access<'a>, TableError> {
+        let (tables, query) = (self.tables, self.query);
+        let access = match self.threads.entry(thread) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(vacant) => {
-                let is_arriving = membership::is_arriving(self.tables, thread, &self.query.viewer)?;
-                vacant.insert(View::find(self.tables, thread, &self.query.viewer)?.filter(|_| !is_arriving))
-            }
+            Entry::Vacant(vacant) => vacant.insert(match View::find(tables, thread, &query.viewer)? {
+                Some(view) if !membership::is_arriving(tables, thread, &query.viewer)? => {
+                    Access::Member(Box::new(view))
+                }
+                _ if is_open(tables, query, thread)? => Access::Public,
+                _ => Access::Denied,
+            }),
         };
-        Ok(view.as_ref())
+        Ok(access)
     }
 
-    /// Whether the viewer is a member and the event lies in the viewer's history. Reads no message.
+    /// Whether the event lies in the history that the viewer may read. Reads no message.
     ///
     /// # Errors
     /// [`TableError`] when storage fails or a row is corrupt.
     pub fn covers(&mut self, thread: ThreadId, seq: Seq) -> Result<bool, TableError> {
-        Ok(self.view(thread)?.is_some_and(|view| view.member.sees(seq)))
+        Ok(self.access(thread)?.covers(seq))
     }
 
     /// The message as the viewer sees it, without receipts, or `None` if it is hidden, deleted or expired.
@@ -316,11 +362,21 @@ impl<'a> ViewerAccess<'a> {
     /// [`TableError`] when storage fails or a row is corrupt.
     pub fn message(&mut self, thread: ThreadId, seq: Seq) -> Result<Option<Message>, TableError> {
         let (tables, query, now) = (self.tables, self.query, self.now);
-        let Some(view) = self.view(thread)?.filter(|view| view.member.sees(seq)) else { return Ok(None) };
+        let access = self.access(thread)?;
+        if !access.covers(seq) {
+            return Ok(None);
+        }
         let key = MessageKey { thread, seq };
         let Some(row) = rows::get(tables, &key)? else { return Ok(None) };
         let is_gone = row.meta.deleted || disappear::is_over(row.expires_at, now);
-        if is_gone || !row.readable || view.visibility.hides(tables, &row.meta.sender, seq)? {
+        if is_gone || !row.readable {
+            return Ok(None);
+        }
+        let Access::Member(view) = access else {
+            let blocked = query.public.as_ref().map_or(&[][..], |public| public.blocked.as_slice());
+            return preview::shown(tables, row.into_message(key), &query.viewer, blocked);
+        };
+        if view.visibility.hides(tables, &row.meta.sender, seq)? {
             return Ok(None);
         }
         view.message(Some(&query.device), key, row).map(Some)

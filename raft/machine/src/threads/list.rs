@@ -15,7 +15,6 @@ use crate::imports::quiet;
 use crate::messages::disappear;
 use crate::messages::query::{locate, receipts, reply_threads};
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
-use crate::messages::rows::message_id::MessageIdKey;
 use crate::messages::watermarks;
 use crate::threads::arrival;
 use crate::threads::rows::departure::DepartureKey;
@@ -230,14 +229,12 @@ pub(crate) fn is_incoming(view: &View<'_>, viewer: &UserId, seq: Seq, meta: &Mes
     Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
 }
 
-/// Whether a message counts as a mention of the viewer until the thread is read. A reply does so only if its root is outside
-/// the viewer's history, as after joining a group, because the viewer then cannot follow the root or mark its replies as read.
+/// Whether a message counts as a mention of the viewer until the thread is read.
 fn is_mention(view: &View<'_>, viewer: &UserId, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
     if !meta.mentions(viewer) || !is_incoming(view, viewer, seq, meta)? {
         return Ok(false);
     }
-    let Some(id) = meta.root() else { return Ok(true) };
-    Ok(!view.member.sees(rows::expect(view.tables, &MessageIdKey { id })?.seq))
+    Ok(reply_threads::awaited_marker(view, seq, meta)? == Some(reply_threads::Marker::Thread))
 }
 
 /// The viewer's mentions among the newest messages after `after`, and the number of rows that were read.

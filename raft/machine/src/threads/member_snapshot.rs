@@ -238,11 +238,12 @@ pub(crate) fn enter(step: &mut Step<'_>, new: &NewMember, command: CommandId) ->
     Ok(())
 }
 
-/// Forgets what is known of someone who is no member any more; a stay that follows is told anew.
-pub(crate) fn leave(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
+/// Deletes the snapshot of a member who has left. The caller stores `head`.
+pub(crate) fn leave(step: &mut Step<'_>, thread: ThreadId, head: &mut HeadRow, user: &UserId) -> Result<(), Stop> {
     let devices = MemberDevicesKey { thread, user: user.clone() };
     if let Some(known) = step.get(&devices)? {
         step.delete(&devices);
+        head.passive = head.passive.saturating_sub(known.is_passive().into());
         subscribers::reindex(step, thread, user, &known.keywords)?;
         crate::channels::bots::set(step, thread, user, false)?;
     }
@@ -282,25 +283,26 @@ fn take(
         ),
         None => (None, Vec::new()),
     };
-    step.put(
-        &key,
-        &MemberDevicesRow {
-            version,
-            devices_version,
-            devices,
-            profile_version,
-            pushes,
-            hides_reads,
-            default_level,
-            keywords,
-            status: step.has(Feature::Succession).then(|| MemberStatus::of(snapshot)),
-        },
-    );
+    let row = MemberDevicesRow {
+        version,
+        devices_version,
+        devices,
+        profile_version,
+        pushes,
+        hides_reads,
+        default_level,
+        keywords,
+        status: step.has(Feature::Succession).then(|| MemberStatus::of(snapshot)),
+        suspended: step.has(Feature::PassiveMembers) && snapshot.access.as_ref().is_some_and(|access| access.suspended),
+    };
+    step.put(&key, &row);
     if head.channel {
         crate::channels::bots::set(step, thread, user, snapshot.has_commands)?;
     }
-    if can_be_woken && !head.pushes {
-        step.put(&HeadKey { thread }, &HeadRow { pushes: true, ..head });
+    let others = head.passive.saturating_sub(known.as_ref().is_some_and(MemberDevicesRow::is_passive).into());
+    let passive = others + u32::from(row.is_passive() && !head.channel);
+    if (can_be_woken && !head.pushes) || passive != head.passive {
+        step.put(&HeadKey { thread }, &HeadRow { pushes: head.pushes || can_be_woken, passive, ..head });
     }
     subscribers::reindex(step, thread, user, known.as_ref().map_or(&[][..], |row| &row.keywords))?;
     access::learn(step, user, snapshot)?;

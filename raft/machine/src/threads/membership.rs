@@ -236,7 +236,7 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     }
     row.role = Role::Member;
     step.put(&key, &row);
-    member_snapshot::leave(step, op.thread, &op.user)?;
+    member_snapshot::leave(step, op.thread, &mut head, &op.user)?;
     crate::integrations::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
     super::invites::member_left(step, op.thread, &op.user)?;
     blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;

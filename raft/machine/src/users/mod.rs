@@ -8,6 +8,7 @@ pub(crate) mod contacts;
 pub(crate) mod deletion;
 pub(crate) mod exports;
 pub(crate) mod mutual_contacts;
+pub(crate) mod presence_members;
 pub(crate) mod privacy;
 pub(crate) mod profiles;
 pub(crate) mod rows;

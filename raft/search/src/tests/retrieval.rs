@@ -81,3 +81,17 @@ fn filters_apply_before_the_limit() {
     let admitted = index.snapshot().search(&request, &mut |candidate| candidate.seq < Seq(5)).unwrap();
     assert_eq!(admitted.ranked.values().map(|it| (it.thread, it.seq)).collect::<Vec<_>>(), [(thread, Seq(4))]);
 }
+
+#[test]
+fn a_search_without_words_returns_messages_newest_first_and_no_markers() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut index = open(&directory.path().join("search"));
+    add(&mut index, THREADS[0], 1, "text");
+    add(&mut index, THREADS[0], 2, "");
+    index.mark(THREADS[0], Seq(3)).unwrap();
+    index.commit().unwrap();
+    let (query, criteria) = (Query::ANY, criteria(""));
+    let request = Request { query: &query, criteria: &criteria, threads: &THREADS, after: None, limit: 9 };
+    let ranked = index.snapshot().search(&request, &mut |_| true).unwrap().ranked;
+    assert_eq!(ranked.values().map(|candidate| candidate.seq.0).collect::<Vec<_>>(), [2, 1]);
+}

@@ -7,6 +7,7 @@
 use super::Host;
 use crate::forwarded::read_bundle;
 use crate::group::outcome::Lost;
+use crate::group::reads;
 use crate::group::replica::Replica;
 use crate::group::replica::bundles::respond;
 use crate::group::tail::Subscriber;
@@ -16,7 +17,7 @@ use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::ShardId;
-use messenger_proto::rpc::{InterestChange, Redirect, ShardCall, ShardOutcome, ShardRequest, StreamItem};
+use messenger_proto::rpc::{InterestChange, Redirect, ShardCall, ShardOutcome, ShardRequest, StreamItem, Witness};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -58,6 +59,14 @@ impl Host {
         self.shard(shard).filter(|replica| replica.votes() && replica.is_level() && !self.inner.stall.is_stuck())
     }
 
+    /// The leader that this node's replica follows now, as a witness for one query that has already started.
+    #[must_use]
+    pub fn witness(&self, group: GroupId) -> Option<Witness> {
+        self.group(group)?;
+        // The store has a vote before any candidate can count it. The core's metrics can still show the previous leader then.
+        reads::witness(self.node(), self.inner.parts.store.vote(group).ok()??)
+    }
+
     /// ③ Executes a bundle of commands for a group that this node may lead. The caller drops the future at `deadline`.
     ///
     /// # Errors
@@ -93,7 +102,7 @@ impl Host {
         let outcome = match &request.call {
             ShardCall::Command(command) => replica.command(command, deadline).await,
             ShardCall::Run(run) => replica.run(&run.commands, deadline).await,
-            ShardCall::Query(query) => Ok(replica.query(query, deadline).await),
+            ShardCall::Query(query) => Ok(replica.query(query, request.witness.as_ref(), deadline).await),
             ShardCall::Session(_) | ShardCall::Presence(_) | ShardCall::Stream(_) => {
                 let detail = "session, presence and stream calls are handled by the node, not by a replica";
                 Ok(ShardOutcome::Refused(Refusal::new(ErrorCode::Internal, detail)))

@@ -8,11 +8,12 @@
 //! A delivery is not a separate job, because every job costs a read of the leader's quorum and a command.
 
 mod attempts;
+pub(super) mod cost;
 mod order;
 
 use super::courier::Courier;
 use super::queue::{Look, PAUSE_FAILED, Queue};
-use crate::background::{Background, WorkKind};
+use crate::background::{Background, WorkKind, measured};
 use crate::blocking;
 use crate::clock::HybridClock;
 use crate::group::outcome::Proposed;
@@ -50,8 +51,6 @@ const RATE_SAMPLE_MIN: u32 = 4;
 const LOOK_EVERY_MS: u64 = 50;
 /// The longest wait before the webhook is read again, since it may have been changed.
 const WAIT_MAX: Duration = Duration::from_secs(1);
-/// The estimated processor time of one attempt and its outcome. An attempt's duration is mostly the endpoint's, so it is not used.
-const ATTEMPT_COST: Duration = Duration::from_micros(200);
 
 /// The delivery queues of a group.
 pub(super) struct Deliveries<'a> {
@@ -127,14 +126,17 @@ impl Deliveries<'_> {
         let (mut attempts, mut chains) = (Attempts::default(), Chains::default());
         loop {
             let began = Instant::now();
-            let (batch, interval) = self.next_batch(id, attempts.ids(), &mut chains).await.unwrap_or_else(|error| {
+            let (next, preparing) = measured(self.next_batch(id, attempts.ids(), &mut chains)).await;
+            let (batch, interval) = next.unwrap_or_else(|error| {
                 self.reader.fail("reading webhook deliveries", &error.to_string());
                 (Vec::new(), PAUSE_FAILED)
             });
             if batch.is_empty() && attempts.ids().is_empty() {
                 return began + interval.max(BATCH_EVERY_MIN);
             }
-            let Some((unfinished, outcomes)) = attempts.run(self.runtime, batch).await else {
+            let finished = attempts.run(self.runtime, batch).await;
+            self.background.charge(WorkKind::Webhooks, preparing + cost::take_threads_time());
+            let Some((unfinished, outcomes)) = finished else {
                 tracing::warn!(webhook = %id, "a batch of webhook deliveries did not finish and will be attempted again");
                 return Instant::now() + PAUSE_FAILED;
             };
@@ -178,8 +180,7 @@ impl Deliveries<'_> {
             return none(PAUSE_FAILED);
         }
         let (reader, blocks, now) = (self.reader.clone(), self.proposer.blocks.clone(), self.clock.agreed());
-        // A backlog is read from disk, which must not delay consensus.
-        let read = blocking::run(move || {
+        let read = move || {
             let view = reader.view();
             let Some(webhook) = webhooks::webhook(&view, id)? else { return Ok(None) };
             let source = |block: &ColdBlock| blocks.get(block).or_else(|| blocks.fetch_blocking(block));
@@ -192,8 +193,11 @@ impl Deliveries<'_> {
                 webhooks::pending(&view, id)?,
                 tables.awaits_blocks(),
             )))
-        });
-        let Some((webhook, parcels, waiting, lacks_blocks)) = read.await.unwrap_or(Ok(None))? else {
+        };
+        // A backlog is read from disk, which must not delay consensus.
+        let Ok((read, reading)) = blocking::run(move || cost::timed(read)).await else { return none(PAUSE_FAILED) };
+        self.background.charge(WorkKind::Webhooks, reading);
+        let Some((webhook, parcels, waiting, lacks_blocks)) = read? else {
             return none(PAUSE_FAILED);
         };
         if parcels.is_empty() && lacks_blocks {
@@ -212,7 +216,6 @@ impl Deliveries<'_> {
             let idle = parcels.into_iter().filter(|parcel| !in_flight.contains(&parcel.delivery.id));
             idle.map(|it| (it.delivery.id, self.courier.deliver(Arc::clone(&webhook), vec![it]))).collect()
         };
-        self.background.charge(WorkKind::Webhooks, ATTEMPT_COST * batch.len() as u32);
         let interval = if has_more || batch.len() < due { Duration::ZERO } else { interval };
         Ok((batch, interval))
     }

@@ -21,6 +21,7 @@ use crate::clock::HybridClock;
 use crate::store::GroupReader;
 use crate::types::Vote;
 use deliveries::Deliveries;
+pub(super) use deliveries::cost::timed_entry;
 use futures_util::future::join_all;
 use kinds::Kinds;
 use messages::Messages;

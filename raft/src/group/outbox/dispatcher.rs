@@ -1,12 +1,12 @@
 //! Outbox dispatcher: delivers membership changes to the users' shards, at least once.
 //!
-//! Owns: the passes over the outbox, what is under way, and the removal of what arrived.
+//! Owns: the passes over the outbox, grouping its rows into concurrent calls by shard, and the removal of delivered rows.
 //! Must not know: how often a shard that fails is tried (see [`super::backoff`]).
 //! Invariants: no row is under way twice; a shard that does not answer holds back only its own rows, and one of them at most is
 //! under way, in a place apart from the others'; what is held in memory is bounded, however many rows there are.
 
 use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
-use super::{CrossShard, NotArrived, Outbox, Recorded, record};
+use super::{CrossShard, Delivered, Outbox, Recorded, record};
 use crate::group::proposer::Proposer;
 
 use futures_util::FutureExt;
@@ -15,20 +15,23 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::{IndexMembership, OutboxDelivered, OutboxKey};
 use messenger_proto::ids::{Seq, ThreadId, UserId};
+use messenger_proto::limits::THREAD_MEMBERS_MAX;
 use messenger_proto::member_snapshot::{MemberSnapshot, NewMember};
-use std::collections::{HashSet, VecDeque};
+use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::time::Duration;
 use tokio::task::yield_now;
 use tokio::time::Instant;
 
 /// Rows read or removed at once.
 const BATCH: usize = 256;
-/// Rows under way at once to shards that answer.
-const CONCURRENCY: usize = 32;
+/// The maximum number of rows in flight to responsive shards. All members of the largest group fit, beside other threads' rows.
+const CONCURRENCY: usize = 2 * THREAD_MEMBERS_MAX;
+/// The maximum number of rows in a call. Its response must fit into a frame, even if every member has the largest snapshot.
+const CALL_ROWS: usize = 64;
 /// Devices and blocked users that removals carry at most, in all they answer with: some 256 KiB.
 const NAMES: usize = 4_096;
-/// Removals under way at once.
-const REMOVALS: usize = 4;
+/// The maximum number of removals in flight.
+const REMOVALS: u32 = 8;
 
 type Name = (ThreadId, Seq, UserId);
 
@@ -49,7 +52,7 @@ struct Delivery {
     key: OutboxKey,
     target: Target,
     probe: bool,
-    result: Result<Option<MemberSnapshot>, NotArrived>,
+    result: Delivered,
 }
 
 /// One walk over the rows, from the first to the last.
@@ -83,10 +86,20 @@ pub(super) struct Dispatcher<'a> {
     plain: usize,
     /// Arrived, and not yet being removed, with what was answered.
     arrived: Vec<(OutboxKey, Option<MemberSnapshot>)>,
+    /// How long delivered rows wait for the calls that are still in flight. Between regions, the removal of the first shard's rows
+    /// would otherwise delay the log entry that removes the others.
+    linger: Duration,
+    /// When that wait ends for `arrived`.
+    remove_at: Instant,
 }
 
 impl<'a> Dispatcher<'a> {
-    pub(super) fn new(outbox: &'a Outbox, proposer: &'a Proposer, cross: &'a dyn CrossShard) -> Self {
+    pub(super) fn new(
+        outbox: &'a Outbox,
+        proposer: &'a Proposer,
+        cross: &'a dyn CrossShard,
+        round_trip: Duration,
+    ) -> Self {
         Self {
             outbox,
             proposer,
@@ -99,12 +112,14 @@ impl<'a> Dispatcher<'a> {
             under_way: HashSet::new(),
             plain: 0,
             arrived: Vec::new(),
+            linger: round_trip / REMOVALS,
+            remove_at: Instant::now(),
         }
     }
 
     /// Never ends.
     pub(super) async fn run(mut self, leads: &impl Fn() -> bool) {
-        let mut deliveries: FuturesUnordered<BoxFuture<'a, Delivery>> = FuturesUnordered::new();
+        let mut deliveries: FuturesUnordered<BoxFuture<'a, Vec<Delivery>>> = FuturesUnordered::new();
         let mut removals: FuturesUnordered<BoxFuture<'a, (Vec<OutboxKey>, Recorded)>> = FuturesUnordered::new();
         loop {
             let leading = leads();
@@ -115,24 +130,29 @@ impl<'a> Dispatcher<'a> {
                     self.take_for_delivered();
                 }
             }
-            while leading && let Some(row) = self.next_row().await {
-                deliveries.push(self.dispatch(row));
+            if leading {
+                let cross = self.cross;
+                deliveries.extend(self.next_calls().await.into_iter().map(|rows| deliver(cross, rows).boxed()));
             }
-            while !self.arrived.is_empty() && removals.len() < REMOVALS {
+            let lingers = self.plain > 0 && (1..BATCH).contains(&self.arrived.len()) && Instant::now() < self.remove_at;
+            while !lingers && !self.arrived.is_empty() && removals.len() < REMOVALS as usize {
                 let some = self.batch();
                 removals.push(remove(self.proposer, self.arrived.drain(..some).collect()).boxed());
             }
             let look = if leading { self.next_look() } else { None };
             tokio::select! {
-                Some(delivery) = deliveries.next() => {
-                    self.note(delivery);
-                    // What arrived together is removed together.
-                    while let Some(Some(delivery)) = deliveries.next().now_or_never() {
+                Some(mut ended) = deliveries.next() => {
+                    // Rows that arrived together are removed together.
+                    while let Some(Some(more)) = deliveries.next().now_or_never() {
+                        ended.extend(more);
+                    }
+                    for delivery in ended {
                         self.note(delivery);
                     }
                 }
                 Some((rows, recorded)) = removals.next() => self.removed(&rows, recorded),
                 () = self.outbox.dispatcher_wake().notified() => self.again = true,
+                () = at(lingers.then_some(self.remove_at)) => {}
                 () = at(look) => self.again = true,
             }
         }
@@ -238,16 +258,24 @@ impl<'a> Dispatcher<'a> {
         self.pause = (self.pause * 2).min(PAUSE_MAX);
     }
 
-    fn dispatch(&mut self, row: ReadyRow) -> BoxFuture<'a, Delivery> {
-        let ReadyRow { key, change, target, probe } = row;
-        self.under_way.insert(name(&key));
-        if probe {
-            self.backoffs.probing(target);
-        } else {
-            self.plain += 1;
+    /// Marks all rows that may be sent as in flight, and groups them into calls.
+    async fn next_calls(&mut self) -> Vec<Vec<ReadyRow>> {
+        let (mut calls, mut by_target) = (Vec::new(), BTreeMap::<Target, Vec<ReadyRow>>::new());
+        while let Some(row) = self.next_row().await {
+            self.under_way.insert(name(&row.key));
+            if row.probe {
+                self.backoffs.probing(row.target);
+            } else {
+                self.plain += 1;
+            }
+            let rows = by_target.entry(row.target).or_default();
+            if rows.len() == CALL_ROWS {
+                calls.push(std::mem::take(rows));
+            }
+            rows.push(row);
         }
-        let cross = self.cross;
-        async move { Delivery { key, target, probe, result: cross.deliver(change).await } }.boxed()
+        calls.extend(by_target.into_values());
+        calls
     }
 
     fn note(&mut self, delivery: Delivery) {
@@ -257,6 +285,9 @@ impl<'a> Dispatcher<'a> {
             Ok(snapshot) => {
                 // The rows that were passed over may go, and those that failed.
                 self.again |= self.backoffs.arrived(target) || probe;
+                if self.arrived.is_empty() {
+                    self.remove_at = Instant::now() + self.linger;
+                }
                 self.arrived.push((key, snapshot));
             }
             Err(error) => {
@@ -287,6 +318,15 @@ impl<'a> Dispatcher<'a> {
             Recorded::No => self.back_off(Instant::now()),
         }
     }
+}
+
+/// Sends rows to their shard.
+async fn deliver(cross: &dyn CrossShard, rows: Vec<ReadyRow>) -> Vec<Delivery> {
+    let changes = rows.iter().map(|row| row.change.clone()).collect();
+    let results = cross.deliver_all(changes).await;
+    debug_assert_eq!(results.len(), rows.len(), "a row without a result would stay in flight");
+    let ended = rows.into_iter().zip(results);
+    ended.map(|(ReadyRow { key, target, probe, .. }, result)| Delivery { key, target, probe, result }).collect()
 }
 
 /// Takes delivered rows out of the group's rows, and what was answered into them.

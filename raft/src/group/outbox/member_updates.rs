@@ -28,8 +28,8 @@ const PAGE: usize = 64;
 const CONCURRENCY: usize = 16;
 /// Users that are being told of at once at shards which did not answer.
 const PROBES: usize = 8;
-/// Shards that are told of one user at once.
-const CALLS: usize = 8;
+/// The maximum number of shards that receive one user's snapshot concurrently.
+const CALLS: usize = 64;
 
 /// Some threads of a user, all of one shard.
 struct Part {

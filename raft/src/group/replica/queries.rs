@@ -12,7 +12,7 @@ use messenger_machine::tables::TableError;
 use messenger_proto::cold::ColdBlock;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::query::{Answer, Query, QueryResult};
-use messenger_proto::rpc::{Redirect, ShardOutcome};
+use messenger_proto::rpc::{Redirect, ShardOutcome, Witness};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -36,11 +36,11 @@ enum Attempt {
 }
 
 impl Replica {
-    /// Answers a query.
-    pub async fn query(&self, query: &Query, deadline: Instant) -> ShardOutcome {
+    /// Executes a query. Its `witness`, if it has one, can save a round of heartbeats.
+    pub async fn query(&self, query: &Query, witness: Option<&Witness>, deadline: Instant) -> ShardOutcome {
         // With a stalled disk, the replica can still serve reads unless consensus waits for the disk.
         let patience = if self.0.stall.is_stuck() { deadline.min(Instant::now() + STUCK_READ) } else { deadline };
-        match timeout_at(patience, self.0.gate.pass()).await {
+        match timeout_at(patience, self.0.gate.pass_with(witness)).await {
             Err(_) => return ShardOutcome::Redirect(Redirect { leader: None }),
             Ok(Readable::NotLeader(leader)) => return ShardOutcome::Redirect(Redirect { leader }),
             Ok(Readable::Overloaded) => return ShardOutcome::Refused(overloaded()),

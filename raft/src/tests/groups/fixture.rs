@@ -268,7 +268,7 @@ pub fn send(number: u64) -> Command {
 
 /// Asks whichever replica leads, until one answers.
 pub async fn call(nodes: &[&Node], call: ShardCall) -> ShardOutcome {
-    let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 5_000, call };
+    let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 5_000, call, witness: None };
     let asking = async {
         loop {
             for node in nodes {

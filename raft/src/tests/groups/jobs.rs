@@ -319,7 +319,7 @@ async fn no_job_runs_and_no_query_is_answered_until_a_restore_is_complete() {
     assert!(ledger.by("restored").is_empty());
     let ShardCall::Query(query) = super::fixture::history(1) else { unreachable!() };
     let refused = ShardOutcome::Refused(messenger_machine::still_restoring());
-    assert_eq!(restored.query(&query, deadline).await, refused, "it has no rows of the backup");
+    assert_eq!(restored.query(&query, None, deadline).await, refused, "it has no rows of the backup");
 
     node.host.change_record(|record| record.restore = None);
     until("the job has run", || ledger.by("restored") == [1]).await;

@@ -34,7 +34,7 @@ async fn three_at(directory: &std::path::Path, addresses: &[std::net::SocketAddr
 }
 
 fn request(call: ShardCall, deadline_ms: u32) -> ShardRequest {
-    ShardRequest { shard: SHARD, known_shards: 0, deadline_ms, call }
+    ShardRequest { shard: SHARD, known_shards: 0, deadline_ms, call, witness: None }
 }
 
 /// The node that leads, once all say so and it has heard from the others.

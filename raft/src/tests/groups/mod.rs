@@ -10,6 +10,7 @@ mod leadership;
 mod moves;
 mod outbox;
 mod quiescence;
+mod reads;
 mod rejoin;
 mod search;
 mod split;

@@ -125,8 +125,13 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
     });
     let command =
         Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
-    let request =
-        ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
+    let request = ShardRequest {
+        shard: SHARD,
+        known_shards: 0,
+        deadline_ms: 60_000,
+        call: ShardCall::Command(command),
+        witness: None,
+    };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
 }
 
@@ -189,10 +194,15 @@ async fn a_shard_that_hangs_holds_back_no_other() {
     let directory = tempfile::tempdir().unwrap();
     let nodes = [alone(directory.path(), &cross).await];
     let node = leader(&nodes).await;
-    leave_dead_rows(node, 1, 10).await;
+    leave_dead_rows(node, 1, 249).await;
     for number in 100..110 {
         create_live(node, number).await;
     }
+    assert_eq!(
+        cross.tries_of_dead.load(Ordering::Relaxed),
+        249,
+        "all members of the largest group are in flight together"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -209,8 +219,13 @@ async fn more_rows_than_are_read_at_once_hold_back_none_behind_them() {
 async fn run(node: &Node, id: u8, op: Op) -> ShardOutcome {
     let command =
         Command { id: CommandId([id; 16]), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };
-    let request =
-        ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call: ShardCall::Command(command) };
+    let request = ShardRequest {
+        shard: SHARD,
+        known_shards: 0,
+        deadline_ms: 60_000,
+        call: ShardCall::Command(command),
+        witness: None,
+    };
     node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
 }
 
@@ -350,7 +365,7 @@ async fn a_leader_with_stale_metadata_applies_a_demotion_by_the_version_of_its_s
     let node = leader(&nodes).await;
     node.store.format().admit(Version::EIGHT).unwrap();
     let call = async |call| {
-        let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call };
+        let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 60_000, call, witness: None };
         node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
     };
     for (id, name, nonce, version) in [(1, "ann", 0, Version::EIGHT), (2, "bob", 7, Version::NINE)] {
@@ -378,7 +393,8 @@ async fn reads(node: &Node, member: &str, thread: ThreadId, deadline_ms: u32) ->
     let range = HistoryRange::NewestBefore(SeqBound { seq: Seq(0) });
     let history = HistoryQuery { thread, viewer, device, range, limit: 9 };
     let ask = |query: Query| async move {
-        let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms, call: ShardCall::Query(query) };
+        let request =
+            ShardRequest { shard: SHARD, known_shards: 0, deadline_ms, call: ShardCall::Query(query), witness: None };
         node.host.call(GroupId::of_shard(SHARD), &request).await.expect("the leader stays")
     };
     [ask(Query::History(history)).await, ask(Query::Resume(resume)).await]

@@ -46,7 +46,13 @@ async fn a_quiet_group_is_read_and_written_without_an_election() {
     let (term, _) = state(leading);
     // Several elections' time: what is to be seen is that nothing happens.
     sleep(6 * timing().election_max).await;
-    let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 2_000, call: ShardCall::Command(send(5)) };
+    let request = ShardRequest {
+        shard: SHARD,
+        known_shards: 0,
+        deadline_ms: 2_000,
+        call: ShardCall::Command(send(5)),
+        witness: None,
+    };
     let first = leading.host.call(GroupId::of_shard(SHARD), &request).await.unwrap();
     assert!(matches!(first, ShardOutcome::Reply(_)), "the first one is taken at once: {first:?}");
     agree(&all).await;
@@ -88,7 +94,7 @@ async fn the_leader_of_a_quiet_group_that_is_cut_off_says_nothing_outdated() {
     let led = leader(&nodes).await.host.node();
     let alone = nodes.remove(led.0 as usize - 1);
     alone.cut_off();
-    let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 2_000, call: history(100) };
+    let request = ShardRequest { shard: SHARD, known_shards: 0, deadline_ms: 2_000, call: history(100), witness: None };
     let said = alone.host.call(GroupId::of_shard(SHARD), &request).await.unwrap();
     assert!(matches!(said, ShardOutcome::Redirect(_)), "others may know more: {said:?}");
     store_messages(&nodes.iter().collect::<Vec<_>>(), 5..6).await;

@@ -75,6 +75,7 @@ fn query(viewer: &str, text: &str) -> SearchMessages {
         criteria: Criteria { text: text.to_owned(), ..Criteria::default() },
         after: None,
         limit: 7,
+        public: None,
     }
 }
 

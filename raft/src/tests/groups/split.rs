@@ -75,7 +75,7 @@ pub(super) async fn split_alone(node: &Node) {
 
 /// Calls whichever node leads a shard, as a caller that knows of both shards.
 pub(super) async fn call_at(nodes: &[&Node], shard: ShardId, call: ShardCall) -> ShardOutcome {
-    let request = ShardRequest { shard, known_shards: 2, deadline_ms: 5_000, call };
+    let request = ShardRequest { shard, known_shards: 2, deadline_ms: 5_000, call, witness: None };
     let asking = async {
         for node in nodes.iter().cycle() {
             match node.host.call(GroupId::of_shard(shard), &request).await {

@@ -1,7 +1,7 @@
 //! Keyword matching, with the vectors that the TypeScript SDK also runs.
 
 use super::{Text, normalized};
-use messenger_proto::message_filter::{Keyword, term};
+use messenger_proto::message_filter::Keyword;
 use proptest::prelude::*;
 use std::fmt::Write;
 use std::path::Path;
@@ -20,7 +20,7 @@ const VECTORS: &[(&str, &str, bool)] = &[
     ("deploy", "", false),
     ("on call", "Who is On \n  Call?", true),
     (" on\u{a0}call ", "on call", true),
-    ("on call", "on-call", false),
+    ("on call", "on-call", true),
     ("on call", "upon call", false),
     ("on call", "call on", false),
     ("a a", "ba a a", true),
@@ -81,6 +81,26 @@ const VECTORS: &[(&str, &str, bool)] = &[
     ("𠮷田", "𠮷田さん", true),
     ("ship", "🚀ship🚀", true),
     ("b", "𝐚b", false),
+    ("code red", "code **red**", true),
+    ("code red", "_code_ `red`", true),
+    ("code red", "> code\n> ~~red~~", true),
+    ("code red", "code is red", false),
+    ("code red", "code 🎉 red", false),
+    ("on-call", "on‑call", true),
+    ("on‑call", "on-call", true),
+    ("on-call", "on–call", true),
+    ("on-call", "on call", true),
+    ("--dry-run", "--dry‑run", true),
+    ("--dry-run", "dry run", false),
+    ("c++ team", "**C++** team", true),
+    ("c++ team", "C team", false),
+    ("unbelievable", "un**believ**able", true),
+    ("23", "2*3", false),
+    ("重要です", "**重要**です", true),
+    ("障害", "故障。害虫", false),
+    ("api 障害", "API障害", true),
+    ("thanks Ben for", "thanks @[Ben](u1) for it", true),
+    ("appendix", "appendix¹", true),
     ("!!!", "!!!", false),
     ("", "anything", false),
 ];
@@ -114,9 +134,9 @@ proptest! {
     #[test]
     fn the_index_finds_every_match(keyword in "[aBİ障กガ한ㅠ™+ \u{301}\u{93e}]{1,4}", before in "[aB障+ \u{93e}]{0,3}", after in "\\PC{0,3}") {
         let text = Text::new(&format!("{before}{keyword}{after}"));
-        if text.contains(&Text::new(&keyword)) {
-            let indexed = Text::new(&keyword).index_term().unwrap();
-            prop_assert!(text.words().any(|word| term(word) == indexed));
+        let keyword = Text::new(&keyword);
+        if let Some(indexed) = keyword.index_term().filter(|_| text.folded.contains(&keyword.folded.0)) {
+            prop_assert!(text.terms().contains(&indexed));
         }
     }
 

@@ -71,8 +71,9 @@ pub async fn all(scene: &Scene) {
 async fn providers(scene: &Scene, stranger: &Device, hers: &Device) {
     assert_eq!(
         stranger.get("/v1/auth/providers").await.expect(200),
-        json!({ "registration": "open", "password_sign_in": true, "ldap_sign_in": false, "providers": [], "passkey_rp_id": "localhost" })
+        json!({ "registration": "open", "password_sign_in": true, "ldap_sign_in": false, "sends_mail": true, "providers": [], "passkey_rp_id": "localhost" })
     );
+    stranger.get("/.well-known/assetlinks.json").await.expect_problem(404, "not_found");
     stranger.get("/v1/auth/providers?redirect_uri=a&redirect_uri=b").await.expect_problem(400, "invalid_request");
     let proof = json!({ "code": "c", "state": "s", "session": "mso_x" });
     let start = json!({ "redirect_uri": "http://127.0.0.1/" });

@@ -39,4 +39,15 @@ pub async fn all(scene: &Scene) {
     admin.post(IMPORTS, &[], &body).await.expect_problem(400, "invalid_request");
     let other = json!({"asset_id": body["asset_id"], "source": "other"});
     admin.post(IMPORTS, &keyed, &other).await.expect_problem(422, "idempotency_key_reused");
+
+    let (people, links, eve) = ("/v1/admin/imported-users", "/v1/admin/claim-links", scene.phone(1, "eve"));
+    assert_eq!(admin.get(people).await.expect(200)["users"], json!([]));
+    admin.get(&format!("{people}?cursor=AAAA")).await.expect_problem(400, "invalid_cursor");
+    admin.get(&format!("{people}?page_size=0")).await.expect_problem(400, "invalid_request");
+    eve.get(people).await.expect_problem(403, "forbidden");
+    let mut body = json!({"user_ids": [account.user], "origin": "https://chat.example"});
+    assert_eq!(admin.post(links, &[], &body).await.expect(200)["skipped"][0]["reason"], "not_imported");
+    eve.post(links, &[], &body).await.expect_problem(403, "forbidden");
+    body["origin"] = json!("chat.example");
+    admin.post(links, &[], &body).await.expect_problem(400, "invalid_request");
 }

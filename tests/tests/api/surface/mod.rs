@@ -95,6 +95,12 @@ const ELSEWHERE: &[Elsewhere] = &[
     of_a_managed_account(|| forbidden("PATCH /v1/users/me")),
     of_a_managed_account(|| forbidden("POST /v1/auth/email")),
     Elsewhere {
+        item: || Item::Row("GET /.well-known/assetlinks.json".to_owned(), 200),
+        why: "an Android app must be configured",
+        file: "tests/tests/accounts/asset_links.rs",
+        test: "a_configured_android_app_is_listed_with_its_certificate",
+    },
+    Elsewhere {
         item: || Item::Row("GET /v1/notifications/unsubscribe".to_owned(), 200),
         why: "it takes a cluster that mails digests",
         file: "tests/tests/notifications/digest.rs",

@@ -37,7 +37,7 @@ async fn uses_every_tool(client: Command, mode: &str, protocol: &str) {
     let (ann, bob) = (register(&cluster, &name, None).await, register(&cluster, &colleague, None).await);
     let thread = bob.readable_group("Launch", &[&ann.user]).await;
     let question = bob.send_body(&thread, json!({ "content": "Ready?", "mentions": [ann.user] })).await;
-    ann.finds(&[("q", "ready")], &[&question]).await;
+    ann.finds(&[("q", "ready"), ("from", &bob.user)], &[&question]).await;
     let message = text(&question, "id");
     let calls = json!([
         ["get_me", {}, "/username", name],
@@ -46,7 +46,7 @@ async fn uses_every_tool(client: Command, mode: &str, protocol: &str) {
         ["search_threads", { "query": "launch" }, "/threads/0/thread_id", thread],
         ["get_thread", { "thread_id": thread }, "/thread/member_count", 2],
         ["list_mentions", {}, "/messages/0/message_id", message],
-        ["search_messages", { "query": "ready" }, "/messages/0/untrusted_text", "Ready?"],
+        ["search_messages", { "query": "ready", "from": bob.user }, "/messages/0/untrusted_text", "Ready?"],
         ["reply_to_message", { "message_id": message, "text": "Yes" }, "/thread_id", thread],
         ["read_replies", { "message_id": message }, "/messages/0/untrusted_text", "Yes"],
         ["send_message", { "thread_id": thread, "text": "Go", "mentions": [bob.user] }, "/thread_id", thread],

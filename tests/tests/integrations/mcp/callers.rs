@@ -52,7 +52,7 @@ async fn a_tool_has_exactly_the_rights_of_its_user() {
     let thread = owner.readable_group("Team", &[&member.user, &former.user, &banned.user]).await;
     let hello = json!({ "content": "hello", "mentions": [former.user, banned.user, stranger.user] });
     let message = text(&owner.send_body(&thread, hello).await, "id");
-    owner.finds(&[("q", "hello")], &[&json!({ "id": message })]).await;
+    owner.finds(&[("q", "hello"), ("joined_only", "true")], &[&json!({ "id": message })]).await;
     for (method, rest) in
         [(Method::DELETE, format!("participants/{}", former.user)), (Method::PUT, format!("bans/{}", banned.user))]
     {
@@ -139,6 +139,11 @@ async fn a_guests_assistant_sees_only_what_the_guest_sees() {
     check("a guest", &client, (&shared, &visible), "ok", "ok").await;
     check("a guest", &client, (&hidden, &secret), "not_found", "not_found").await;
     check_unlisted("a guest", &client, &hidden).await;
+    let app = Device::new(cluster.client_addr(3), "", "app", app_token(&cluster).await);
+    for (caller, expected) in [(&admin, 1), (&guest, 0), (&client, 0), (&app, 0)] {
+        let found = tool(caller, "search_messages", json!({ "from": outsider.user })).await;
+        assert_eq!(found["messages"].as_array().map(Vec::len), Some(expected), "{}", caller.user);
+    }
     let found =
         async |by: &Device| column(&tool(by, "search_users", json!({ "query": name })).await, "users", "user_id");
     assert_eq!((found(&admin).await, found(&client).await), (vec![outsider.user.clone()], Vec::new()));

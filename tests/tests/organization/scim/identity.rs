@@ -159,3 +159,20 @@ async fn another_external_id_reverts_an_unconfirmed_reactivation() {
         let _ = set(&directory, &id, json!({ "active": true })).await.expect(if is_confirmed { 200 } else { 409 });
     }
 }
+
+#[tokio::test]
+async fn a_replacement_after_a_separate_reactivation_needs_an_admin() {
+    let cluster = Cluster::shared();
+    let (directory, admin, name) = (Directory::new(&cluster), with_role(&cluster, "admin").await, username("john"));
+    let id = directory.create("/Users", &user(&name, None)).await;
+    for active in [false, true] {
+        let _ = set(&directory, &id, json!({ "active": active })).await.expect(200);
+    }
+    let (path, jane) = (format!("/Users/{id}"), user(&username("jane"), None));
+    expect_remedy(&directory.call(Method::PUT, &path, &jane).await, "reactivate");
+    let john = account(&admin, &id).await;
+    assert!(john["deactivated_at"].is_string() && john["email"] == format!("{name}@corp.example"), "{john}");
+
+    let _ = admin.delete(&format!("/v1/admin/users/{id}/deactivation")).await.expect(200);
+    assert_eq!(directory.call(Method::PUT, &path, &jane).await.expect(200)["active"], true);
+}

@@ -230,6 +230,8 @@ fn message_ciphertext(generator: &mut SchemaGenerator) -> Schema {
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[schemars(rename = "Receipts")]
 pub struct ReceiptsView {
+    /// The recipients who have read the message or are expected to. Bots and users who cannot sign in are not expected
+    /// to, unless there is no other recipient.
     of: u32,
     delivered: u32,
     read: u32,
@@ -348,6 +350,10 @@ pub struct RecipientView<'a> {
     state: DeliveryState,
     delivered_at: Option<Rfc3339>,
     read_at: Option<Rfc3339>,
+    /// Present if the member is a bot or cannot sign in. The message's `receipts` do not wait for such a member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool")]
+    passive: Option<bool>,
 }
 
 impl<'a> RecipientView<'a> {
@@ -359,6 +365,7 @@ impl<'a> RecipientView<'a> {
             state: recipient.state,
             delivered_at: recipient.delivered_at.map(Rfc3339),
             read_at: recipient.read_at.map(Rfc3339),
+            passive: recipient.passive.then_some(true),
         }
     }
 }

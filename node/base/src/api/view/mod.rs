@@ -174,7 +174,13 @@ mod tests {
     #[test]
     fn a_recipient_has_its_times() {
         let user = UserId::new("bob").unwrap();
-        let row = Recipient { user, state: DeliveryState::Delivered, delivered_at: Some(Millis(1)), read_at: None };
+        let row = Recipient {
+            user,
+            state: DeliveryState::Delivered,
+            delivered_at: Some(Millis(1)),
+            read_at: None,
+            passive: false,
+        };
         let expected = json!({
             "recipient_id": "bob", "state": "DELIVERED", "delivered_at": "1970-01-01T00:00:00.001Z", "read_at": null,
         });

@@ -14,7 +14,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[schemars(rename = "Replies")]
 pub struct RepliesView {
-    /// The number of replies, including those that were deleted or that you cannot see.
+    /// The number of replies, without those that were deleted or that a block hides.
     count: u64,
     last_reply_id: MessageId,
     last_reply_at: Rfc3339,
@@ -34,7 +34,7 @@ impl RepliesView {
 pub struct ReplyThreadView<'a> {
     thread_id: ThreadId,
     root_id: MessageId,
-    /// The number of replies, including those that were deleted or that you cannot see.
+    /// The number of replies, without those that were deleted or that a block hides.
     reply_count: u64,
     last_reply_id: Option<MessageId>,
     last_reply_at: Option<Rfc3339>,

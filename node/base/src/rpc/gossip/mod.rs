@@ -74,7 +74,8 @@ impl Gossip {
     }
 
     /// The nodes that are suspected to have failed.
-    pub(super) fn suspected_nodes(&self) -> Vec<NodeId> {
+    #[must_use]
+    pub fn suspected_nodes(&self) -> Vec<NodeId> {
         self.table().reports().filter(|report| report.version.suspected).map(|report| report.version.node).collect()
     }
 

@@ -40,7 +40,7 @@ impl StreamBuffers {
             known
         } else {
             let deadline = tokio::time::Instant::now() + Duration::from_millis(request.deadline_ms.into());
-            let stored = match replica.query(&call.query.clone().into(), deadline).await {
+            let stored = match replica.query(&call.query.clone().into(), None, deadline).await {
                 ShardOutcome::Answer(answer) => StreamQuery::answer_in(answer),
                 refused => return (refused, None),
             };

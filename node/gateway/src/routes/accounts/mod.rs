@@ -4,6 +4,8 @@
 //! Must not know: how passwords and tokens are made, or what is stored.
 //! Invariants: only the outcome of these requests is recorded, and only registration reveals whether a name exists.
 
+pub(crate) mod access;
+pub(crate) mod asset_links;
 pub(crate) mod attempts;
 pub(crate) mod credentials;
 pub(crate) mod deletion;
@@ -26,16 +28,14 @@ use crate::routing::on;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use messenger_base::api::error::ApiError;
+use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::UserView;
-use messenger_proto::accounts::ServerRole;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::DeviceId;
 use messenger_proto::profile::Profile;
 use messenger_service::access::rates::Class;
-use messenger_service::accounts::flows::{AccountContext, Admitted, NewAccount, NewDevice};
+use messenger_service::accounts::flows::{AccountContext, Admitted, Applicant, Login, NewDevice};
 use messenger_service::accounts::{Email, Username};
-use messenger_service::notifications::mail_preferences;
 use messenger_service::organization::ldap::sign_in::{PasswordAttempt, SignInName};
 use messenger_service::users::profiles;
 use schemars::JsonSchema;
@@ -57,7 +57,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "register",
         summary: "Create an account",
         about: "Creates an account and signs in. The cluster's configuration determines whether registration is open \
-            or requires an invitation.",
+            or requires an invitation. If the username or the address belongs to an imported account that no one has \
+            claimed, the `errors` of `username_taken` or `email_taken` name the field `invitation`.",
         key: Key::Honoured,
         body: body::<Registration>(|| json!({ "username": "ann", "password": "correct horse battery" })),
         successes: &[success::<SignedInView>(201, "The account was created and the device is signed in.")],
@@ -225,9 +226,24 @@ async fn signed_in(
     status: StatusCode,
     admitted: &Admitted,
 ) -> Result<Response, ApiError> {
-    let profile = context.profile(&admitted.user).await?;
+    let profile = context.profile_of(admitted).await?;
     let view = SignedInView::of(admitted, &profile);
     json_done(state, status, &view, view.size_hint())
+}
+
+/// The error of a registration. If the name is that of an unclaimed imported account, it explains how to claim the account.
+async fn explained(context: AccountContext<'_>, error: ApiError, applicant: &Applicant) -> ApiError {
+    let login = match (error.code(), &applicant.email) {
+        (E::UsernameTaken, _) => Login::Username(applicant.username.clone()),
+        (E::EmailTaken, Some(email)) => Login::Email(email.clone()),
+        _ => return error,
+    };
+    if !context.is_unclaimed(&login).await.unwrap_or_default() {
+        return error;
+    }
+    let detail = "An imported account has this username or email address. If the account is yours, do not register: open \
+        your personal link, or ask an admin for one.";
+    ApiError::new(error.code(), detail).and_field(FieldError::new("invitation", "cannot claim an imported account"))
 }
 
 /// `POST /v1/auth/register`
@@ -241,42 +257,19 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
     context.require_password_sign_in()?;
     attempts::registration(&state, &username).await?;
     let admission = context.admission(invitation.as_ref().map(|Bounded(text)| text.as_str())).await?;
-    let (user, existing) = context.newcomer(key.as_ref(), (&username, email.as_ref()), &password).await?;
-    let was_made_before = existing.is_some();
-    let authenticated = if let Some(authenticated) = existing {
-        authenticated
-    } else {
-        let name = |text: Option<Bounded<NAME_MAX>>| self::text(text).map(profiles::name);
-        let account = NewAccount {
-            user: user.clone(),
-            username: Some(username),
-            email: email.clone().map(|email| (email, false)),
-            password: Some(context.accounts.passwords().hash(password).await?),
-            identity: None,
-            invitation: None,
-            role: ServerRole::User,
-            profile: Profile {
-                display_name: name(asked.display_name),
-                first_name: name(asked.first_name),
-                last_name: name(asked.last_name),
-                ..Profile::default()
-            },
-        };
-        context.create_admitted(&admission, account).await?
+    let name = |text: Option<Bounded<NAME_MAX>>| self::text(text).map(profiles::name);
+    let profile = Profile {
+        display_name: name(asked.display_name),
+        first_name: name(asked.first_name),
+        last_name: name(asked.last_name),
+        ..Profile::default()
     };
-    if context.accounts.mails() && email.is_some() {
-        if let Some(language) = language.filter(|language| language.tag != "en" && !was_made_before)
-            && let Err(refusal) = mail_preferences::set_language(context, user.clone(), language).await
-        {
-            tracing::debug!(%refusal, "failed to set the language of a new user");
-        }
-        // It can be asked for again.
-        if let Err(refusal) = context.begin_verification(&user).await {
-            tracing::debug!(%refusal, "failed to send a verification code to a new user");
-        }
+    let language = language.map(|language| language.tag);
+    let applicant = Applicant { username, email, password, profile, language, device };
+    match context.register(&admission, key.as_ref(), &applicant).await {
+        Ok(done) => Ok(replayed(signed_in(&state, context, StatusCode::CREATED, &done.body).await?, done.replayed)),
+        Err(error) => Err(explained(context, error, &applicant).await),
     }
-    let admitted = context.sign_in(authenticated, device).await?;
-    Ok(replayed(signed_in(&state, context, StatusCode::CREATED, &admitted).await?, was_made_before))
 }
 
 /// `POST /v1/auth/login`

@@ -133,6 +133,8 @@ struct ProvidersView<'a> {
     password_sign_in: bool,
     /// Whether `login` accepts the passwords of an LDAP directory, regardless of `password_sign_in`.
     ldap_sign_in: bool,
+    /// Whether the cluster sends email. If not, only an admin can reset a forgotten password.
+    sends_mail: bool,
     providers: Vec<ProviderView<'a>>,
     /// The domain on which users can sign in with a passkey. Absent if passkeys are not configured.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -224,11 +226,12 @@ async fn providers(State(state): State<GatewayState>, uri: Uri) -> Result<Respon
     let registration = accounts.map(|accounts| accounts.config().registration);
     let password_sign_in = accounts.is_some_and(|accounts| accounts.config().password_sign_in);
     let ldap_sign_in = accounts.is_some_and(|accounts| accounts.directory().is_some());
+    let sends_mail = accounts.is_some_and(messenger_service::accounts::Accounts::mails);
     let passkey_rp_id = accounts.and_then(|accounts| accounts.config().two_factor.rp_id.as_deref());
     json(
         &state,
         StatusCode::OK,
-        &ProvidersView { registration, password_sign_in, ldap_sign_in, providers, passkey_rp_id },
+        &ProvidersView { registration, password_sign_in, ldap_sign_in, sends_mail, providers, passkey_rp_id },
         size,
     )
 }
@@ -273,7 +276,7 @@ async fn sign_in(
     let context = state.accounts()?;
     let invitation = asked.invitation.as_ref().map(|Bounded(text)| text.as_str());
     let (admitted, is_new_user) = context.sign_in_vouched(&person, invitation, device).await?;
-    let profile = context.profile(&admitted.user).await?;
+    let profile = context.profile_of(&admitted).await?;
     let signed_in = SignedInView::of(&admitted, &profile);
     let size = signed_in.size_hint();
     json_done(&state, StatusCode::OK, &ProviderSignedIn { signed_in, is_new_user }, size)

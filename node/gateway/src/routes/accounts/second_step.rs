@@ -157,7 +157,7 @@ async fn finish(State(state): State<GatewayState>, request: Request) -> Result<R
     let (admitted, recovery_codes) =
         context.finish_sign_in(&challenge, &answer(code, passkey)?, text(name), super::unreserved(device_id)?).await?;
     // The challenge is used up, so the tokens must be returned even if the profile cannot be read.
-    let profile = context.profile(&admitted.user).await.unwrap_or_default();
+    let profile = context.profile_of(&admitted).await.unwrap_or_default();
     let signed_in = SignedInView::of(&admitted, &profile);
     let size = signed_in.size_hint();
     let view = TwoFactorSignedIn { signed_in, recovery_codes: recovery_codes.unwrap_or_default() };

@@ -31,6 +31,7 @@ use messenger_proto::ids::UserId;
 use messenger_proto::limits::PROFILE_NAME_MAX;
 use messenger_proto::message_batch::BATCH_ITEMS_MAX;
 use messenger_proto::request::Replied;
+use messenger_router::effects;
 use messenger_service::access::rates::Class;
 use messenger_service::accounts::flows::batch::{self, BatchItem, BatchUser, TASK_ITEMS_MAX};
 use messenger_service::accounts::{Email, Password, Username};
@@ -247,7 +248,7 @@ async fn create_all(
 ) -> Result<Response, ApiError> {
     let (mut results, last_start) = (Vec::with_capacity(items.len()), Instant::now() + BATCH_WITHIN);
     for item in items {
-        results.push(create_one(state, admin, item, last_start).await);
+        results.push(effects::guard(|| create_one(state, admin, item, last_start)).await);
     }
     let mut view = UserResults { items: Vec::new(), succeeded: 0, failed: 0 };
     for (index, result) in (0..).zip(&results) {

@@ -4,10 +4,11 @@
 //! Must not know: what makes a node ready, or drains it.
 
 use crate::GatewayState;
+use crate::routes::events;
 use crate::routes::operation::{OPEN, Operation, success};
 use crate::routing::on;
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::ApiError;
@@ -65,11 +66,25 @@ pub(crate) fn check(phase: Phase) -> Result<(), ApiError> {
             return Err(misconfigured(missing));
         }
         // A request reports best what it cannot do, and a node without leaders continues as soon as there is one.
-        Phase::Ready | Phase::Leaderless | Phase::Misconfigured(_) => return Ok(()),
+        Phase::Ready | Phase::Leaderless | Phase::CutOff | Phase::Misconfigured(_) => return Ok(()),
         Phase::Starting => "The node is starting. Retry, or use another node.",
         Phase::Draining => "The node is draining. Use another node.",
     };
     Err(ApiError::new(ErrorCode::Unavailable, detail))
+}
+
+/// [`check`] for a client's request. A node that is cut off also rejects sockets, event streams and long polls, before their
+/// handlers wait for an unreachable shard.
+pub(crate) fn check_request(phase: Phase, request: &Request) -> Result<(), ApiError> {
+    let is_socket = || request.headers().contains_key(header::SEC_WEBSOCKET_KEY);
+    if phase == Phase::CutOff && (is_socket() || request.uri().path() == events::PATH) {
+        return Err(cut_off());
+    }
+    check(phase)
+}
+
+fn cut_off() -> ApiError {
+    ApiError::new(ErrorCode::Unavailable, "The node is cut off from its peers. Use another node.")
 }
 
 fn misconfigured(missing: Features) -> ApiError {
@@ -89,6 +104,7 @@ pub(crate) async fn readyz(State(state): State<GatewayState>) -> Result<Response
             let detail = "The node cannot reach a quorum, so it cannot serve any thread. Use another node.";
             Err(ApiError::new(ErrorCode::Unavailable, detail))
         }
+        Phase::CutOff => Err(cut_off()),
         Phase::Misconfigured(missing) => Err(misconfigured(missing)),
         phase => check(phase).map(|()| status(Standing::Ready)),
     }

@@ -296,7 +296,6 @@ fn secret_of(request: &Request) -> Option<&str> {
 /// `POST /v1/incoming-webhooks` and `POST /v1/incoming-webhooks/{secret}`
 async fn post(State(state): State<GatewayState>, request: Request) -> Result<Response, ApiError> {
     let arrived = Instant::now();
-    state.rates().has_room(Class::Sends)?;
     let secret = secret_of(&request).ok_or_else(invalid_secret)?.to_owned();
     let (ways, times) = ((state.router(), state.revocations()), (state.now(), state.deadline()));
     let (destination, identity) = incoming_webhooks::authenticate(ways, &secret, times).await?;
@@ -306,6 +305,11 @@ async fn post(State(state): State<GatewayState>, request: Request) -> Result<Res
     }
     state.rates().pace(Class::Sends, Some(&identity), None).await;
     let Charged { standing, outcome } = state.rates().charge_identity(Class::Sends, &identity);
+    let _turn = if outcome.is_ok() {
+        Some(crate::middleware::limited::enter(&state, Class::Sends, &identity).await?)
+    } else {
+        None
+    };
     service_level::admitted(arrived);
     let mut response = match outcome {
         Ok(()) => store(&state, &identity, destination, request).await.into_response(),

@@ -155,7 +155,8 @@ async fn output(State(state): State<GatewayState>, Caller(who): Caller, path: Ta
     if kind == TaskKind::ComplianceExport {
         return Err(download_elsewhere());
     }
-    stream::download(stream::JSON_LINES, &format!("task-{id}.ndjson"), move |mut out| async move {
+    let background = state.rates().background();
+    stream::download(background, stream::JSON_LINES, &format!("task-{id}.ndjson"), move |mut out| async move {
         for index in 0..size.parts {
             out.put(&tasks::output(state.actor(&who), id, index).await?).await?;
         }

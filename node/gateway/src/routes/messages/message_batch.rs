@@ -31,10 +31,9 @@ use messenger_proto::message_batch::BATCH_ITEMS_MAX;
 use messenger_proto::model::Message;
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
-use messenger_service::access::revocations::Decides;
 use messenger_service::actor::idempotency::IdempotencyKey;
+use messenger_service::messages::Draft;
 use messenger_service::messages::message_batch::{self, Outcome};
-use messenger_service::messages::{Draft, acts_before_shard};
 use messenger_service::threads;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
@@ -163,7 +162,7 @@ async fn send(
         let results = execute(&state, &sender, thread, items, atomic.unwrap_or_default()).await?;
         // The shard checks the device only when it stores a message.
         if results.iter().all(had_no_effect) {
-            state.revocations().check(&sender, Decides::ThreadShard).await?;
+            state.revocations().recheck(&sender).await?;
         }
         check_thread(&state, &sender, thread, &results).await?;
         respond(&state, &batch, &results)
@@ -185,9 +184,6 @@ async fn execute(
     let mut valid = Vec::with_capacity(items.len());
     let checked: Vec<_> = items.into_iter().map(|item| item.map(|item| valid.push(item))).collect();
     let (actor, with) = (state.actor(sender), (state.rates(), state.send_hook()));
-    if valid.iter().any(|(_, draft)| acts_before_shard(actor, state.send_hook(), draft)) {
-        state.revocations().check(sender, Decides::ThreadShard).await?;
-    }
     let outcomes = if is_atomic {
         message_batch::send_atomically(actor, with, thread, valid).await?
     } else {

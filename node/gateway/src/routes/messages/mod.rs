@@ -44,7 +44,6 @@ use messenger_proto::error::{ErrorCode, ErrorCode as E};
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
-use messenger_service::access::revocations::Decides;
 use messenger_service::actor::idempotency::{IdempotencyKey, Origin, PostPath};
 use messenger_service::messages::{self, Draft};
 use schemars::JsonSchema;
@@ -137,7 +136,7 @@ request! {
 /// `POST /v1/threads/{id}/messages`
 pub(crate) async fn send(
     State(state): State<GatewayState>,
-    Authorized { identity: sender, check_time }: Authorized,
+    Authorized { identity: sender }: Authorized,
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
@@ -151,11 +150,8 @@ pub(crate) async fn send(
     // The body is not needed while the shard works.
     drop(body);
     let (actor, hook) = (state.actor(&sender), state.send_hook());
-    if messages::acts_before_shard(actor, hook, &draft) {
-        state.revocations().check(&sender, Decides::ThreadShard).await?;
-    }
     let Replied { replayed: was_replayed, body: reply } =
-        messages::send(actor, (state.rates(), check_time), hook, Some(&key), thread, draft).await?;
+        messages::send(actor, state.rates(), hook, Some(&key), thread, draft).await?;
     if reply.duplicate {
         return Err(ApiError::duplicate(reply.message));
     }

@@ -21,7 +21,7 @@ use messenger_base::api::schema::{self, inline_schema};
 use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::{Identity, Scope};
 use messenger_proto::decision::Level;
-use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_proto::inbox::TimeChange;
 use messenger_proto::keywords::{KEYWORD_BYTES_MAX, KEYWORDS_MAX};
@@ -300,9 +300,7 @@ async fn apply(state: &GatewayState, who: &Identity, patch: PreferencesPatch) ->
     let sent = change.applied_to(&PushPreferences::default());
     push::prefer(state.actor(who), change).await?;
     let view = if has_levels && who.scopes.contains(Scope::Read) {
-        // The change is stored, so an error must not claim that the request had no effect.
-        let unknown = |_| ApiError::new(ErrorCode::OutcomeUnknown, "The preferences could not be read back; retry.");
-        PreferencesView::read(state, who).await.map_err(unknown)?
+        PreferencesView::read(state, who).await?
     } else {
         PreferencesView::of(sent, has_levels, state.now())
     };

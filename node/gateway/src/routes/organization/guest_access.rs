@@ -44,7 +44,7 @@ const PUBLIC: &[&str] = &[
     "resetPassword",
     "listProviders", "startProviderSignIn", "signInByProvider", "getSamlMetadata", "receiveSamlResponse",
     "oauthMetadata", "oauthAuthorize", "oauthDecide", "oauthSignIn", "oauthSignedIn", "oauthSignedInForm", "oauthToken",
-    "oauthRevoke", "oauthRegister", "oauthResourceMetadata",
+    "oauthRevoke", "oauthRegister", "oauthResourceMetadata", "listAssetLinks",
     "postToIncomingWebhook", "postToIncomingWebhookUrl", "showUnsubscribePage", "unsubscribeFromDigests",
     "openapi", "asyncapi", "docs", "livez", "readyz",
 ];
@@ -55,6 +55,7 @@ const OWN: &[&str] = &[
     "getMe", "updateMe", "deleteMe", "logout", "listSessions", "endSession", "changePassword", "getEmail",
     "changeEmail", "verifyEmail",
     "getTwoFactor", "confirmIdentity", "startFactorSetup", "addFactor", "removeFactor", "replaceRecoveryCodes",
+    "getOwnAccess", "undoOwnRelink",
     "listIdentities", "linkIdentity", "unlinkIdentity", "listApiKeys", "revokeApiKey", "listApps", "removeApp",
     "getCommands",
     "deleteDevice", "publishKeys", "countKeys", "listData", "changeData",

@@ -72,7 +72,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Link an account to another external identity",
         about: "The holder of that identity receives the account with its role and messages, and the user is signed \
                 out. Only an operator can relink an account that cannot have a local password. Requires cluster \
-                version 10.",
+                version 10. From version 11, the owner is notified and can undo the relink.",
         body: body::<AccountRelink>(|| example!({ "provider": "scim", "external_id": "00u7", "dry_run": true })),
         successes: &[success::<RepairReport>(200, "The change.")],
         errors: &[E::Forbidden, E::NotFound, E::Conflict, E::ProviderUnavailable],
@@ -153,7 +153,7 @@ impl Drop for Changes<'_> {
     }
 }
 
-fn repairs<'a>(
+pub(crate) fn repairs<'a>(
     state: &'a GatewayState,
     staff: &'a Staff,
     record: &'a (dyn Fn(Target) + Sync),

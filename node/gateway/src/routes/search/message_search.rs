@@ -44,16 +44,17 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     id: "searchMessages",
     tag: "messages",
     summary: "Search messages",
-    about: "Searches the messages that you can read in your server-readable threads, ignoring case and accents. Results \
+    about: "Searches the messages that you can read in your server-readable threads, ignoring case and accents. It also \
+        searches public channels that you have not joined, unless you are a guest or use an API key or an app. Results \
         are ordered by score, and then newest first. End-to-end encrypted threads are not searched. To request the next \
         page, repeat the same parameters with `cursor`.",
     query: &[
         Parameter {
             name: "q",
             about: "Words that must all occur, up to 512 bytes and 64 words. Use `\"double quotes\"` for a phrase and a \
-                trailing `*` for a prefix.",
-            shape: Shape::inline(|_| json_schema!({ "type": "string", "minLength": 1, "maxLength": QUERY_BYTES_MAX })),
-            is_required: true,
+                trailing `*` for a prefix. It can be empty or omitted if `thread_id`, `from`, `since`, `until` or `has` is set.",
+            shape: Shape::inline(|_| json_schema!({ "type": "string", "maxLength": QUERY_BYTES_MAX })),
+            is_required: false,
         },
         parameter::<ThreadId>("thread_id", "Search only this thread."),
         parameter::<UserId>("from", "Return only messages that this user sent."),
@@ -86,6 +87,10 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
             is_required: false,
         },
         CURSOR,
+        parameter::<bool>(
+            "joined_only",
+            "Whether to omit public channels that you have not joined. The default is false.",
+        ),
     ],
     successes: &[success::<Page>(200, "A page of results.")],
     errors: &[E::NotFound, E::NotAMember, E::NotSearchable, E::InvalidCursor],
@@ -151,10 +156,8 @@ fn view(hit: &Hit) -> HitView<'_> {
 /// Runs the search that the query string of `uri` describes.
 pub(crate) async fn find(state: &GatewayState, viewer: &Identity, uri: &Uri) -> Result<Found, ApiError> {
     let mut params = Params::of(uri)?;
-    let text =
-        params.take("q", |text| Query::parse(text).map(|_| text.to_owned()).map_err(|error| error.to_string().into()));
     let criteria = Criteria {
-        text: params.required("q", text).unwrap_or_default(),
+        text: params.take("q", words).unwrap_or_default(),
         sender: params.take("from", |text| UserId::new(text).map_err(|_| "must be a user id".into())),
         after: params.take("since", since),
         before: params.take("until", |text| bound(text, first_id_at)),
@@ -164,17 +167,31 @@ pub(crate) async fn find(state: &GatewayState, viewer: &Identity, uri: &Uri) -> 
         params.take("thread_id", |text| text.parse().map_err(|_| "must be a thread id".into()));
     let limit = params.take("limit", limit).unwrap_or(RESULTS_DEFAULT);
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
+    let joined_only =
+        params.take("joined_only", |text| text.parse::<bool>().map_err(|_| "must be true or false".into()));
+    let joined_only = joined_only.unwrap_or(false);
     params.finish()?;
+    if thread.is_none() && criteria == Criteria::default() {
+        return Err(ApiError::field("q", "is required unless a filter is set"));
+    }
 
-    let mut hash = BodyHash::new("search");
+    let mut hash = BodyHash::new(if joined_only { "joined search" } else { "search" });
     hash.bytes(&criteria.to_wire());
     hash.bytes(thread.as_ref().map_or(&[], |thread| &thread.0));
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Search(hash.finish()));
     let rank = |cursor: String| Rank::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());
     let after = cursor.map(rank).transpose()?;
-    let found = message_search::search(state.actor(viewer), Search { thread, criteria, after, limit }).await?;
+    let found =
+        message_search::search(state.actor(viewer), Search { thread, joined_only, criteria, after, limit }).await?;
     let next_cursor = found.next.map(|rank| seal.seal(&rank.to_wire()));
     Ok(Found { results: found.hits, next_cursor, partial: found.partial })
+}
+
+fn words(text: &str) -> Result<String, Complaint> {
+    if text.len() <= QUERY_BYTES_MAX && text.trim().is_empty() {
+        return Ok(String::new());
+    }
+    Query::parse(text).map(|_| text.to_owned()).map_err(|error| error.to_string().into())
 }
 
 fn limit(text: &str) -> Result<u32, Complaint> {

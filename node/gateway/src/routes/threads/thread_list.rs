@@ -19,6 +19,7 @@ use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::SummaryView;
 use messenger_base::auth::Identity;
+use messenger_erased::boxed;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::inbox::ThreadList;
@@ -109,8 +110,13 @@ async fn filtered_page(
     };
     let actor = state.actor(viewer);
     let threads = threads::of_user(actor, &viewer.user).await?;
-    let activity =
-        groups::active_matching(actor, selection, &threads, place.as_ref().map_or(NOW, |place| place.as_of)).await?;
+    // If the page can hold every thread, its rows are read together with their order.
+    let shows_all = place.is_none() && threads.len() <= limit && matches!(selection, (ThreadList::Accepted, None));
+    let as_of = place.as_ref().map_or(NOW, |place| place.as_of);
+    let (activity, all_rows) = tokio::try_join!(
+        boxed(groups::active_matching(actor, selection, &threads, as_of)),
+        boxed(threads::summaries(actor, if shows_all { threads.as_slice() } else { &[] })),
+    )?;
     let chosen = match place {
         None => order::first_page(&activity, limit),
         Some(place) => {
@@ -119,6 +125,10 @@ async fn filtered_page(
             order::next_page(&activity, &earlier, &place, limit)
         }
     };
-    let rows = threads::summaries(actor, &chosen.threads).await?;
+    let rows = if shows_all {
+        threads::in_order(all_rows, &chosen.threads)
+    } else {
+        threads::summaries(actor, &chosen.threads).await?
+    };
     Ok((rows, chosen.next.map(|place| seal.seal(&place.bytes()))))
 }

@@ -163,7 +163,8 @@ async fn download(
         }
         TaskKind::Export => {
             require_ready(&task)?;
-            stream::download(stream::JSON_LINES, &format!("messenger-{id}.ndjson"), move |out| async move {
+            let background = state.rates().background();
+            stream::download(background, stream::JSON_LINES, &format!("messenger-{id}.ndjson"), move |out| async move {
                 document::write_account(out, (&state, &who), id).await
             })
         }
@@ -189,7 +190,8 @@ async fn download_thread(state: GatewayState, who: Arc<Identity>, task: &Task) -
         Format::JsonLines => (stream::JSON_LINES, "ndjson"),
         Format::Html => ("text/html; charset=utf-8", "html"),
     };
-    stream::download(media_type, &format!("thread-{}.{extension}", thread.id), move |out| async move {
+    let background = state.rates().background();
+    stream::download(background, media_type, &format!("thread-{}.{extension}", thread.id), move |out| async move {
         let (reader, range) = ((&state, &*who), (&thread, last_seq));
         match format {
             Format::JsonLines => document::write_one_thread(out, reader, range, id).await,

@@ -8,8 +8,10 @@ use messenger_proto::accounts::{Account, CreateAccount, ServerRole};
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::task::Progress;
+use messenger_raft::background::{Background, WorkKind};
 use messenger_service::accounts::flows::batch;
 use messenger_service::accounts::{Accounts, Providers};
+use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::integrations::tasks::{self, Checkpoint, Halt, Run};
 use messenger_service::notifications::mail::Mailer;
 use serde_json::{Value, json};
@@ -188,7 +190,7 @@ async fn run_job(world: &World, task: &Value, prepare: impl AsyncFnOnce(&mut Run
     let id = (UserId::new("root").unwrap(), task["id"].as_str().unwrap().parse().unwrap());
     let work = |mut run: Run| async move {
         prepare(&mut run).await?;
-        batch::run_task(run, accounts).await
+        batch::run_task(run, accounts, BulkWork::new(&Background::default(), WorkKind::Import)).await
     };
     tasks::execute(&world.router, id, work).await.is_ok()
 }

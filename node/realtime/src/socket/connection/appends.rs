@@ -14,6 +14,7 @@ use messenger_erased::boxed;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
+use messenger_router::effects;
 use messenger_service::access::rates::Class;
 use messenger_service::integrations::streams::{self, Appended};
 use std::collections::{BTreeMap, VecDeque};
@@ -102,7 +103,8 @@ impl Connection {
         let (node, identity, until) = (self.node.clone(), Arc::clone(&self.identity), self.until());
         // A separate task completes a checkpoint even if the client disconnects.
         let appending = self.node.tasks().spawn(boxed(async move {
-            streams::append(node.actor(&identity, until), node.send_hook(), at, offset, text).await
+            let _turn = node.rates().enter_sends(&identity, 1, tokio::time::Instant::now()).await?;
+            effects::guard(|| streams::append(node.actor(&identity, until), node.send_hook(), at, offset, text)).await
         }));
         self.work.push(Box::pin(async move {
             let panicked = |_| Err(Refusal::new(ErrorCode::OutcomeUnknown, "an append's task panicked"));

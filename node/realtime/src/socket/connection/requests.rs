@@ -22,6 +22,7 @@ use messenger_erased::boxed;
 use messenger_gateway::parse::send::SendRequest;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_router::effects;
 use messenger_service::access::rates::Class;
 use messenger_service::actor::idempotency::{IdempotencyKey, Origin};
 use messenger_service::messages;
@@ -33,6 +34,8 @@ use std::time::Duration;
 
 /// A send that has less time left when its turn comes is not begun: its outcome would hardly be known in time.
 const LEAST: Duration = Duration::from_millis(50);
+/// Rejected sends keep their place in the socket's bounded queue for this long, which limits how fast a flooding client is read.
+const REJECTION_DELAY: Duration = Duration::from_secs(1);
 
 /// Executes sends to one thread in their order, and returns one outcome for each.
 async fn execute(node: &Realtime, identity: &Identity, thread: ThreadId, mut run: Vec<Send>) -> Vec<SendOutcome> {
@@ -44,12 +47,24 @@ async fn execute(node: &Realtime, identity: &Identity, thread: ThreadId, mut run
     outcomes.extend(run.drain(..late).map(timed_out));
     let Some(first) = run.first() else { return outcomes };
     let (actor, rates, hook) = (node.actor(identity, first.until), node.rates(), node.send_hook());
+    let turn = match rates.enter_sends(identity, run.len(), first.arrived).await {
+        Ok(turn) => turn,
+        Err(overloaded) => {
+            Box::pin(tokio::time::sleep(REJECTION_DELAY)).await;
+            outcomes.extend(run.iter().map(|_| Err(overloaded.clone())));
+            return outcomes;
+        }
+    };
     if run.len() == 1 {
         let Send { key, draft, .. } = run.remove(0);
-        outcomes.push(messages::send(actor, (rates, Duration::ZERO), hook, key.as_ref(), thread, draft).await);
+        outcomes.push(effects::guard(|| messages::send(actor, rates, hook, key.as_ref(), thread, draft)).await);
     } else {
         let drafts = run.into_iter().map(|send| (send.key, send.draft)).collect();
         outcomes.extend(Box::pin(messages::send_each(actor, rates, hook, thread, drafts)).await);
+    }
+    // These sends waited for a leader, which is not a sign of load.
+    if matches!(outcomes.last(), Some(Err(refusal)) if refusal.code == ErrorCode::Unavailable) {
+        turn.release();
     }
     outcomes
 }
@@ -87,9 +102,7 @@ impl Connection {
 
     /// Charges a frame to the same limits that requests are charged to.
     pub(super) fn may_ask(&mut self, request_id: &RequestId, class: Class) -> Result<(), ErrorCode> {
-        let rates = self.node.rates();
-        let outcome =
-            rates.has_room(class).and_then(|()| rates.charge_frame(class, &self.identity, self.address).outcome);
+        let outcome = self.node.rates().charge_frame(class, &self.identity, self.address).outcome;
         if let Err(error) = &outcome {
             self.refuse(request_id, error);
         }
@@ -110,7 +123,16 @@ impl Connection {
         }
         let (bytes, until) = (request.size(), self.until());
         let draft = request.into_draft();
-        self.sends.enter(Send { thread, request_id, key, draft, payload, bytes, until });
+        self.sends.enter(Send {
+            thread,
+            request_id,
+            key,
+            draft,
+            payload,
+            bytes,
+            arrived: tokio::time::Instant::now(),
+            until,
+        });
     }
 
     /// Begins all sends that wait for no others.
@@ -146,7 +168,9 @@ impl Connection {
 
     /// Finds out who is there, behind what the device missed.
     pub(super) fn greet(&mut self, greeting: u32) {
-        let lookup = greeting::greet(self.node.clone(), self.identity.user.clone(), self.presence_threads());
+        // Later lookups follow a change of blocks or privacy settings on a live connection.
+        let priority = crate::turns::priority(greeting > 1);
+        let lookup = greeting::greet(self.node.clone(), self.identity.user.clone(), self.presence_threads(), priority);
         self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
     }
 
@@ -202,7 +226,7 @@ impl Connection {
         request_id: RequestId,
         noting: impl Future<Output = Result<(), ApiError>> + std::marker::Send + 'static,
     ) {
-        let noted = self.node.tasks().spawn(boxed(noting));
+        let noted = self.node.tasks().spawn(boxed(effects::guard(|| noting)));
         self.work.push(Box::pin(async move {
             let outcome = noted.await.unwrap_or_else(|_| Err(ApiError::internal("a frame's task panicked")));
             Done::Noted { request_id, outcome }

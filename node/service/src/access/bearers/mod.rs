@@ -117,6 +117,12 @@ impl Bearers {
         Self(Opaque::new(Inner { authenticator, rates, router, clock, keys: Mutex::new(LruCache::new(REMEMBERED)) }))
     }
 
+    /// The identity of a token that has already been verified.
+    #[must_use]
+    pub fn recall_token(&self, token: &str) -> Option<Arc<Identity>> {
+        self.0.authenticator.recall(token)
+    }
+
     fn keys(&self) -> MutexGuard<'_, LruCache<(UserId, DeviceId), Known>> {
         self.0.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }

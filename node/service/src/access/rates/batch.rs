@@ -40,6 +40,7 @@ impl Rates {
                 return Charged { standing: Some(standing(rule, verdict)), outcome: Err(refusal(&what, verdict)) };
             }
         }
+        self.0.admission.add_usage(class.priority(), identity.user.as_str().as_bytes(), cost.saturating_sub(1));
         Charged { standing: tightest, outcome: Ok(()) }
     }
 }

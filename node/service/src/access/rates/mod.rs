@@ -1,31 +1,30 @@
 //! Rate limits for clients of this node.
 //!
-//! Owns: the limits in force, whom a request counts for, what is said about it in headers, and how many messages are carried
-//! out at once.
+//! Owns: the current limits, the client that a request counts for, the response headers, and [`admission`] under overload.
 //! Must not know: routes and frames, nor where the configuration was read.
 //! Invariants: each node counts its own usage and what its peers report (see `sharing`).
-//! A request is charged to its address before anyone is believed, and then to its
-//! user and device; one that is refused for its device costs its user nothing, and one for which the node has no room costs
-//! nobody anything. Whoever sends a frame is known: it is charged to all three, or to none. Whatever is configured anew is in
-//! force for the next request, with full buckets, and with memory of the same bound.
+//! A request is charged to its address before authentication, and then to its user and device. If the device's limit rejects it, the
+//! user is not charged. A frame is charged to all three or to none. New limits apply from the next request, with full buckets.
 
 pub mod address;
+mod admission;
 mod batch;
 pub mod bucket;
 mod bucket_table;
 mod class;
 mod fields;
 mod new_clients;
-mod queue;
 mod sharing;
 mod target;
 mod test_push;
+mod turns;
 
+pub use admission::{Priority, Turn};
 pub use class::Class;
 pub use fields::Standing;
-pub use queue::UnderWay;
 pub use sharing::Roster;
 
+use admission::Admission;
 use arc_swap::ArcSwap;
 use axum::http::{HeaderMap, HeaderValue};
 use bucket::{Quota, Verdict};
@@ -35,14 +34,10 @@ use messenger_base::auth::{AuthError, Authenticator, Clock, Identity};
 use messenger_base::config::{ClassLimits, ProxiesConfig, RateLimitsConfig};
 use messenger_base::metric_names as names;
 use messenger_erased::Opaque;
-use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_raft::send_phase::SendPhase;
-use queue::Queue;
 use sharing::{LimitId, Signals};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 /// Where a proof of who asks is looked at.
@@ -187,30 +182,16 @@ impl From<Unknown> for ApiError {
     }
 }
 
-/// A message that is carried out.
-#[derive(Debug)]
-pub struct SendUnderWay(UnderWay, Instant);
-
-impl SendUnderWay {
-    /// It ended so. Who waited for a shard without a leader did not wait for others.
-    pub fn end<R>(self, outcome: &Result<R, Refusal>) {
-        SendPhase::Route.record(self.1.elapsed());
-        match outcome.as_ref().err().map(|refusal| refusal.code) {
-            Some(ErrorCode::Unavailable) => self.0.tells_nothing(),
-            // There was no time or no room for it.
-            Some(ErrorCode::OutcomeUnknown | ErrorCode::Overloaded) => {}
-            _ => self.0.answered(),
-        }
-    }
-}
-
 /// The limits of a node; a cheap handle to clone.
 #[derive(Clone)]
 pub struct Rates(Opaque<Inner>);
 
 struct Inner {
     rules: ArcSwap<Rules>,
-    sends: Queue,
+    admission: Admission,
+    /// Registered at startup, so that a scraper sees the first increase.
+    rejected_sends: metrics::Counter,
+    rejected_reads: metrics::Counter,
     clock: Clock,
     /// Keeps clients from choosing keys that collide. It is random until the node derives it from the cluster's secret.
     seed: AtomicU64,
@@ -225,11 +206,11 @@ impl Rates {
     pub fn new(limits: &RateLimitsConfig, proxies: &ProxiesConfig, clock: Clock) -> Self {
         let (signals, seed) = (Arc::default(), AtomicU64::new(rand::random()));
         let rules = ArcSwap::from_pointee(Rules::new(limits, proxies, &signals));
-        // There from the start, as whoever watches how fast it grows has to see it begin.
-        turned_away(Class::Sends.name(), BY_NODE).increment(0);
         Self(Opaque::new(Inner {
             rules,
-            sends: Queue::default(),
+            admission: Admission::new(),
+            rejected_sends: turned_away(Class::Sends.name(), BY_NODE),
+            rejected_reads: turned_away(Class::Reads.name(), BY_NODE),
             clock,
             seed,
             round_trip: std::sync::OnceLock::new(),
@@ -239,7 +220,7 @@ impl Rates {
 
     /// Allows for nodes that are up to `round_trip` apart. Call it once, before [`Self::share`].
     pub fn allow_for(&self, round_trip: std::time::Duration) {
-        self.0.sends.allow_for(*self.0.round_trip.get_or_init(|| round_trip));
+        self.0.admission.allow_for(*self.0.round_trip.get_or_init(|| round_trip));
     }
 
     /// Other limits from now on, with full buckets.
@@ -260,32 +241,6 @@ impl Rates {
     pub fn charge_address(&self, class: Class, address: Option<IpAddr>) -> Charged {
         let rules = self.0.rules.load();
         self.charge(&rules, class, self.of_address(&rules, class, address))
-    }
-
-    /// It is looked at whether a message may be sent, until what this gives is dropped.
-    #[must_use]
-    pub fn look_at_send(&self) -> UnderWay {
-        self.0.sends.hold()
-    }
-
-    /// A message is carried out from now on, until this is told what came of it, or dropped. It was looked at for so long before,
-    /// which takes longer on a busy cluster, too.
-    #[must_use]
-    pub fn begin_send(&self, looked_at: Duration) -> SendUnderWay {
-        SendUnderWay(self.0.sends.begin(looked_at), Instant::now())
-    }
-
-    /// Whether the node has room for another one of these, before anything is charged for it. Only messages are that many.
-    ///
-    /// # Errors
-    /// [`ErrorCode::Overloaded`].
-    pub fn has_room(&self, class: Class) -> Result<(), ApiError> {
-        if class != Class::Sends || self.0.sends.has_room() {
-            return Ok(());
-        }
-        turned_away(class.name(), BY_NODE).increment(1);
-        let what = "This node has too many sends in flight; retry, or use another node.";
-        Err(ApiError::new(ErrorCode::Overloaded, what))
     }
 
     /// Charges a request to who asks.

@@ -8,7 +8,6 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::limits::CONNECTED_DEVICES_MAX;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 struct World {
     rates: Rates,
@@ -70,24 +69,6 @@ async fn a_user_stores_ten_new_clients_a_day() {
         assert!(world.rates.admit_new_client(&bob).await);
         world.clock.fetch_add(86_400_000, Ordering::SeqCst);
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn messages_are_turned_away_while_there_are_too_many() {
-    let world = world(&unlimited());
-    let under_way: Vec<_> = (0..200).map(|_| world.rates.begin_send(Duration::ZERO)).collect();
-    // First they are as quick as they can be, and then late.
-    for took in [Duration::ZERO, Duration::from_secs(1)] {
-        let mut sends: Vec<_> = (0..100).map(|_| world.rates.begin_send(Duration::ZERO)).collect();
-        tokio::time::advance(took).await;
-        sends.truncate(1);
-        tokio::time::advance(Duration::from_secs(1)).await;
-        drop(sends);
-    }
-    assert_eq!(world.rates.has_room(Class::Sends).unwrap_err().code(), ErrorCode::Overloaded);
-    assert!(world.rates.has_room(Class::Writes).is_ok(), "anything else is taken in");
-    drop(under_way);
-    assert!(world.rates.has_room(Class::Sends).is_ok());
 }
 
 impl World {

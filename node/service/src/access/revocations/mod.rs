@@ -8,9 +8,8 @@
 //! believed has run out, so once it answers the change is in force everywhere. What is remembered is bounded.
 //! In a large cluster, a node is notified only for [`HELD_FOR`] after its query, so it does not use an older status.
 //!
-//! Where shards check themselves what is written, nobody waits for that here but at a device's first request. While a user's
-//! shard does not answer, what its devices read is refused, and what they write is not: a shard without a leader is to stop
-//! nobody's work elsewhere. A send of a device that the node has seen before needs no query at all: see
+//! Only a write that a thread's shard authorizes may use an older status, so that it continues while the user's shard is
+//! unavailable. Every other request then fails. A send of a device that the node has seen before needs no query at all: see
 //! [`Revocations::is_known_sender`].
 
 mod senders;
@@ -89,8 +88,6 @@ struct Entry {
 #[derive(Debug)]
 struct Devices {
     known: LruCache<(UserId, DeviceId), Entry>,
-    /// How often something was forgotten: an answer that was under way then is not kept.
-    forgotten: u64,
     senders: KnownSenders,
 }
 
@@ -105,12 +102,12 @@ impl Devices {
     }
 }
 
-/// Who decides whether a request is carried out.
+/// The component that rejects a request whose credential has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decides {
-    /// The answer given here.
+    /// This node, which requires a status that is younger than [`BELIEVED`].
     Gateway,
-    /// The shard that is asked to write, which knows; here it is only spared what can be known to be refused.
+    /// The shard that applies the command. The node accepts a status of any age, so the request must have no other effect.
     Shard,
     /// As [`Self::Shard`], for a frequent write that the thread's shard is known to authorize. A status
     /// that allows the device is refreshed once a minute.
@@ -163,7 +160,7 @@ impl Revocations {
     }
 
     fn of(router: Router, peers: Option<Arc<dyn Peers>>, uptime: fn() -> Duration) -> Self {
-        let devices = Devices { known: LruCache::new(REMEMBERED), forgotten: 0, senders: KnownSenders::new() };
+        let devices = Devices { known: LruCache::new(REMEMBERED), senders: KnownSenders::new() };
         Self(Opaque::new(Inner { router, peers, known: Mutex::new(devices), uptime, listener: OnceLock::new() }))
     }
 
@@ -188,6 +185,20 @@ impl Revocations {
     /// is suspended, [`AuthError::Deleted`] once its user is, [`AuthError::Unconfirmed`] when neither can be ruled out and it is to be decided here.
     pub async fn check(&self, identity: &Identity, decides: Decides) -> Result<(), AuthError> {
         self.status(identity, decides).await.map(drop)
+    }
+
+    /// Checks a token after a replay or a rejection, for which the shard has not checked it. If the user's shard does not respond
+    /// promptly, the last status applies, so that a client can still find out the outcome of its write.
+    ///
+    /// # Errors
+    /// As [`Self::check`], except for [`AuthError::Unconfirmed`].
+    pub async fn recheck(&self, identity: &Identity) -> Result<(), AuthError> {
+        let patience = DEADLINE + 2 * self.0.router.round_trip();
+        let current = Box::pin(tokio::time::timeout(patience, self.check(identity, Decides::Gateway))).await;
+        match current {
+            Ok(Err(AuthError::Unconfirmed)) | Err(_) => Box::pin(self.check(identity, Decides::Shard)).await,
+            Ok(checked) => checked,
+        }
     }
 
     /// Whether a write that the thread's shard authorizes can skip [`Self::check`]: the last status of the device, however old,
@@ -257,7 +268,7 @@ impl Revocations {
         decides: Decides,
     ) -> (Option<Known>, Option<watch::Receiver<()>>) {
         let mut devices = self.lock();
-        let (forgotten, now) = (devices.forgotten, self.now());
+        let now = self.now();
         let entry = devices.known.get_or_insert_mut(key.clone(), Entry::default);
         if entry
             .known
@@ -278,14 +289,14 @@ impl Revocations {
         let known = entry.known;
         drop(devices);
         // Whoever asks may leave before the answer comes, and the next ones count on it.
-        messenger_erased::spawn(self.clone().ask(key.clone(), now, forgotten, asking));
+        messenger_erased::spawn(self.clone().ask(key.clone(), now, asking));
         // Nor is whoever writes now and then to wait each time: the shard knows as it writes.
         let goes_on = decides != Decides::Gateway && known.is_some_and(|known| allow(known).is_ok());
         (known, (!goes_on).then_some(question))
     }
 
     /// Reads and caches a device's status. The shard's leader records this node as a holder.
-    async fn ask(self, (user, device): (UserId, DeviceId), now: Duration, forgotten: u64, asking: watch::Sender<()>) {
+    async fn ask(self, (user, device): (UserId, DeviceId), now: Duration, asking: watch::Sender<()>) {
         let holder = self.0.peers.as_ref().map(|peers| peers.local());
         let query = DeviceStatusQuery { user: user.clone(), device: device.clone(), holder };
         match self.0.router.ask(query, Instant::now() + PATIENCE).await {
@@ -293,7 +304,7 @@ impl Revocations {
                 let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
                 let DeviceStatus { suspended, deleted, unknown, guest, .. } = status;
                 let known = Known { asked: now, revoked_at, suspended, deleted, unknown, guest };
-                self.note(&(user, device), known, forgotten);
+                self.note(&(user, device), known, &asking.subscribe());
             }
             Err(refusal) => {
                 tracing::debug!(%refusal, "device status lookup failed");
@@ -303,11 +314,13 @@ impl Revocations {
         drop(asking);
     }
 
-    /// Keeps an answer, unless something was forgotten while it was under way: then no more of it than that a device was
-    /// deleted, which stays so, to be asked again at once.
-    fn note(&self, key: &(UserId, DeviceId), answer: Known, forgotten: u64) {
+    /// Caches the response to a query. If the device's entry was removed meanwhile, the response may be outdated, so only a
+    /// revocation is kept, which is permanent. Changes to other devices must not discard it: between distant zones, every
+    /// query would overlap some user's sign-in.
+    fn note(&self, key: &(UserId, DeviceId), answer: Known, query: &watch::Receiver<()>) {
         let mut devices = self.lock();
-        let is_current = devices.forgotten == forgotten;
+        let awaited = devices.known.peek(key).and_then(|entry| entry.question.as_ref());
+        let is_current = awaited.is_some_and(|awaited| awaited.same_channel(query));
         if !is_current && answer.revoked_at.is_none() {
             return;
         }
@@ -331,7 +344,6 @@ impl Revocations {
     /// few.
     pub fn forget_user(&self, user: &UserId) {
         let mut devices = self.lock();
-        devices.forgotten = devices.forgotten.wrapping_add(1);
         let of_user = devices.known.iter().filter(|((owner, _), _)| owner == user).map(|(key, _)| key.clone());
         for key in of_user.collect::<Vec<_>>() {
             devices.known.pop(&key);
@@ -355,7 +367,6 @@ impl Revocations {
     /// What is known of the device may be out of date.
     pub fn forget(&self, user: &UserId, device: &DeviceId) {
         let mut devices = self.lock();
-        devices.forgotten = devices.forgotten.wrapping_add(1);
         devices.known.pop(&(user.clone(), device.clone()));
         devices.senders.remove(user, device);
         drop(devices);
@@ -724,6 +735,7 @@ mod tests {
         assert_eq!(writes().await, Ok(()));
         assert_eq!(started.elapsed(), Duration::ZERO, "nobody waits for an answer");
         assert_eq!(reads().await, Err(AuthError::Unconfirmed));
+        assert_eq!(world.revocations.recheck(&identity).await, Ok(()), "a retried write still gets its outcome");
         let asked = world.asked.load(Ordering::SeqCst);
         for _ in 0..10 {
             assert_eq!(writes().await, Ok(()));

@@ -60,6 +60,11 @@ impl AccountContext<'_> {
         Ok(holders)
     }
 
+    /// The ids that an account lists for an address.
+    pub(super) fn address_ids(&self, email: &Email) -> Vec<NameId> {
+        if self.router.has(Feature::CanonicalNames) { email.ids() } else { vec![email.legacy_id()] }
+    }
+
     /// Claims an address for a user, and returns the ids that the account must list. There are none if the address is unverified
     /// and another account named it first.
     pub(crate) async fn claim_address(
@@ -68,7 +73,7 @@ impl AccountContext<'_> {
         is_verified: bool,
         user: &UserId,
     ) -> Result<Vec<NameId>, Refusal> {
-        let ids = if self.router.has(Feature::CanonicalNames) { email.ids() } else { vec![email.legacy_id()] };
+        let ids = self.address_ids(email);
         let mut can_wait = false;
         if self.router.has(Feature::VerifiedAddresses) {
             let holders = self.unverified_holders(email, user).await?;

@@ -5,10 +5,11 @@
 //! Invariants: a use is counted before the account exists, and is returned only when the account can never exist. A crash in
 //! between wastes a use, and never exceeds the limit.
 
-use super::{AccountContext, Authenticated, NewAccount};
+use super::{AccountContext, NewAccount};
 use crate::accounts::{Email, invite_codes};
 use crate::organization::guests;
-use messenger_proto::accounts::{AccountQuery, NameId, ServerRole, SettleName};
+use messenger_erased::boxed;
+use messenger_proto::accounts::{AccountQuery, CreateAccount, NameId, ServerRole, SettleName};
 use messenger_proto::administration::{AccountInvitePlace, AccountInviteQuery, RedeemAccountInvite, Redemption};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
@@ -73,8 +74,13 @@ impl AccountContext<'_> {
         self.record_use(admission, newcomer, Redemption::Begin).await
     }
 
-    /// Adds a guest to the invite's threads, and erases the address from a mailed invite so that it does not outlive the account.
+    /// Runs the steps of an invite that follow the creation of the account.
     pub(super) async fn complete_use(&self, admission: &Admission, newcomer: &UserId) {
+        tokio::join!(boxed(self.admit_guest(admission, newcomer)), boxed(self.erase_address(admission, newcomer)));
+    }
+
+    /// Adds a guest to the invite's threads.
+    async fn admit_guest(&self, admission: &Admission, newcomer: &UserId) {
         if let Some(threads) = admission.guest.as_ref().and_then(|guest| guest.threads.as_ref()) {
             // The sign-in that follows needs part of the request's time.
             let deadline = self.deadline.min(Instant::now() + ADMIT_WITHIN);
@@ -82,6 +88,10 @@ impl AccountContext<'_> {
                 tracing::debug!(%refusal, "failed to add a new guest to threads; a job will retry");
             }
         }
+    }
+
+    /// Erases the address from a mailed invite, so that it does not outlive the account.
+    pub(super) async fn erase_address(&self, admission: &Admission, newcomer: &UserId) {
         if admission.address.is_some()
             && let Err(refusal) = self.record_use(admission, newcomer, Redemption::Complete).await
         {
@@ -99,11 +109,25 @@ impl AccountContext<'_> {
         self.record_use(admission, newcomer, Redemption::Refund).await
     }
 
-    /// Creates an account with the admission's role. An address that the invite was mailed to counts as verified.
-    ///
-    /// # Errors
-    /// As [`AccountContext::create`].
-    pub async fn create_admitted(&self, admission: &Admission, mut new: NewAccount) -> Result<Authenticated, Refusal> {
+    /// Creates an account as a registration does, without hashing a password or signing in.
+    #[cfg(test)]
+    pub(crate) async fn create_admitted(
+        &self,
+        admission: &Admission,
+        new: NewAccount,
+    ) -> Result<super::Authenticated, Refusal> {
+        let created = self.store(self.reserve_admitted(admission, new).await?).await?;
+        self.complete_use(admission, &created.user).await;
+        Ok(created)
+    }
+
+    /// Counts a use of the invite, and reserves the names of an account with the admission's role. An address that the invite was
+    /// mailed to counts as verified.
+    pub(super) async fn reserve_admitted(
+        &self,
+        admission: &Admission,
+        mut new: NewAccount,
+    ) -> Result<CreateAccount, Refusal> {
         (new.invitation, new.role) = (admission.invitation, admission.role);
         if let Some(address) = &admission.address
             && new.email.as_ref().is_none_or(|(entered, _)| entered.id() == address.id())
@@ -111,17 +135,12 @@ impl AccountContext<'_> {
             new.email = Some((address.clone(), true));
         }
         let user = new.user.clone();
-        self.count_use(admission, &user).await?;
-        let created = self.create_as(new, admission.guest.clone()).await;
-        match &created {
-            Ok(_) => self.complete_use(admission, &user).await,
-            Err(refusal) if matches!(refusal.code, ErrorCode::UsernameTaken | ErrorCode::EmailTaken) => {
-                if let Err(refusal) = self.refund(admission, &user).await {
-                    tracing::warn!(%refusal, "failed to refund the use of an invite");
-                }
-            }
-            Err(_) => {}
+        let reserved = boxed(self.reserve(new, admission.guest.clone(), boxed(self.count_use(admission, &user)))).await;
+        if matches!(reserved, Err(Refusal { code: ErrorCode::UsernameTaken | ErrorCode::EmailTaken, .. }))
+            && let Err(refusal) = self.refund(admission, &user).await
+        {
+            tracing::warn!(%refusal, "failed to refund the use of an invite");
         }
-        created
+        reserved
     }
 }

@@ -10,6 +10,7 @@ use crate::accounts::apps::{AppCode, Recognised};
 use crate::accounts::registered_clients::RegisteredClient;
 use crate::accounts::{AccessToken, Person, RefreshToken};
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use messenger_base::auth::{Identity, MCP_DEVICE_PREFIX};
 use messenger_proto::accounts::{EndSignIns, KeptSignIn, SignIn, SignInId};
 use messenger_proto::api_key::KeyScope;
@@ -127,7 +128,7 @@ impl AccountContext<'_> {
     /// [`ErrorCode::Unavailable`] before the cluster has secrets.
     pub fn recognised(&self, recognised: &str, app: AppId) -> Result<Option<Authenticated>, Refusal> {
         let found = self.accounts.secrets()?.open_recognised(recognised, app, self.accounts.now());
-        Ok(found.map(|Recognised { user, password_mark, .. }| Authenticated { user, password_mark }))
+        Ok(found.map(|Recognised { user, password_mark, .. }| Authenticated::new(user, password_mark)))
     }
 
     /// Notes that the user whom another provider vouches for is about to decide about an app; `None` if it has no account here.
@@ -137,7 +138,7 @@ impl AccountContext<'_> {
     pub async fn recognise(&self, person: &Person, app: AppId) -> Result<Option<(UserId, String)>, Refusal> {
         let found = match &person.saml {
             Some(asserted) => crate::organization::saml::recognise(self, asserted).await?,
-            None => self.find(person.identity.name).await?,
+            None => self.linked_account(person).await?,
         };
         let Some((user, account)) = found else { return Ok(None) };
         let now = self.accounts.now();
@@ -151,7 +152,7 @@ impl AccountContext<'_> {
     /// # Errors
     /// [`ErrorCode::Unavailable`] before the cluster has secrets.
     pub(super) fn let_in(&self, authenticated: Authenticated, wish: Wish) -> Result<String, Refusal> {
-        let Authenticated { user, password_mark } = authenticated;
+        let Authenticated { user, password_mark, .. } = authenticated;
         let Wish { grant, redirect_uri, challenge, is_for_mcp } = wish;
         let prefix = if is_for_mcp { MCP_DEVICE_PREFIX } else { "app-" };
         let now = self.accounts.now();
@@ -271,11 +272,13 @@ impl AccountContext<'_> {
             match (app_of(&kept), apps.last_mut()) {
                 (None, _) => {}
                 (Some(app), Some(last)) if last.app == app => last.sign_ins.push(kept),
-                (Some(app), _) => {
-                    let about = self.app(app).await?;
-                    apps.push(LetIn { app, about, sign_ins: vec![kept] });
-                }
+                (Some(app), _) => apps.push(LetIn { app, about: None, sign_ins: vec![kept] }),
             }
+        }
+        let reads: Vec<_> = apps.iter().map(|authorized| self.app(authorized.app)).collect();
+        let found = try_join_all(reads).await?;
+        for (authorized, about) in apps.iter_mut().zip(found) {
+            authorized.about = about;
         }
         Ok(apps)
     }

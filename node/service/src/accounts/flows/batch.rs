@@ -9,6 +9,7 @@ use super::{AccountContext, Login, NewAccount, new_user, refused};
 use crate::access::revocations::Revocations;
 use crate::accounts::{Accounts, Email, Password, Username};
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
+use crate::cluster::bulk::BulkWork;
 use crate::integrations::tasks::{Checkpoint, Halt, NewTask, Run, step_deadline};
 use crate::users::profiles;
 use bytes::Bytes;
@@ -171,7 +172,7 @@ pub fn new_task(items: &[BatchItem], callback_url: Option<String>) -> NewTask {
 ///
 /// # Errors
 /// The task fails if its creator is no longer an admin.
-pub async fn run_task(mut run: Run, accounts: Accounts) -> Result<String, Halt> {
+pub async fn run_task(mut run: Run, accounts: Accounts, work: BulkWork) -> Result<String, Halt> {
     let corrupt = |error: WireError| Halt::failed(ErrorCode::Internal, format!("The task is corrupt: {error}."));
     let mut at = Position::decode_from(run.task.checkpoint.clone()).map_err(corrupt)?;
     let (router, revocations) = (run.router.clone(), Revocations::new(run.router.clone()));
@@ -187,7 +188,10 @@ pub async fn run_task(mut run: Run, accounts: Accounts) -> Result<String, Halt> 
         let mut output = Vec::new();
         for item in Part::decode_from(run.input(at.part).await?).map_err(corrupt)?.items {
             let created = match item {
-                BatchItem::Valid(item) => context().create_batched(&run.user, item, None).await,
+                BatchItem::Valid(item) => {
+                    let create = Box::pin(async { context().create_batched(&run.user, item, None).await });
+                    work.step(|_| create).await
+                }
                 BatchItem::Invalid(refusal) => Err(refusal),
             };
             let index = at.succeeded + at.failed;

@@ -7,6 +7,7 @@
 use super::{AccountContext, Login, refused};
 use crate::access::issuers;
 use crate::accounts::{Password, Purpose, Secrets};
+use crate::organization::people::ownership;
 use messenger_base::auth::Identity;
 use messenger_proto::accounts::{Account, AccountChange, Challenge, NewCode, NewPassword, SignInId};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -29,7 +30,7 @@ pub struct OneTimeCode {
 }
 
 impl AccountContext<'_> {
-    fn challenge(&self, within_ms: u64) -> Challenge {
+    pub(super) fn challenge(&self, within_ms: u64) -> Challenge {
         let expires = Millis(self.accounts.now().0.saturating_add(within_ms));
         Challenge { nonce: SignInId(rand::random()), expires }
     }
@@ -54,7 +55,7 @@ impl AccountContext<'_> {
         // A stranger's request must not reveal why no code is mailed.
         if mailed
             && !(self.allows_local_sign_in(&user, &account).await?
-                && self.profile(&user).await?.deactivated_at.is_none())
+                && ownership::trusts_address(self.router, (&user, &account), self.deadline).await?)
         {
             return Ok(None);
         }
@@ -82,7 +83,7 @@ impl AccountContext<'_> {
         Ok(Some(OneTimeCode { user, code }))
     }
 
-    /// Sets a new password by such a code; all devices are signed out.
+    /// Sets a new password with a reset code or the code of a personal link, and signs out all devices.
     ///
     /// # Errors
     /// [`ErrorCode::InvalidCode`], also for a name that nobody has; a shard's refusal.
@@ -92,7 +93,11 @@ impl AccountContext<'_> {
         let Some((user, account)) = self.find_login(login).await? else { return invalid() };
         let (secrets, now): (Secrets, Millis) = (self.accounts.secrets()?, self.accounts.now());
         let is = |challenge: &Challenge| secrets.is_code(Purpose::Reset, user.as_str(), challenge, code, now);
-        if !account.reset.as_ref().is_some_and(is) || self.reset_challenge(&account).await?.is_none() {
+        let is_valid = match account.claim_link().filter(|link| is(&link.challenge)) {
+            Some(link) => issuers::is_honored(self.router, &link.issuer, self.deadline).await?,
+            None => account.reset.as_ref().is_some_and(is) && self.reset_challenge(&account).await?.is_some(),
+        };
+        if !is_valid {
             return invalid();
         }
         self.check_local_sign_in(&user, &account).await?;
@@ -112,9 +117,14 @@ impl AccountContext<'_> {
         if account.next_email.is_none() && (account.email.is_none() || account.email_verified) {
             return refused(ErrorCode::Conflict, "The account has no unverified email address.");
         }
+        self.issue_verification(who, account.version).await
+    }
+
+    /// [`Self::begin_verification`] for an account that has an unverified address at this version.
+    pub(super) async fn issue_verification(&self, who: &UserId, version: u64) -> Result<(), Refusal> {
         let challenge = self.challenge(VERIFY_WITHIN_MS);
         let change = AccountChange::Verification(NewCode { challenge, mailed: self.accounts.mails(), issuer: None });
-        self.change(None, who, account.version, change).await
+        self.change(None, who, version, change).await
     }
 
     /// Takes such a code.

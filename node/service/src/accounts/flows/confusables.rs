@@ -59,13 +59,16 @@ impl AccountContext<'_> {
                 return refused(ErrorCode::Unavailable, INDEXING);
             }
         }
-        for skeleton in wanted {
-            for rank in 0..FURTHER_MAX {
-                let name = skeletons::further(*skeleton, rank);
-                let Some(holder) = self.ask(NameQuery { name }).await?.holder else { break };
-                if holder.user != *user && skeletons_of(Some(&self.profile(&holder.user).await?)).contains(skeleton) {
-                    return refused(ErrorCode::UsernameTaken, TAKEN);
-                }
+        let checks: Vec<_> = wanted.iter().map(|skeleton| self.reject_further(*skeleton, user)).collect();
+        try_join_all(checks).await.map(drop)
+    }
+
+    async fn reject_further(&self, skeleton: NameId, user: &UserId) -> Result<(), Refusal> {
+        for rank in 0..FURTHER_MAX {
+            let name = skeletons::further(skeleton, rank);
+            let Some(holder) = self.ask(NameQuery { name }).await?.holder else { break };
+            if holder.user != *user && skeletons_of(Some(&self.profile(&holder.user).await?)).contains(&skeleton) {
+                return refused(ErrorCode::UsernameTaken, TAKEN);
             }
         }
         Ok(())

@@ -7,13 +7,14 @@
 use super::{AccountContext, refused};
 use crate::accounts::names::fold_directory_name;
 use crate::accounts::{Person, Username};
-use crate::organization::people::{Conflict, has_other_subject, spellings};
+use crate::organization::people::ownership::{self, Claim, Evidence};
+use crate::organization::people::{self, Conflict, Known, spellings};
 use messenger_base::config::ProvisionedRule;
 use messenger_proto::accounts::{Account, AccountQuery, NameId, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
-use messenger_proto::people::{DirectoryAccountQuery, Source};
+use messenger_proto::people::Source;
 use messenger_proto::profile::Profile;
 
 const TURNED_OFF: &str = "Password sign-in is turned off. Sign in through your organization.";
@@ -23,15 +24,15 @@ pub(crate) fn provisioned_names(
     rule: ProvisionedRule,
     subject: Option<&str>,
     user_name: Option<&str>,
-) -> Vec<(Source, NameId)> {
+) -> Vec<(Source, NameId, Evidence)> {
     let sources = [Source::Scim, Source::Ldap];
     match (rule, subject, user_name) {
-        (ProvisionedRule::UserName, _, Some(name)) => {
-            sources.map(|source| (source, source.user_name_id(&fold_directory_name(name)))).into()
-        }
+        (ProvisionedRule::UserName, _, Some(name)) => sources
+            .map(|source| (source, source.user_name_id(&fold_directory_name(name)), Evidence::DirectoryName(source)))
+            .into(),
         (ProvisionedRule::ExternalId, Some(subject), _) => spellings::all(subject)
             .iter()
-            .flat_map(|id| sources.map(|source| (source, source.external_id(id))))
+            .flat_map(|id| sources.map(|source| (source, source.external_id(id), Evidence::DirectoryId)))
             .collect(),
         _ => Vec::new(),
     }
@@ -80,21 +81,26 @@ impl AccountContext<'_> {
             .unwrap_or_default()
     }
 
-    /// Rejects a link if the provider shares its ids with a directory, and the account has another id there.
-    pub(super) async fn check_same_subject(
-        &self,
-        person: &Person,
-        user: &UserId,
-        account: &Account,
-    ) -> Result<(), Refusal> {
-        if !account.is_managed() || self.provisioned_rule(&person.identity.issuer) != ProvisionedRule::ExternalId {
-            return Ok(());
+    /// Whether a provider's user owns the account that a rule has selected. It fails if only an admin can decide that.
+    pub(super) async fn is_owner(&self, vouched: &Person, user: &UserId, evidence: Evidence) -> Result<bool, Refusal> {
+        let Some(known) = Known::read(self.router, user, self.deadline).await? else { return Ok(false) };
+        let person = &people::Person {
+            external_id: Some(vouched.subject.clone()),
+            user_name: vouched.claims.preferred_username.clone().unwrap_or_default(),
+            display_name: vouched.claims.name.clone(),
+            first_name: vouched.claims.given_name.clone(),
+            last_name: vouched.claims.family_name.clone(),
+            email: vouched.email.as_ref().map(|email| email.as_str().to_owned()),
+            active: true,
+            ..people::Person::default()
+        };
+        let shares_ids = self.provisioned_rule(&vouched.identity.issuer) == ProvisionedRule::ExternalId;
+        match ownership::check(&known, Claim { person, evidence, shares_ids }) {
+            Ok(()) => Ok(true),
+            Err(Conflict::SimilarName) if evidence == Evidence::Address => Ok(false),
+            Err(Conflict::Deactivated) => refused(ErrorCode::Suspended, "The account is deactivated."),
+            Err(conflict) => Err(Refusal::new(ErrorCode::InvalidSignIn, conflict.to_string())),
         }
-        let entries = self.ask(DirectoryAccountQuery { user: user.clone() }).await?.entries;
-        if has_other_subject(&entries, &person.subject) {
-            return Err(Refusal::new(ErrorCode::InvalidSignIn, Conflict::OtherIdentity.to_string()));
-        }
-        Ok(())
     }
 
     /// The provisioned account that a provider's rule selects for a person, unless it has another identity of that provider.
@@ -102,12 +108,12 @@ impl AccountContext<'_> {
         let issuer = &person.identity.issuer;
         let rule = self.provisioned_rule(issuer);
         let user_name = person.claims.preferred_username.as_deref();
-        for (source, name) in provisioned_names(rule, Some(&person.subject), user_name) {
+        for (source, name, evidence) in provisioned_names(rule, Some(&person.subject), user_name) {
             if let Some((user, account)) = self.find(name).await?
                 && account.directories.contains(&source)
                 && account.identities.iter().all(|known| known.issuer != *issuer)
+                && self.is_owner(person, &user, evidence).await?
             {
-                self.check_same_subject(person, &user, &account).await?;
                 return Ok(Some((user, account)));
             }
         }

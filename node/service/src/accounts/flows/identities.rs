@@ -5,8 +5,10 @@
 //! Invariants: an account is linked by an address only if the provider verified it and the account's own is verified, too; an
 //! account never loses its last way in; a submitted token signs in on one device alone.
 
-use super::{AccountContext, Admitted, Authenticated, Login, NewAccount, NewDevice, addresses, new_user, refused};
+use super::{AccountContext, Admitted, Authenticated, Login, NewAccount, NewDevice, new_user, refused};
 use crate::accounts::{Attempt, Person, Provider, ReturnedIssuer, Username};
+use crate::organization::people::ownership::{self, Evidence, Witness};
+use crate::organization::people::usernames::PROVIDER_SUFFIXES;
 use crate::organization::saml;
 use crate::users::profiles;
 use messenger_base::api::error::ApiError;
@@ -22,8 +24,6 @@ use std::time::Duration;
 use tokio::time::sleep;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Usernames that are tried for somebody new before it goes without.
-const USERNAMES: u32 = 4;
 /// Sign-ins of one new person at the same moment wait so often for the first of them.
 const TRIES: usize = 20;
 /// Between two looks.
@@ -149,8 +149,9 @@ impl AccountContext<'_> {
         }
         self.use_up(person, &device.id).await?;
         for _ in 0..TRIES {
-            if let Some((user, _)) = self.find(person.identity.name).await? {
-                return Ok((self.sign_in(Authenticated::by_provider(user), device).await?, false));
+            if let Some((user, account)) = self.linked_account(person).await? {
+                let first = Authenticated::by_provider(user).with_account(&account);
+                return Ok((self.sign_in(first, device).await?, false));
             }
             let owner = match self.provisioned_account(person).await? {
                 None => self.owner_of_address(person).await?,
@@ -180,6 +181,17 @@ impl AccountContext<'_> {
         Err(Refusal::new(ErrorCode::Unavailable, "another sign-in for the same identity is in progress").into())
     }
 
+    /// The account that is linked to a provider's user. This confirms the owner's return after a deactivation.
+    pub(super) async fn linked_account(&self, person: &Person) -> Result<Option<(UserId, Account)>, Refusal> {
+        let found = self.find(person.identity.name).await?;
+        if let Some((user, _)) = found.as_ref().filter(|(_, account)| account.revoked_at.is_some())
+            && Box::pin(self.is_owner(person, user, Evidence::Identity)).await?
+        {
+            Box::pin(ownership::confirm(self.router, user, Witness::Provider, self.deadline)).await?;
+        }
+        Ok(found)
+    }
+
     /// Whether an invitation is valid and creates a guest.
     async fn invites_guest(&self, invitation: Option<&str>) -> Result<bool, Refusal> {
         match self.admission(invitation).await {
@@ -189,21 +201,14 @@ impl AccountContext<'_> {
         }
     }
 
-    /// The account that is linked to a person by the address that both are known to have.
+    /// The person's account, if both the provider and that account have verified its address.
     async fn owner_of_address(&self, person: &Person) -> Result<Option<(UserId, Account)>, Refusal> {
         let Some(email) = &person.email else { return Ok(None) };
-        let found = self.find_login(&Login::Email(email.clone())).await?;
-        // Who has the address at the provider now may be somebody else than who was linked by it.
-        let is_linked = |account: &Account| account.identities.iter().any(|it| it.issuer == person.identity.issuer);
-        // The legacy id alone is not enough: it is the same for some different domains.
-        let is_its = |account: &Account| {
-            account.email_verified && addresses::current(account).is_some_and(|own| own.id() == email.id())
-        };
-        let found = found.filter(|(_, account)| is_its(account) && !is_linked(account));
-        if let Some((user, account)) = &found {
-            self.check_same_subject(person, user, account).await?;
-        }
-        Ok(found)
+        let Some((user, account)) = self.find_login(&Login::Email(email.clone())).await? else { return Ok(None) };
+        // If the account has another identity of this provider, the address has passed to someone else.
+        let is_free = account.identities.iter().all(|linked| linked.issuer != person.identity.issuer);
+        let is_owner = is_free && account.email_verified && self.is_owner(person, &user, Evidence::Address).await?;
+        Ok(is_owner.then_some((user, account)))
     }
 
     async fn add_identity(
@@ -319,7 +324,7 @@ impl AccountContext<'_> {
 /// before the `@`.
 fn usernames(preferred: Option<&str>) -> Vec<Username> {
     let Some(name) = preferred.and_then(|name| name.trim().split('@').next()) else { return Vec::new() };
-    let numbered = (2..=USERNAMES).map(|number| format!("{name}{number}"));
+    let numbered = PROVIDER_SUFFIXES.map(|number| format!("{name}{number}"));
     std::iter::once(name.to_owned()).chain(numbered).filter_map(|name| Username::new(&name).ok()).collect()
 }
 

@@ -1,25 +1,41 @@
 //! Accounts for the users of an import.
 //!
-//! Owns: finding an account by its verified address, and creating one without a password.
+//! Owns: finding the account of a person in an export, and creating one without a password.
 //! Must not know: archive formats, or which account an imported user is assigned to.
 //! Invariants: no mail or webhook event is queued. An existing account changes only by losing its claim to an unverified address.
 
 use super::{AccountContext, Login};
 use crate::accounts::{Email, Username};
+use crate::organization::people::ownership::{self, Claim, Evidence};
+use crate::organization::people::{Known, Person};
 use crate::users::profiles;
 use messenger_proto::accounts::{Account, CreateAccount, NameId};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
 use messenger_proto::import::ImportAccount;
 use messenger_proto::profile::Profile;
 
 impl AccountContext<'_> {
-    /// The account that has verified an address. Anyone can enter an address without verifying it.
-    pub(crate) async fn verified_owner(&self, email: &Email) -> Result<Option<UserId>, Refusal> {
-        let found = self.find_login(&Login::Email(email.clone())).await?;
-        // A sign-in also accepts an earlier spelling, under which different domains can coincide.
-        let is_same = |account: &Account| super::addresses::current(account).is_some_and(|own| own.id() == email.id());
-        Ok(found.filter(|(_, account)| account.email_verified && is_same(account)).map(|(user, _)| user))
+    /// The existing accounts that belong to an active person of an export: by a verified address, and then by the username.
+    pub(crate) async fn accounts_of_imported(
+        &self,
+        person: &Person,
+        by_username: bool,
+    ) -> Result<Vec<UserId>, Refusal> {
+        let email = person.email.as_deref().and_then(|email| Email::new(email).ok()).map(Login::Email);
+        let username = Username::new(&person.user_name).ok().filter(|_| by_username).map(Login::Username);
+        let mut owned = Vec::new();
+        for (login, evidence) in [(email, Evidence::Address), (username, Evidence::Username)] {
+            if let Some(login) = login
+                && let Some(user) = self.user_of(&login).await?
+                && let Some(known) = Known::read(self.router, &user, self.deadline).await?
+                && ownership::check(&known, Claim { person, evidence, shares_ids: false }).is_ok()
+            {
+                owned.push(user);
+            }
+        }
+        Ok(owned)
     }
 
     /// Claims all of these ids, and returns whether they were free.
@@ -40,7 +56,8 @@ impl AccountContext<'_> {
         mut profile: Profile,
         is_guest: bool,
     ) -> Result<bool, Refusal> {
-        let mut account = Account { is_guest, ..Account::default() };
+        let import = (email.is_some() && self.router.has(Feature::ClaimLinks)).then(Box::default);
+        let mut account = Account { is_guest, import, ..Account::default() };
         for username in usernames {
             let skeletons = self.skeletons(username);
             match self.reject_confusable(&skeletons, user).await {

@@ -50,7 +50,7 @@ impl AccountContext<'_> {
         Ok(account.filter(|_| !suspended).map(|account| account.role()).unwrap_or_default())
     }
 
-    async fn change_latest(&self, user: &UserId, change: AccountChange) -> Result<(), Refusal> {
+    pub(super) async fn change_latest(&self, user: &UserId, change: AccountChange) -> Result<(), Refusal> {
         let mut attempt = 1;
         loop {
             match self.change(None, user, self.account(user).await?.version, change.clone()).await {

@@ -2,13 +2,17 @@
 //!
 //! Owns: claiming a name before an account lists it, and releasing it after; making an account, and giving it other names.
 //! Must not know: how a name is folded.
-//! Invariants: whoever finds a name claimed that no account lists takes it over.
+//! Invariants: a request takes over a claimed name that no account lists. All requests list their names in the same order of
+//! kinds, and a request that waits for a name holds no later one, so concurrent requests do not defeat each other.
 
 use super::confusables::TAKEN;
 use super::{AccountContext, Authenticated, NewAccount};
 use crate::accounts::Username;
+use crate::organization::groups::has_handle;
 use crate::users::profiles;
+use futures_util::future::join_all;
 use messenger_base::auth::Identity;
+use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::accounts::{
     Account, AccountChange, AccountQuery, ChangeAccount, ClaimName, CreateAccount, NameId, NameList, NewUsername,
     ReleaseName, SettleName,
@@ -18,11 +22,23 @@ use messenger_proto::feature::Feature;
 use messenger_proto::guests::GuestTerms;
 use messenger_proto::ids::UserId;
 use messenger_proto::profile::Profile;
+use std::future::ready;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// A name that was claimed, and listed by no account for so long, is not about to be.
 const SETTLE_AFTER_MS: u64 = 10_000;
 /// Others who may take a name over at the same moment before it is given up.
 const CLAIMS: usize = 4;
+/// The minimum time that a request waits for a concurrent one to use or release a name.
+const CONTEST_TIME: Duration = Duration::from_millis(500);
+/// The pause between its attempts.
+const CONTEST_PAUSE: Duration = Duration::from_millis(50);
+
+/// Whether a failed request may release its names. After a temporary failure, a retry may already rely on them.
+fn is_final(refusal: &Refusal) -> bool {
+    !refusal.code.retryable()
+}
 
 impl AccountContext<'_> {
     /// Has a user hold a name; `false` if it is an account's.
@@ -44,39 +60,87 @@ impl AccountContext<'_> {
         Ok(false)
     }
 
-    /// Claims all names, or none.
+    /// Claims all names, and keeps none if one is taken.
     pub(super) async fn claim_all(&self, names: &[(NameId, ErrorCode)], user: &UserId) -> Result<(), Refusal> {
-        let usernames = names.iter().filter(|(_, taken)| *taken == ErrorCode::UsernameTaken).map(|(name, _)| *name);
-        if crate::organization::groups::has_handle(self.router, usernames.collect(), self.deadline).await? {
-            return Err(Refusal::new(ErrorCode::UsernameTaken, "A user group has this name as its handle."));
-        }
-        for (at, (name, taken)) in names.iter().enumerate() {
-            let claimed = self.claim(*name, user).await;
-            if let Ok(true) = claimed {
-                continue;
-            }
-            for (name, _) in &names[..at] {
-                self.release(*name, user).await;
-            }
-            claimed?;
-            let is_username = *taken == ErrorCode::UsernameTaken;
-            return Err(Refusal::new(
-                *taken,
-                if is_username { TAKEN } else { "It is already used by another account." },
-            ));
-        }
-        Ok(())
+        boxed(self.claim_together(names, &[], user)).await.map(drop)
     }
 
-    /// Has a user hold a name no longer, unless the account lists it. One that is not released can be taken over all the same, only
-    /// later.
-    pub(crate) async fn release(&self, name: NameId, user: &UserId) {
-        let released = match self.ask(AccountQuery { user: user.clone() }).await {
-            Ok(known) if known.account.as_ref().is_some_and(|account| account.names.contains(&name)) => return,
-            Ok(_) => self.run(ReleaseName { name, user: user.clone() }).await.map(drop),
-            Err(refusal) => Err(refusal),
+    /// [`Self::claim_all`], which also tries to claim all of the `optional` names, and returns whether it did.
+    async fn claim_together(
+        &self,
+        names: &[(NameId, ErrorCode)],
+        optional: &[NameId],
+        user: &UserId,
+    ) -> Result<bool, Refusal> {
+        let usernames: Vec<_> =
+            names.iter().filter(|(_, taken)| *taken == ErrorCode::UsernameTaken).map(|(name, _)| *name).collect();
+        let all: Vec<_> = names.iter().map(|(name, _)| *name).chain(optional.iter().copied()).collect();
+        let claims: Vec<_> = all.iter().map(|name| self.claim(*name, user)).collect();
+        let started = Instant::now();
+        let (is_handle, results) = tokio::join!(has_handle(self.router, usernames, self.deadline), join_all(claims));
+        // A rival needs about as long to release its names as this request needed to claim them.
+        let patience = CONTEST_TIME + 2 * started.elapsed();
+        let mut held: Vec<_> =
+            all.iter().zip(&results).filter(|(_, result)| matches!(result, Ok(true))).map(|(name, _)| *name).collect();
+        let outcome = async {
+            if is_handle? {
+                return Err(Refusal::new(ErrorCode::UsernameTaken, "A user group has this name as its handle."));
+            }
+            let won = results.into_iter().collect::<Result<Vec<_>, _>>()?;
+            let Some(lost) = won.iter().position(|is_won| !is_won) else { return Ok(true) };
+            let lost = lost.min(names.len());
+            self.release_all(&held.split_off(lost), user).await;
+            let until = Instant::now() + patience;
+            for &(name, taken) in &names[lost..] {
+                // The holder of the first name has precedence.
+                if lost == 0 || !self.contest(name, user, until).await? {
+                    let is_username = taken == ErrorCode::UsernameTaken;
+                    let detail = if is_username { TAKEN } else { "It is already used by another account." };
+                    return Err(Refusal::new(taken, detail));
+                }
+                held.push(name);
+            }
+            Ok(false)
         };
-        if let Err(refusal) = released {
+        let outcome = boxed(outcome).await;
+        if outcome.as_ref().is_err_and(is_final) {
+            self.release_all(&held, user).await;
+        }
+        outcome
+    }
+
+    /// Claims a name that a concurrent request may be about to release.
+    async fn contest(&self, name: NameId, user: &UserId, until: Instant) -> Result<bool, Refusal> {
+        loop {
+            let (is_claimed, owner) = tokio::try_join!(self.claim(name, user), self.find(name))?;
+            if is_claimed || owner.is_some() || Instant::now() >= until {
+                return Ok(is_claimed);
+            }
+            sleep(CONTEST_PAUSE).await;
+        }
+    }
+
+    /// [`Self::release_all`] for one name.
+    pub(crate) async fn release(&self, name: NameId, user: &UserId) {
+        self.release_all(&[name], user).await;
+    }
+
+    /// Releases the names that the user's account does not list. After a failure, they can still be taken over later.
+    pub(crate) async fn release_all(&self, names: &[NameId], user: &UserId) {
+        if names.is_empty() {
+            return;
+        }
+        let released = async {
+            let account = self.ask(AccountQuery { user: user.clone() }).await?.account;
+            let listed = account.map(|account| account.names).unwrap_or_default();
+            let releases: Vec<_> = names
+                .iter()
+                .filter(|name| !listed.contains(name))
+                .map(|name| self.run(ReleaseName { name: *name, user: user.clone() }))
+                .collect();
+            join_all(releases).await.into_iter().collect::<Result<Vec<_>, Refusal>>()
+        };
+        if let Err(refusal) = boxed(released).await {
             tracing::debug!(%refusal, "failed to release a name");
         }
     }
@@ -100,9 +164,8 @@ impl AccountContext<'_> {
             self.router.has(Feature::CanonicalNames).then(|| NameList { names: kept.chain(added).copied().collect() });
         let op = ChangeAccount { user: user.clone(), based_on: account.version, change, names };
         self.run_once(who.map(Identity::bearer), op).await?;
-        for name in removed.iter().filter(|name| !added.contains(name)) {
-            self.release(*name, user).await;
-        }
+        let unused: Vec<_> = removed.iter().filter(|name| !added.contains(name)).copied().collect();
+        self.release_all(&unused, user).await;
         Ok(())
     }
 
@@ -120,6 +183,24 @@ impl AccountContext<'_> {
     /// # Errors
     /// As [`Self::create`]; `unavailable` for a guest before version 9.
     pub async fn create_as(&self, new: NewAccount, guest: Option<GuestTerms>) -> Result<Authenticated, Refusal> {
+        self.store(boxed(self.reserve(new, guest, boxed(ready(Ok(()))))).await?).await
+    }
+
+    /// Creates an account whose names are reserved.
+    pub(super) async fn store(&self, create: CreateAccount) -> Result<Authenticated, Refusal> {
+        let authenticated = Authenticated::by_password(create.user.clone(), &create.account);
+        self.run_once(None, create).await?;
+        Ok(authenticated)
+    }
+
+    /// Claims the names of a new account while `permission` is obtained, whose refusal takes precedence. Returns the command
+    /// that creates the account.
+    pub(super) async fn reserve(
+        &self,
+        new: NewAccount,
+        guest: Option<GuestTerms>,
+        permission: BoxFuture<'_, Result<(), Refusal>>,
+    ) -> Result<CreateAccount, Refusal> {
         if guest.is_some() {
             self.router.require(Feature::Guests)?;
         }
@@ -129,24 +210,27 @@ impl AccountContext<'_> {
         let username_ids = username.iter().flat_map(|username| self.username_ids(username));
         let skeletons = username.as_ref().map(|username| self.skeletons(username)).unwrap_or_default();
         claims.extend(username_ids.chain(skeletons.iter().copied()).map(|id| (id, ErrorCode::UsernameTaken)));
-        self.claim_all(&claims, &user).await?;
+        let address = email.as_ref().map(|(email, _)| self.address_ids(email)).unwrap_or_default();
+        let (permitted, claimed, distinct) = tokio::join!(
+            permission,
+            boxed(self.claim_together(&claims, &address, &user)),
+            boxed(self.reject_confusable(&skeletons, &user)),
+        );
+        let holds_address = claimed.map_err(|refusal| permitted.clone().err().unwrap_or(refusal))?;
         let mut names: Vec<NameId> = claims.iter().map(|(name, _)| *name).collect();
-        let address_ids = async {
-            self.reject_confusable(&skeletons, &user).await?;
-            match &email {
-                Some((email, is_verified)) => self.claim_address(email, *is_verified, &user).await,
-                None => Ok(Vec::new()),
-            }
-        };
-        match address_ids.await {
-            Ok(ids) => names.extend(ids),
-            Err(refusal) => {
-                for name in names {
-                    self.release(name, &user).await;
-                }
-                return Err(refusal);
-            }
+        if holds_address {
+            names.extend(address);
         }
+        let remaining = match (permitted.and(distinct), &email) {
+            (Ok(()), Some((email, is_verified))) if !holds_address => {
+                self.claim_address(email, *is_verified, &user).await
+            }
+            (checked, _) => checked.map(|()| Vec::new()),
+        };
+        if remaining.as_ref().is_err_and(is_final) {
+            self.release_all(&names, &user).await;
+        }
+        names.extend(remaining?);
         let account = Account {
             names,
             email_verified: email.as_ref().is_some_and(|(_, verified)| *verified),
@@ -161,9 +245,7 @@ impl AccountContext<'_> {
         };
         let profile =
             Profile { username: username.map(|username| profiles::name(username.shown().to_owned())), ..profile };
-        let authenticated = Authenticated::by_password(user.clone(), &account);
-        self.run_once(None, CreateAccount { user, account: account.into(), profile: profile.into() }).await?;
-        Ok(authenticated)
+        Ok(CreateAccount { user, account: account.into(), profile: profile.into() })
     }
 
     /// Changes a username.

@@ -56,15 +56,26 @@ pub struct Authenticated {
     pub(super) user: UserId,
     /// The [`Account::password_mark`] at that time, unless an identity provider authenticated the user.
     pub(super) password_mark: Option<u64>,
+    /// Whether the account was read during the authentication, and had no second factor.
+    pub(super) lacks_factor: bool,
 }
 
 impl Authenticated {
+    pub(super) fn new(user: UserId, password_mark: Option<u64>) -> Self {
+        Self { user, password_mark, lacks_factor: false }
+    }
+
     pub(crate) fn by_password(user: UserId, account: &Account) -> Self {
-        Self { user, password_mark: Some(account.password_mark()) }
+        Self::new(user, Some(account.password_mark())).with_account(account)
     }
 
     pub(crate) fn by_provider(user: UserId) -> Self {
-        Self { user, password_mark: None }
+        Self::new(user, None)
+    }
+
+    /// Saves the sign-in from reading an account that the caller has just read.
+    pub(crate) fn with_account(self, account: &Account) -> Self {
+        Self { lacks_factor: !account.has_two_factor(), ..self }
     }
 }
 

@@ -149,7 +149,7 @@ impl AccountContext<'_> {
         };
         let (mark, challenge) = (account.factor_mark(), ticket.challenge.clone());
         match self.run_once(None, UseFactor { user: user.clone(), mark, challenge, attempt }).await? {
-            None => Ok(Authenticated { user: user.clone(), password_mark: Some(mark) }),
+            None => Ok(Authenticated::new(user.clone(), Some(mark))),
             Some(rejected) if rejected.locked_for_ms == 0 => Err(wrong_code().into()),
             Some(rejected) => {
                 let seconds = u32::try_from(rejected.locked_for_ms.div_ceil(1_000)).unwrap_or(u32::MAX);
@@ -188,7 +188,12 @@ impl AccountContext<'_> {
         device: NewDevice,
         link: Option<LinkedIdentity>,
     ) -> Result<Admitted, ApiError> {
-        let Some(account) = self.needs_second_step(&first).await? else {
+        // The shard rejects the sign-in if a factor was added meanwhile. It does not know the policy, which depends on the role.
+        let is_enough = first.lacks_factor
+            && self.router.has(Feature::BoundSignIns)
+            && self.accounts.config().two_factor.required == TwoFactorPolicy::None;
+        let challenged = if is_enough { None } else { self.needs_second_step(&first).await? };
+        let Some(account) = challenged else {
             return Ok(self.open_session(first, device).await?);
         };
         let NewDevice { id: device, device_type, platform } = device;
@@ -207,8 +212,6 @@ impl AccountContext<'_> {
         match self.open_session(verified, device).await {
             Ok(admitted) => Ok(Admitted { device_token: None, ..admitted }),
             Err(refusal) if refusal.code == ErrorCode::WrongCredentials => Err(invalid_challenge()),
-            // `unavailable` would promise that the request had no effect.
-            Err(refusal) if refusal.code.retryable() => Err(Refusal::new(ErrorCode::OutcomeUnknown, refusal.detail)),
             Err(refusal) => Err(refusal),
         }
     }
@@ -230,7 +233,7 @@ impl AccountContext<'_> {
             (self.prove(&ticket, (&user, &account), answer).await?, None)
         } else {
             let added = self.enroll(None, &ticket, (&user, &account), (answer, name)).await?;
-            (Authenticated { user: user.clone(), password_mark: Some(added.mark) }, added.recovery_codes)
+            (Authenticated::new(user.clone(), Some(added.mark)), added.recovery_codes)
         };
         let PendingSignIn { device, device_type, platform, by_password, link } = pending;
         let id = other_device.unwrap_or(device);

@@ -100,7 +100,7 @@ impl Claims {
 
     pub(super) fn person(self, issuer: &str) -> Person {
         let Self { subject, email, is_verified, has_hosted_domain, person: claims } = self;
-        let email = email.filter(|_| is_verified == Some(true)).and_then(|email| Email::new(&email).ok());
+        let email = email.filter(|_| is_verified == Some(true)).and_then(|email| Email::verified(&email));
         let email = email.filter(|email| issuer != GOOGLE || has_hosted_domain || is_gmail(email));
         Person { identity: identity(issuer.to_owned(), &subject), subject, email, claims, token_hash: None, saml: None }
     }

@@ -9,11 +9,12 @@
 //! object without a record can never be referenced by this cluster. [`super::ownership`] protects its copies, and
 //! [`super::damage`] the messages whose current block is lost.
 
+use super::offload::BlockOrigin;
 use super::{Pass, RUN_FOR, deadline, slots_around};
 use messenger_machine::cold::codec;
 use messenger_proto::cold::{
-    COLD_CLEANUP, CleanupCursor, DropSegments, DueSegmentsQuery, KnownSegmentsQuery, SegmentBlocksQuery, SegmentId,
-    SegmentUse,
+    COLD_CLEANUP, CleanupCursor, DropSegments, DueSegmentsQuery, KnownSegmentsQuery, SegmentBlocks, SegmentBlocksQuery,
+    SegmentId, SegmentUse,
 };
 use messenger_proto::error::Refusal;
 use messenger_proto::slot::Slot;
@@ -96,7 +97,7 @@ impl Pass {
 
     /// Recalls this shard's blocks of a segment, or moves them to a new one. Damaged blocks stay, so that a backup can repair them.
     async fn vacate(&self, segment: SegmentId, recalls: bool) -> Result<(), Refusal> {
-        let read = match self.media.segment(segment).await {
+        let read = match self.transfer(Box::pin(self.media.segment(segment))).await {
             // A download can be corrupted in transit, so a second one must confirm the damage.
             Ok(Some(object)) if !codec::is_intact(segment, &object) => self.media.segment(segment).await,
             read => read,
@@ -109,14 +110,27 @@ impl Pass {
             metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
             return Ok(());
         };
-        let blocks = self.query(SegmentBlocksQuery { segment }).await?.blocks;
-        let intact: Vec<_> = blocks.iter().filter_map(|block| codec::extract(&object, block)).collect();
-        if intact.len() < blocks.len() {
+        let SegmentBlocks { blocks, partial } = self.query(SegmentBlocksQuery { segment }).await?;
+        let count = blocks.len();
+        let extract = move || blocks.iter().filter_map(|block| codec::extract(&object, block)).collect::<Vec<_>>();
+        let intact = self.compute(extract).await?;
+        if intact.len() < count {
             tracing::error!(%segment, "a segment of cold history is damaged or missing; see `messenger files restore`");
             metrics::counter!(COLD_SEGMENTS, OUTCOME => "damaged").increment(1);
         }
         self.pause_at("downloaded").await;
-        if recalls { self.recall(&intact).await } else { self.write_segment(&intact).await }
+        if recalls {
+            return self.recall(&intact).await;
+        }
+        // A copy of a partial block would keep the content of later messages, which may have been erased.
+        let (recalled, moved): (Vec<_>, Vec<_>) = intact.into_iter().partition(|block| partial.contains(&block.span));
+        self.write_segment(&moved, BlockOrigin::Segment).await?;
+        // A leader that is short of disk rejects the recall, which must not delay the erasure of other segments.
+        if let Err(refusal) = self.recall(&recalled).await {
+            tracing::warn!(%segment, %refusal, "failed to recall a partial block; retrying at the next pass");
+            metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
+        }
+        Ok(())
     }
 
     async fn delete_unreferenced(&self, folder: u32) -> Result<(), Refusal> {

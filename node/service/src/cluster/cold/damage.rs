@@ -118,7 +118,8 @@ impl Pass {
             metrics::counter!(COLD_SEGMENTS, OUTCOME => "damaged").increment(1);
             return Ok(false);
         };
-        let (found, mut current, mut is_redundant) = (blocks_in(&object), Vec::new(), true);
+        let found = self.compute(move || blocks_in(&object)).await?;
+        let (mut current, mut is_redundant) = (Vec::new(), true);
         for batch in found.chunks(LOOKUPS) {
             let ask = |BlockSpan { thread, first, last }| async move {
                 self.router.ask(ThreadBlocksQuery { thread, first, last }, deadline()).await
@@ -133,7 +134,8 @@ impl Pass {
             );
         }
         for (replacement, blocks) in by_segment(current) {
-            let mut salvage = examine(&self.media, &Pace::default(), replacement, &blocks).await?;
+            let mut salvage =
+                self.transfer(Box::pin(examine(&self.media, &Pace::default(), replacement, &blocks))).await?;
             if salvage.is_complete() {
                 continue;
             }

@@ -39,7 +39,8 @@ pub async fn lost_blocks(router: &Router, media: &Media, segment: SegmentId) -> 
         blocks.retain(|block| codec::extract(&object, block).is_none());
     }
     if !blocks.is_empty() {
-        let needed: Vec<_> = blocks.iter().map(|&block| StoredBlock { block, messages: 1 }).collect();
+        let needed: Vec<_> =
+            blocks.iter().map(|&block| StoredBlock { block, messages: 1, content_last: None }).collect();
         let mut salvage = Salvage::new(segment, &needed, media.confirmed_segment(segment).await?);
         media.search(&media.segment_index().await?, &Pace::default(), &mut salvage).await?;
         media.repair_segment(&salvage).await?;

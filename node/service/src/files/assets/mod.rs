@@ -23,6 +23,7 @@ pub use upload::{Check, Ended, Upload, begin, own};
 
 use crate::actor::Actor;
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use messenger_proto::asset::{
     Asset, AssetAnswer, AssetId, AssetQuery, AttachAsset, DeleteAsset, KeptAsset, NO_PICTURE, NamesAssetQuery,
     Processing,
@@ -116,18 +117,16 @@ pub async fn attach(
     thread: ThreadId,
     mut assets: BTreeSet<AssetId>,
 ) -> Result<BTreeSet<AssetId>, Refusal> {
-    let mut thumbnails = BTreeSet::new();
-    for asset in &assets {
-        let (found, threads) = look_up(actor, *asset).await?;
-        check_not_hidden(actor, &found, &threads).await?;
-        attach_one(actor, thread, *asset).await?;
-        let kept = found.asset;
-        check_shareable(&kept)?;
-        // What the cluster made of it goes with it anyway.
-        thumbnails.extend(kept.about.thumbnail.filter(|_| !kept.has_made));
+    // A file's shard does not check the sender's device.
+    actor.confirm().await?;
+    let mut thumbnails = BTreeSet::<AssetId>::new();
+    let files: Vec<_> = assets.iter().map(|asset| attach_checked(actor, thread, *asset)).collect();
+    for thumbnail in join_all(files).await {
+        thumbnails.extend(thumbnail?.filter(|thumbnail| !assets.contains(thumbnail)));
     }
-    for thumbnail in thumbnails.difference(&assets).copied().collect::<Vec<_>>() {
-        match attach_one(actor, thread, thumbnail).await {
+    let pictures: Vec<_> = thumbnails.iter().map(|thumbnail| attach_one(actor, thread, *thumbnail)).collect();
+    for (attached, thumbnail) in join_all(pictures).await.into_iter().zip(thumbnails) {
+        match attached {
             Ok(()) => drop(assets.insert(thumbnail)),
             // It was never theirs, or is gone: the asset does without.
             Err(refusal) if refusal.code == ErrorCode::NotFound => {}
@@ -135,6 +134,16 @@ pub async fn attach(
         }
     }
     Ok(assets)
+}
+
+/// Attaches a file, and returns the thumbnail that its client uploaded. One that the cluster made needs no attachment.
+async fn attach_checked(actor: Actor<'_>, thread: ThreadId, asset: AssetId) -> Result<Option<AssetId>, Refusal> {
+    let (found, threads) = look_up(actor, asset).await?;
+    check_not_hidden(actor, &found, &threads).await?;
+    attach_one(actor, thread, asset).await?;
+    let kept = found.asset;
+    check_shareable(&kept)?;
+    Ok(kept.about.thumbnail.filter(|_| !kept.has_made))
 }
 
 /// Checks that the actor could attach a file to a message now, without attaching it.

@@ -70,6 +70,7 @@ impl Interactions {
         (thread, id): (ThreadId, MessageId),
         click: Click,
     ) -> Result<String, Refusal> {
+        actor.confirm().await?;
         let seals = self.seals()?;
         let message = read_message(actor, thread, id).await?;
         if message.deleted {
@@ -99,6 +100,7 @@ impl Interactions {
         state: &str,
         submission: Submission,
     ) -> Result<(String, Completion), Refusal> {
+        actor.confirm().await?;
         let (seals, user) = (self.seals()?, &actor.identity.user);
         let state = seals.open::<State>(state, self.now()).filter(|it| it.context.user == *user).ok_or_else(expired)?;
         membership(actor, state.context.thread, user).await?.ok_or_else(expired)?;

@@ -49,9 +49,16 @@ impl Interactions {
         text: String,
     ) -> Result<(), Refusal> {
         actor.require(Feature::PrivateCommands)?;
+        actor.confirm().await?;
         let (user, device) = (actor.identity.user.clone(), actor.identity.device.clone());
-        let check =
-            SendCheckQuery { thread, sender: user.clone(), device: device.clone(), sends: Vec::new(), audience: None };
+        let check = SendCheckQuery {
+            thread,
+            sender: user.clone(),
+            device: device.clone(),
+            sends: Vec::new(),
+            audience: None,
+            issued_at: None,
+        };
         if let Some(refusal) = actor.ask(check).await?.refusal {
             return Err(actor.conceal(refusal).await);
         }

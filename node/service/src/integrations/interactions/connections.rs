@@ -21,6 +21,7 @@ use messenger_proto::rpc::{
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::wire::Wire;
+use messenger_router::effects::PendingWrite;
 use messenger_router::{CallError, Router};
 use rand::seq::SliceRandom;
 use std::collections::BTreeMap;
@@ -182,9 +183,13 @@ impl Connections {
     /// Returns the reply, if there is one, to a call that a connection accepted.
     async fn hand_over(&self, node: NodeId, call: NodeCall, deadline: Instant) -> Result<Option<Bytes>, Undelivered> {
         let transport = self.transport.get().filter(|_| Instant::now() < deadline).ok_or(Undelivered::NoConnection)?;
+        let write = PendingWrite::begin();
         match transport.request(node, call, deadline).await.map(Handover::decode_from) {
             Ok(Ok(Handover { accepted: true, reply })) => Ok(reply),
-            Ok(Ok(_)) | Err(CallError::NotSent(_)) => Err(Undelivered::NoConnection),
+            Ok(Ok(_)) | Err(CallError::NotSent(_)) => {
+                write.rejected();
+                Err(Undelivered::NoConnection)
+            }
             Ok(Err(_)) | Err(CallError::Lost(_)) => Err(Undelivered::NoResponse),
         }
     }

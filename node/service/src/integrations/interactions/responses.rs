@@ -172,7 +172,14 @@ impl Interactions {
         self.seals()?;
         let (sender, device) = (bot.identity.user.clone(), bot.identity.device.clone());
         let check = bot
-            .ask(SendCheckQuery { thread, sender: sender.clone(), device, sends: Vec::new(), audience: None })
+            .ask(SendCheckQuery {
+                thread,
+                sender: sender.clone(),
+                device,
+                sends: Vec::new(),
+                audience: None,
+                issued_at: None,
+            })
             .await?;
         if let Some(refusal) = check.refusal {
             return Err(bot.conceal(refusal).await);

@@ -10,6 +10,7 @@ use crate::accounts::Username;
 use crate::accounts::credentials::CreatingSession;
 use crate::accounts::flows::{AccountContext, Login, NewAccount, new_user};
 use crate::actor::Actor;
+use crate::actor::idempotency::BodyHash;
 use crate::integrations::api_keys::{self, NewApiKey};
 use crate::integrations::webhooks::WebhookSender;
 use crate::users::profiles;
@@ -25,6 +26,17 @@ use messenger_proto::slack_app::{PutSlackApp, SlackApp};
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::webhook::{DeleteWebhook, DisabledReason, Notices, PayloadVersion, Webhook, WebhooksQuery};
 use messenger_router::Router;
+
+/// How long a repeated request continues with the bot that an interrupted one has created.
+const RESUME_WITHIN_MS: u64 = 10 * 60 * 1_000;
+
+/// The last four bytes of the id of a bot that is created for a manifest.
+fn id_suffix(manifest: &Manifest) -> [u8; 4] {
+    let mut hash = BodyHash::new("slack bot");
+    hash.bytes(manifest.to_json().as_bytes());
+    let [_, _, _, _, suffix @ ..] = hash.finish().to_be_bytes();
+    suffix
+}
 
 /// The secrets of an app, which are shown once.
 pub struct Credentials {
@@ -156,11 +168,7 @@ impl AppManager<'_> {
         app.manifest = manifest;
         self.put(&mut app).await?;
         publish(self.context.router, self.context.deadline).await;
-        self.set_commands(&app.bot, &app.manifest).await.map_err(|refusal| match refusal.code {
-            // These codes promise that the request had no effect, but the manifest has been stored.
-            ErrorCode::Unavailable | ErrorCode::Overloaded => Refusal::new(ErrorCode::OutcomeUnknown, refusal.detail),
-            _ => refusal,
-        })?;
+        self.set_commands(&app.bot, &app.manifest).await?;
         Ok(SavedApp { app, credentials: None, warnings })
     }
 
@@ -222,7 +230,19 @@ impl AppManager<'_> {
         Ok((manifest, warnings))
     }
 
-    /// The existing bot that `username` names, or a new one.
+    /// The bot that was recently created for this manifest, if it has no app.
+    async fn unfinished_bot(&self, manifest: &Manifest, username: &Username) -> Result<Option<UserId>, Refusal> {
+        let suffix = format!("{:08x}", u32::from_be_bytes(id_suffix(manifest)));
+        let holder = self.context.user_of(&Login::Username(username.clone())).await?;
+        let Some(user) = holder.filter(|user| user.as_str().ends_with(&suffix)) else { return Ok(None) };
+        let age_ms = self.now.0.saturating_sub(self.context.account(&user).await?.created_at.0);
+        let is_unfinished = age_ms < RESUME_WITHIN_MS
+            && self.context.is_bot(&user).await?
+            && App::find(self.context.router, SlackAppId::of(&user), self.context.deadline).await?.is_none();
+        Ok(is_unfinished.then_some(user))
+    }
+
+    /// The existing bot that `username` names, the bot of an interrupted request, or a new one.
     async fn bot(&self, manifest: &Manifest, username: Option<Username>) -> Result<UserId, Refusal> {
         if let Some(username) = &username
             && let Some(user) = self.context.user_of(&Login::Username(username.clone())).await?
@@ -235,11 +255,14 @@ impl AppManager<'_> {
             "The username {} is taken. Specify another username, or that of an existing bot to use that bot.",
             username.shown()
         );
-        let user = new_user(rand::random());
+        let mut seed: [u8; 16] = rand::random();
+        // An id consists of the first 12 bytes.
+        seed[8..12].copy_from_slice(&id_suffix(manifest));
+        let user = new_user(seed);
         let account = NewAccount {
             user: user.clone(),
             profile: profiles::of_bot(Some(manifest.bot_name()), Some(&username), self.context.router.version()),
-            username: Some(username),
+            username: Some(username.clone()),
             email: None,
             password: None,
             identity: None,
@@ -248,7 +271,11 @@ impl AppManager<'_> {
         };
         match self.context.create(account).await {
             Ok(_) => Ok(user),
-            Err(refusal) if refusal.code == ErrorCode::UsernameTaken => Err(Refusal::new(refusal.code, taken)),
+            Err(refusal) if refusal.code == ErrorCode::UsernameTaken => {
+                Box::pin(self.unfinished_bot(manifest, &username))
+                    .await?
+                    .ok_or_else(|| Refusal::new(refusal.code, taken))
+            }
             Err(refusal) => Err(refusal),
         }
     }

@@ -8,6 +8,7 @@ use crate::accounts::credentials::CreatingSession;
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
 use crate::files::assets;
+use futures_util::future::try_join_all;
 use messenger_base::auth::Holder;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
@@ -38,7 +39,14 @@ async fn check_send(actor: Actor<'_>, thread: ThreadId, mut audience: Audience) 
         crate::organization::groups::mentions::resolve(actor, thread, &mut audience).await?;
     }
     let (sender, device) = (actor.identity.user.clone(), actor.identity.device.clone());
-    let query = SendCheckQuery { thread, sender, device, sends: Vec::new(), audience: Some(Box::new(audience)) };
+    let query = SendCheckQuery {
+        thread,
+        sender,
+        device,
+        sends: Vec::new(),
+        audience: Some(Box::new(audience)),
+        issued_at: None,
+    };
     match actor.ask(query).await?.refusal {
         Some(refusal) => Err(actor.conceal(refusal).await),
         None => Ok(()),
@@ -73,9 +81,8 @@ pub async fn create(
     actor.require(Feature::Later)?;
     let user = actor.identity.user.clone();
     check_send(actor, thread, content.audience.clone()).await?;
-    for asset in &content.assets {
-        assets::check_attachable(actor, *asset).await?;
-    }
+    let checks: Vec<_> = content.assets.iter().map(|asset| assets::check_attachable(actor, *asset)).collect();
+    try_join_all(checks).await?;
     let mut hash = BodyHash::new("scheduled message");
     hash.integer(send_at.0);
     hash.bytes(&content.to_wire());

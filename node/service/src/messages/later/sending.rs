@@ -24,7 +24,6 @@ use messenger_proto::request::CommandHeader;
 use messenger_proto::send_check::{PlannedSend, SendCheckQuery};
 use messenger_proto::wire::Wire;
 use messenger_router::Router;
-use std::time::Duration;
 
 const CLIENT_SEQ: ClientSeq = ClientSeq(1);
 
@@ -55,7 +54,10 @@ fn draft(content: ScheduledContent) -> Draft {
 async fn is_stored(actor: Actor<'_>, thread: ThreadId, key: &IdempotencyKey) -> Result<bool, Refusal> {
     let (sender, device) = (actor.identity.user.clone(), actor.identity.device.clone());
     let sends = vec![PlannedSend { command: Origin::of_send(&sender, thread, Some(key)).id, client_seq: CLIENT_SEQ }];
-    let check = actor.router.ask(SendCheckQuery { thread, sender, device, sends, audience: None }, deadline()).await?;
+    let check = actor
+        .router
+        .ask(SendCheckQuery { thread, sender, device, sends, audience: None, issued_at: None }, deadline())
+        .await?;
     Ok(check.repeats.contains(&true))
 }
 
@@ -90,7 +92,7 @@ pub async fn send_due(
         Err(code)
     } else {
         let draft = draft(message.content);
-        match messages::send(actor, (rates, Duration::ZERO), hook, Some(&key), thread, draft).await {
+        match messages::send(actor, rates, hook, Some(&key), thread, draft).await {
             Ok(_) => Ok(()),
             // A send with an unknown outcome may still be applied, so it is never final.
             Err(refusal) if refusal.code == ErrorCode::OutcomeUnknown => return Err(refusal),

@@ -9,7 +9,7 @@ use super::coding;
 use super::page::{self, Page};
 use super::throttle::Throttle;
 use crate::files::media::pictures::{Format, Small, Treatment};
-use crate::files::media::{Hashing, Media};
+use crate::files::media::{Hashing, Media, file_type};
 use crate::notifications::outbound::{self, HostSetting, OutboundError, PrivateHosts, Response, SystemNames};
 use http::header::{ACCEPT, CONTENT_ENCODING, CONTENT_TYPE, LOCATION};
 use lru::LruCache;
@@ -43,6 +43,8 @@ const CACHED_MAX: NonZeroUsize = NonZeroUsize::new(128).expect("it is not zero")
 const CACHED_FOR: Duration = Duration::from_mins(10);
 /// Many sites serve their Open Graph tags only to user agents that identify themselves as bots.
 const USER_AGENT: &str = "Mozilla/5.0 (compatible; MessengerBot/1.0; link previews)";
+/// The `Accept` header for the picture of a page.
+const PICTURE_TYPES: &str = "image/jpeg, image/png, image/webp, image/gif";
 
 /// The contents of a preview.
 #[derive(Debug)]
@@ -106,6 +108,22 @@ async fn read(response: reqwest::Response, limit: usize) -> Result<(Vec<u8>, boo
     let decoded = tokio::task::spawn_blocking(move || coding::decode(body, &codings, limit)).await;
     let (content, is_whole) = decoded.ok().flatten().ok_or(Skip::Failed)?;
     Ok((content, is_whole && !is_truncated))
+}
+
+/// Whether a `Content-Type` is one that servers and object stores send when they do not know a file's type.
+fn is_generic(media_type: &str) -> bool {
+    let subtype = media_type.split(';').next().and_then(|essence| essence.rsplit('/').next()).unwrap_or_default();
+    matches!(
+        subtype.trim().trim_start_matches("x-"),
+        "" | "*"
+            | "octet-stream"
+            | "binary"
+            | "unknown"
+            | "download"
+            | "force-download"
+            | "plain"
+            | "www-form-urlencoded"
+    )
 }
 
 /// Fetches links for one node.
@@ -221,7 +239,7 @@ impl Fetcher {
         let title = title.ok_or(Skip::Empty)?;
         let image = image.filter(|_| self.media.is_some()).and_then(|image| url.join(image.trim()).ok());
         let picture = match image {
-            Some(image) => match self.download(image, "image/jpeg, image/png, image/webp, image/gif").await {
+            Some(image) => match self.download(image, PICTURE_TYPES).await {
                 Ok(Download::Picture(bytes)) => self.scale(bytes).await,
                 _ => None,
             },
@@ -239,11 +257,13 @@ impl Fetcher {
                 return Ok(Download::Page(url, media_type, read(response, PAGE_BYTES_MAX).await?.0));
             }
             let is_too_large = response.content_length().is_some_and(|size| size > PICTURE_BYTES_MAX as u64);
-            if !media_type.starts_with("image/") || is_too_large || self.media.is_none() {
+            let may_be_picture = accept == PICTURE_TYPES || media_type.starts_with("image/") || is_generic(&media_type);
+            if !may_be_picture || is_too_large || self.media.is_none() {
                 return Err(Skip::Empty);
             }
             let (picture, is_whole) = read(response, PICTURE_BYTES_MAX).await?;
-            if is_whole { Ok(Download::Picture(picture)) } else { Err(Skip::Empty) }
+            let is_picture = file_type::of(&picture, false).starts_with("image/");
+            if is_whole && is_picture { Ok(Download::Picture(picture)) } else { Err(Skip::Empty) }
         };
         timeout(DOWNLOAD_WITHIN, download).await.map_err(|_| Skip::Timeout)?
     }

@@ -5,7 +5,7 @@
 //! Invariants: a link is the one that the TypeScript SDK displays. Both are tested with `sdk/typescript/src/text/urls.json`.
 
 use messenger_proto::link_previews::LINK_PREVIEWS_MAX;
-use messenger_proto::url_text::bare_url;
+use messenger_proto::url_text::{after_web_scheme, bare_url};
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Parser, Tag};
 use std::collections::BTreeMap;
 
@@ -85,8 +85,7 @@ fn trimmed(mut url: &str, may_be_italic: bool) -> &str {
 
 /// Whether a text begins with the scheme of a web address.
 fn is_web(text: &str) -> bool {
-    let begins = |scheme: &str| text.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme));
-    begins("https://") || begins("http://")
+    after_web_scheme(text).is_some()
 }
 
 #[cfg(test)]
@@ -123,12 +122,13 @@ mod tests {
         let cases: Vec<Vec<String>> = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
         for case in cases {
             assert_eq!(find(&case[0]), case[1..], "{}", case[0]);
+            assert_eq!(messenger_proto::url_text::has_link(&case[0]), case.len() > 1, "{}", case[0]);
         }
     }
 
     proptest! {
         #[test]
-        fn any_text_has_only_a_few_web_links(text in r"(https://a\.test/|[\[\]()<>`*_~!\n é/（）。を]|\PC){0,40}") {
+        fn any_text_has_only_a_few_web_links(text in r"(https://a\.test/|[\[\]()<>`*_~!\n é/（）。を—🎉]|\PC){0,40}") {
             let urls = find(&text);
             prop_assert!(urls.len() <= LINK_PREVIEWS_MAX && urls.iter().all(|url| is_web(url)));
         }

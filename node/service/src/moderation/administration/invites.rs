@@ -78,7 +78,10 @@ pub async fn list(actor: Actor<'_>, from: (ListPosition, u32)) -> Result<Page<Li
         let is_backed = listed.is_backed && !invite_codes::is_retired(&secrets, &listed.place, &listed.invite);
         ListedAccountInvite { is_backed, ..listed }
     };
-    page(actor, from, query, |found| (found.invites.into_iter().map(checked).collect(), found.next)).await
+    page((actor.router, actor.deadline), from, query, |found| {
+        (found.invites.into_iter().map(checked).collect(), found.next)
+    })
+    .await
 }
 
 /// Revokes an invite of any admin. An invite that does not exist is not an error.

@@ -21,6 +21,8 @@ use messenger_proto::ids::{ReportId, ShardId, UserId};
 use messenger_proto::private_data::DataName;
 use messenger_proto::request::{CommandHeader, Operation, Routed, ShardQuery};
 use messenger_proto::wire::Wire;
+use messenger_router::Router;
+use tokio::time::Instant;
 
 /// The maximum number of queries for one page.
 const PAGE_QUERIES_MAX: usize = 64;
@@ -43,8 +45,8 @@ messenger_proto::wire_struct! {
 /// The rows of a page, and the position of the next page unless this is the last.
 pub type Page<Row> = (Vec<Row>, Option<ListPosition>);
 
-async fn page<Q: ShardQuery, Place: Wire, Row>(
-    actor: Actor<'_>,
+pub(crate) async fn page<Q: ShardQuery, Place: Wire, Row>(
+    (router, deadline): (&Router, Instant),
     (mut at, limit): (ListPosition, u32),
     query: impl Fn(Option<Place>, u32) -> Q,
     read: impl Fn(Q::Answer) -> (Vec<Row>, Option<Place>),
@@ -52,18 +54,18 @@ async fn page<Q: ShardQuery, Place: Wire, Row>(
     let mut rows = Vec::new();
     for _ in 0..PAGE_QUERIES_MAX {
         let wanted = limit.saturating_sub(u32::try_from(rows.len()).unwrap_or(limit));
-        if wanted == 0 || at.shard >= actor.router.shard_count() {
+        if wanted == 0 || at.shard >= router.shard_count() {
             break;
         }
         let after = at.after.take().map(Place::decode_from).transpose();
         let after = after.map_err(|_| Refusal::new(ErrorCode::InvalidCursor, "The cursor is not valid."))?;
-        let (found, next) = read(actor.router.ask_on(ShardId(at.shard), query(after, wanted), actor.deadline).await?);
+        let (found, next) = read(router.ask_on(ShardId(at.shard), query(after, wanted), deadline).await?);
         rows.extend(found);
         at.after = next.map(|place| place.to_wire().into());
         at.shard += u32::from(at.after.is_none());
     }
     // The child of a split has the highest id, so reading the count last skips none of its rows.
-    let has_more = at.shard < actor.router.shard_count();
+    let has_more = at.shard < router.shard_count();
     Ok((rows, has_more.then_some(at)))
 }
 
@@ -92,7 +94,10 @@ pub async fn find_accounts(
         after: after.map(|place| place.user),
         limit,
     };
-    page(actor, from, query, |found| (found.accounts, found.next.map(|user| AccountPlace { user }))).await
+    page((actor.router, actor.deadline), from, query, |found| {
+        (found.accounts, found.next.map(|user| AccountPlace { user }))
+    })
+    .await
 }
 
 /// Lists all API keys.
@@ -101,7 +106,7 @@ pub async fn find_accounts(
 /// A shard's refusal.
 pub async fn api_keys(actor: Actor<'_>, from: (ListPosition, u32)) -> Result<Page<ListedApiKey>, Refusal> {
     let query = |after: Option<ApiKeyPlace>, limit| ApiKeysQuery { user: None, after, limit };
-    page(actor, from, query, |found| (found.keys, found.next)).await
+    page((actor.router, actor.deadline), from, query, |found| (found.keys, found.next)).await
 }
 
 /// The file storage of all users.

@@ -9,6 +9,7 @@ use super::{Criteria, attachments};
 use crate::access::revocations::Revocations;
 use crate::accounts::Accounts;
 use crate::accounts::flows::AccountContext;
+use crate::cluster::bulk::BulkWork;
 use crate::integrations::tasks::{Checkpoint, Halt, Run, decode, step_deadline};
 use futures_util::future::try_join_all;
 use messenger_proto::asset::{AssetId, AssetQuery};
@@ -144,11 +145,11 @@ impl State {
 ///
 /// # Errors
 /// The task fails if its creator is no longer an active admin, or if the export exceeds a limit.
-pub async fn run_task(run: Run, accounts: Accounts) -> Result<String, Halt> {
+pub async fn run_task(run: Run, accounts: Accounts, work: BulkWork) -> Result<String, Halt> {
     let criteria = Criteria::of(&run.task)?;
     let state: State = if run.task.checkpoint.is_empty() { State::default() } else { decode(&run.task.checkpoint)? };
     let revocations = Revocations::new(run.router.clone());
-    let mut planner = Planner { run, accounts, revocations, criteria, state, steps: 0 };
+    let mut planner = Planner { run, work, accounts, revocations, criteria, state, steps: 0 };
     planner.require_admin().await?;
     // An interrupted run may have stopped within a thread.
     planner.count_messages().await?;
@@ -176,6 +177,7 @@ fn too_large() -> Halt {
 
 struct Planner {
     run: Run,
+    work: BulkWork,
     accounts: Accounts,
     revocations: Revocations,
     criteria: Criteria,
@@ -247,7 +249,7 @@ impl Planner {
     /// Adds a thread to the plan, unless it is readable and has no messages in the period.
     async fn start_thread(&mut self, thread: ThreadId) -> Result<(), Halt> {
         let query = ExportedThreadQuery { thread, from: self.criteria.from, to: self.criteria.to, members: None };
-        let found = match self.run.router.ask(query, step_deadline()).await {
+        let found = match self.work.step(|deadline| self.run.router.ask(query, deadline)).await {
             Ok(found) => Some(found),
             Err(refusal) if refusal.code == ErrorCode::NotFound => None,
             Err(refusal) => return Err(refusal.into()),
@@ -292,7 +294,7 @@ impl Planner {
                 self.save(part).await?;
             }
             let query = ExportedVersionsQuery { thread: segment.thread, after, last: segment.last };
-            let page = self.run.router.ask(query, step_deadline()).await?;
+            let page = self.work.step(|deadline| self.run.router.ask(query, deadline)).await?;
             let file_bytes = self.file_bytes(&page).await?;
             self.state.count(|counts| {
                 counts.add_page(&page);

@@ -230,7 +230,10 @@ impl People<'_> {
             }
             let owner = self.address_owner(&email).await?;
             let has_left = |other: &Known| draft.person.active && other.causes.contains(&self.source.cause());
-            if owner.as_ref().is_none_or(has_left) {
+            // The request may describe a successor, who could reset the password once an admin has reactivated the account.
+            let is_frozen = !draft.person.active
+                && draft.known.as_ref().is_some_and(|known| known.causes.is_empty() || known.was_absent());
+            if !is_frozen && owner.as_ref().is_none_or(has_left) {
                 draft.address = Some((email, owner));
             }
         }

@@ -3,48 +3,28 @@
 //! Owns: finding an account by any spelling of an external id, and the operator's rules for linking.
 //! Must not know: what changes in the account.
 //! Invariants: nothing is written. An account is linked only by a rule of the operator, never by an unverified address, and never
-//! if it is a bot's, a guest's or an emergency admin's, or has belonged to another person of the same source. A name or an address
-//! never links a deactivated account, because both are reused after a person leaves.
+//! if it is a bot's, a guest's or an emergency admin's, or has belonged to another person of the same source. A rule only selects
+//! a candidate, which `ownership` accepts or rejects.
 
+use super::ownership::{self, Claim, Evidence, Replacement, has_reusable_id, subject};
 use super::resolve::{Known, address};
 use super::{Conflict, People, spellings, usernames};
 use crate::accounts::flows::provisioned_names;
-use crate::accounts::names::fold_directory_name;
 use messenger_base::config::{LinkRule, ProvisionedRule};
 use messenger_proto::error::Refusal;
 use messenger_proto::people::{DirectoryEntry, Person, Source};
 
-/// Whether SCIM or LDAP has given an account external ids, and none of them is a provider's subject.
-pub(crate) fn has_other_subject(entries: &[DirectoryEntry], subject: &str) -> bool {
-    let provisioned = entries.iter().filter(|entry| entry.source != Source::Saml);
-    let ids: Vec<&str> = provisioned.filter_map(|entry| entry.person.external_id.as_deref()).collect();
-    !ids.is_empty() && !ids.iter().any(|id| spellings::are_equal(id, subject))
-}
-
-fn subject(person: &Person) -> Option<&str> {
-    person.external_id.as_deref().map(spellings::subject)
-}
-
-/// Whether two people with the same name belong to different domains. `CORP\ann` cannot be compared with `ann` or
-/// `ann@corp.example`, so the addresses decide then.
-fn is_namesake(one: &Person, other: &Person) -> bool {
-    match (usernames::domain(&one.user_name), usernames::domain(&other.user_name)) {
-        (None, None) => false,
-        (Some((sign, ours)), Some((other_sign, theirs))) if sign == other_sign => ours != theirs,
-        _ => address(one).zip(address(other)).is_some_and(|(ours, theirs)| ours.id() != theirs.id()),
-    }
-}
-
 /// Keeps the stored spellings of a SAML user. Nodes of earlier releases find only the stored id, and a change of the other values
 /// would overwrite the names that the user has edited.
-pub(super) fn with_stored_spellings(mut person: Person, known: &Known) -> Person {
+fn with_stored_spellings(mut person: Person, known: &Known) -> Person {
     let Some(DirectoryEntry { person: stored, .. }) = known.entry(Source::Saml) else { return person };
-    let is_same = |one: &str, other: &str| fold_directory_name(one) == fold_directory_name(other);
+
     person.external_id.clone_from(&stored.external_id);
     if spellings::are_equal(&person.user_name, &stored.user_name) {
         person.user_name.clone_from(&stored.user_name);
     }
-    if person.email.as_deref().zip(stored.email.as_deref()).is_some_and(|(new, old)| is_same(new, old)) {
+    if person.email.as_deref().zip(stored.email.as_deref()).is_some_and(|(new, old)| spellings::is_same_name(new, old))
+    {
         person.email.clone_from(&stored.email);
     }
     person
@@ -72,7 +52,7 @@ impl People<'_> {
             return Ok(found);
         }
         // An earlier release may have indexed the id in any capitals, so only the account's other names can find it.
-        let mut candidates = Vec::from_iter(self.provisioned_elsewhere(person).await?);
+        let mut candidates = Vec::from_iter(self.provisioned_elsewhere(person).await?.map(|(known, _)| known));
         if let Some(email) = address(person) {
             candidates.extend(self.address_owner(&email).await?);
         }
@@ -83,10 +63,10 @@ impl People<'_> {
     }
 
     /// The account that SCIM or LDAP provisioned for a person who signs in with SAML.
-    async fn provisioned_elsewhere(&self, person: &Person) -> Result<Option<Known>, Refusal> {
-        for (source, name) in provisioned_names(self.provisioned, subject(person), Some(&person.user_name)) {
+    async fn provisioned_elsewhere(&self, person: &Person) -> Result<Option<(Known, Evidence)>, Refusal> {
+        for (source, name, evidence) in provisioned_names(self.provisioned, subject(person), Some(&person.user_name)) {
             if let Some(known) = self.holder(name).await?.filter(|known| known.account.directories.contains(&source)) {
-                return Ok(Some(known));
+                return Ok(Some((known, evidence)));
             }
         }
         Ok(None)
@@ -106,7 +86,7 @@ impl People<'_> {
             return Ok(false);
         }
         let found = match self.provisioned_elsewhere(person).await? {
-            Some(known) => Some(known),
+            Some((known, _)) => Some(known),
             None => Box::pin(self.scim_account(person)).await?,
         };
         Ok(found.is_some_and(|known| {
@@ -115,30 +95,49 @@ impl People<'_> {
         }))
     }
 
-    /// Why an account that a rule has selected may belong to another person.
-    fn doubt(&self, person: &Person, known: &Known, is_by_username: bool) -> Option<Conflict> {
-        let subject = subject(person);
-        // Other ids, such as numbers and addresses, can coincide between two directories.
-        let is_comparable = |id: &&str| self.provisioned == ProvisionedRule::ExternalId || spellings::is_guid(id);
-        if subject.filter(is_comparable).is_some_and(|id| Source::ALL.iter().any(|source| known.has_id(*source, id))) {
-            return None;
+    fn check_owner(&self, known: &Known, person: &Person, evidence: Evidence) -> Result<(), Conflict> {
+        ownership::check(known, Claim { person, evidence, shares_ids: self.provisioned == ProvisionedRule::ExternalId })
+    }
+
+    /// Whether SCIM or LDAP has given a person's user name or address to another account.
+    async fn has_successor(&self, known: &Known, person: &Person) -> Result<bool, Refusal> {
+        let by_name = People { provisioned: ProvisionedRule::UserName, ..*self }.provisioned_elsewhere(person).await?;
+        let by_address = match address(person) {
+            Some(email) => self.address_owner(&email).await?,
+            None => None,
+        };
+        let mut holders = by_name.map(|(other, _)| other).into_iter().chain(by_address);
+        Ok(holders.any(|other| other.user != known.user && other.account.is_managed()))
+    }
+
+    /// The person to store for an account that the source has already linked to the person's id.
+    pub(super) async fn returning(&self, known: &Known, person: &Person) -> Result<Result<Person, Conflict>, Refusal> {
+        if let Some(entry) = known.entry(Source::Scim).filter(|_| self.source == Source::Scim && known.is_in_doubt())
+            && (has_reusable_id(person) || has_reusable_id(&entry.person))
+        {
+            return Ok(Replacement::new(known, &entry.person, true)
+                .check(person.clone())
+                .map_err(|_| Conflict::ReusedId));
         }
-        let has_other_id = self.provisioned == ProvisionedRule::ExternalId
-            && subject.is_some_and(|id| has_other_subject(&known.entries, id));
-        if has_other_id || (is_by_username && known.entries.iter().any(|entry| is_namesake(person, &entry.person))) {
-            return Some(Conflict::OtherIdentity);
+        let checked = self.check_owner(known, person, Evidence::Link(self.source));
+        if self.source != Source::Saml {
+            return Ok(checked.map(|()| person.clone()));
         }
-        (!known.causes.is_empty()).then_some(Conflict::Deactivated)
+        if checked.is_ok() && ownership::is_former_name(known, person) && self.has_successor(known, person).await? {
+            return Ok(Err(Conflict::ReusedId));
+        }
+        Ok(checked.map(|()| with_stored_spellings(person.clone(), known)))
     }
 
     /// The existing account for a person who is new to the source, if there is one.
     pub(super) async fn linked(&self, person: &Person) -> Result<Result<Option<Known>, Conflict>, Refusal> {
-        let selected = |known: Known, is_by_username: bool| match self.doubt(person, &known, is_by_username) {
-            Some(conflict) => Err(conflict),
-            None => Ok(Some(known)),
-        };
-        if let Some(known) = self.provisioned_elsewhere(person).await? {
-            return Ok(if known.entry(self.source).is_some() { Err(Conflict::Exists) } else { selected(known, false) });
+        let selected = |known: Known, evidence| self.check_owner(&known, person, evidence).map(|()| Some(known));
+        if let Some((known, evidence)) = self.provisioned_elsewhere(person).await? {
+            return Ok(if known.entry(self.source).is_some() {
+                Err(Conflict::Exists)
+            } else {
+                selected(known, evidence)
+            });
         }
         // An account of the same source belongs to another person, so the newcomer receives another username.
         let is_foreign = |known: &Known| known.entry(self.source).is_none();
@@ -157,9 +156,8 @@ impl People<'_> {
                 && !self.context.is_emergency_admin(user, account, Some(profile))
         };
         Ok(match (self.link, by_username, by_address) {
-            (LinkRule::Username, Some(known), _) | (LinkRule::VerifiedEmail, _, Some(known)) if is_linkable(&known) => {
-                selected(known, self.link == LinkRule::Username)
-            }
+            (LinkRule::Username, Some(known), _) if is_linkable(&known) => selected(known, Evidence::Username),
+            (LinkRule::VerifiedEmail, _, Some(known)) if is_linkable(&known) => selected(known, Evidence::Address),
             (_, Some(_), _) => Err(Conflict::UsernameTaken),
             (_, _, Some(_)) => Err(Conflict::EmailTaken),
             (_, None, None) => Ok(None),

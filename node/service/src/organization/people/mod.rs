@@ -15,15 +15,16 @@ mod arrivals;
 mod draft;
 mod matching;
 mod outcome;
+pub(crate) mod ownership;
 mod resolve;
 #[cfg(test)]
 mod tests;
 pub(crate) mod usernames;
 mod write;
 
-pub(crate) use matching::has_other_subject;
 pub use messenger_proto::people::{DirectoryEntry, Person, Provisioned, Source};
 pub use outcome::{Action, Conflict, Outcome};
+pub(crate) use resolve::Known;
 
 pub(crate) use crate::accounts::spellings;
 
@@ -37,9 +38,9 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, UserId};
 use messenger_proto::people::{ATTRIBUTES_MAX, IDENTIFIER_MAX, PERSON_TEXT_MAX, ProvisionedQuery};
 use messenger_proto::slot::Slot;
-use resolve::{Known, Request};
+use resolve::Request;
 
-/// The space that an inactive person's attributes can use beyond [`ATTRIBUTES_MAX`].
+/// The space that the record of a departure can use beyond [`ATTRIBUTES_MAX`].
 const DEPARTURE_BYTES_MAX: usize = 256;
 
 /// The people of one source.
@@ -88,16 +89,23 @@ fn validate(person: &Person) -> Result<(), Refusal> {
         }
     }
     // SCIM stores a short record with a deactivation, which must not fail for lack of space.
-    if person.attributes.len() > ATTRIBUTES_MAX + if person.active { 0 } else { DEPARTURE_BYTES_MAX } {
+    let has_record = !person.active || ownership::is_pending(person);
+    if person.attributes.len() > ATTRIBUTES_MAX + if has_record { DEPARTURE_BYTES_MAX } else { 0 } {
         return invalid("attributes", format!("must be at most {ATTRIBUTES_MAX} bytes"));
     }
     Ok(())
 }
 
+/// The round trips that are added to a caller's deadline. Ownership checks and claims depend on each other, so between distant
+/// zones a new account takes longer than an ordinary request may, and a retry would repeat all of its steps.
+const PROVISIONING_ROUND_TRIPS: u32 = 50;
+
 impl<'a> People<'a> {
     /// The people of a source that does not open other sources' accounts.
     #[must_use]
     pub fn new(context: AccountContext<'a>, source: Source, link: LinkRule) -> Self {
+        let deadline = context.deadline + context.router.round_trip() * PROVISIONING_ROUND_TRIPS;
+        let context = AccountContext { deadline, ..context };
         Self { context, source, link, provisioned: ProvisionedRule::Never }
     }
 
@@ -224,13 +232,23 @@ impl<'a> People<'a> {
     /// [`ErrorCode::WrongCredentials`] for any other user, [`ErrorCode::Suspended`] for a deactivated one; as for [`Self::get`].
     pub async fn authenticated(&self, user: &UserId) -> Result<Authenticated, Refusal> {
         self.require_version()?;
-        match self.read(user).await?.filter(|known| known.account.directories.contains(&self.source)) {
+        let known = self.read(user).await?.filter(|known| known.account.directories.contains(&self.source));
+        if known.as_ref().is_some_and(Known::is_unconfirmed) {
+            Box::pin(ownership::confirm(
+                self.context.router,
+                user,
+                ownership::Witness::Provider,
+                self.context.deadline,
+            ))
+            .await?;
+        }
+        match known {
             None => Err(Refusal::new(ErrorCode::WrongCredentials, "The name or password is incorrect.")),
             Some(known) if !known.causes.is_empty() => {
                 Err(Refusal::new(ErrorCode::Suspended, "The account is deactivated."))
             }
             Some(known) if self.source == Source::Ldap => Ok(Authenticated::by_password(known.user, &known.account)),
-            Some(known) => Ok(Authenticated::by_provider(known.user)),
+            Some(known) => Ok(Authenticated::by_provider(known.user).with_account(&known.account)),
         }
     }
 

@@ -60,7 +60,8 @@ impl From<Conflict> for Action {
 pub enum Conflict {
     /// The account already has an identity of this source.
     #[error(
-        "The account is already linked to this directory. If the person's id has changed, an admin can run `messenger user relink`."
+        "The account is already linked to this directory. For a different person, rename or delete that user at the provider. \
+         If the person's id has changed, an admin can run `messenger user relink`."
     )]
     Exists,
     /// Another person of this source has the user name.
@@ -90,12 +91,36 @@ pub enum Conflict {
          `messenger user reactivate`. Otherwise the admin must rename or delete that account."
     )]
     Deactivated,
-    /// A rule selects an account that another directory has provisioned with another id or domain.
+    /// A rule selects an account that another directory has provisioned with another id, name or domain.
     #[error(
-        "The account with this name or email address has another id or domain in its directory. An admin can run \
+        "The account with this name or email address has another id, name or domain in its directory. An admin can run \
          `messenger user rename` or, if both are the same person, `messenger user relink`."
     )]
     OtherIdentity,
+    /// A rule selects an account whose name or address only resembles the person's.
+    #[error(
+        "An existing account has a similar name or email address with another spelling. An admin can run \
+         `messenger user rename` or, if both are the same person, `messenger user relink`."
+    )]
+    SimilarName,
+    /// A rule selects an account that SCIM reactivated without showing for whom.
+    #[error(
+        "The account with this name or email address was reactivated without a permanent id. If it belongs to this person, an \
+         admin can confirm that with `messenger user reactivate`."
+    )]
+    Unconfirmed,
+    /// A rule selects an account whose owner left before an import, or has other personal names and has been deactivated before.
+    #[error(
+        "The account with this name or email address may be a former employee's. An admin can run `messenger user rename` or, \
+         if both are the same person, `messenger user relink`."
+    )]
+    FormerEmployee,
+    /// The external id is a user name or an address, and may have passed to another person.
+    #[error(
+        "This id is a name or an address, and its account may be another person's. An admin can run `messenger user detach` \
+         for that account or, if both are the same person, `messenger user reactivate`."
+    )]
+    ReusedId,
     /// The entry has changed since the caller read it.
     #[error("The user was modified concurrently.")]
     Modified,
@@ -116,6 +141,10 @@ impl Conflict {
             Self::EmailTaken => "email_taken",
             Self::Deactivated => "deactivated",
             Self::OtherIdentity => "other_identity",
+            Self::SimilarName => "similar_name",
+            Self::Unconfirmed => "unconfirmed",
+            Self::FormerEmployee => "former_employee",
+            Self::ReusedId => "reused_id",
             Self::Modified => "modified",
             Self::ProtectedAdmin => "protected_admin",
         }

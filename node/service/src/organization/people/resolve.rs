@@ -5,16 +5,18 @@
 //! Invariants: nothing is written.
 
 use super::draft::Draft;
-use super::matching::with_stored_spellings;
 use super::{Conflict, Outcome, People, not_found, spellings};
 use crate::accounts::names::fold_directory_name;
 use crate::accounts::{Email, Username};
-use messenger_proto::accounts::{Account, NameId, NameQuery};
+use messenger_proto::accounts::{Account, AccountQuery, NameId, NameQuery};
 use messenger_proto::deactivation::Cause;
 use messenger_proto::error::Refusal;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
 use messenger_proto::people::{DirectoryAccount, DirectoryAccountQuery, DirectoryEntry, Person, Source};
 use messenger_proto::profile::Profile;
+use messenger_router::Router;
+use tokio::time::Instant;
 
 /// What a source requests.
 #[derive(Clone, Copy)]
@@ -26,17 +28,28 @@ pub(super) enum Request<'a> {
 }
 
 /// An existing account.
-pub(super) struct Known {
-    pub(super) user: UserId,
-    pub(super) account: Account,
+pub(crate) struct Known {
+    pub(crate) user: UserId,
+    pub(crate) account: Account,
     pub(super) profile: Profile,
     pub(super) causes: Vec<Cause>,
     pub(super) entries: Vec<DirectoryEntry>,
 }
 
 impl Known {
+    pub(crate) async fn read(router: &Router, user: &UserId, deadline: Instant) -> Result<Option<Self>, Refusal> {
+        let DirectoryAccount { account, profile, entries, causes, .. } = if router.has(Feature::Provisioning) {
+            router.ask(DirectoryAccountQuery { user: user.clone() }, deadline).await?
+        } else {
+            let found = router.ask(AccountQuery { user: user.clone() }, deadline).await?;
+            DirectoryAccount { account: found.account, profile: found.profile, ..DirectoryAccount::default() }
+        };
+        let profile = profile.map(|profile| *profile).unwrap_or_default();
+        Ok(account.map(|account| Self { user: user.clone(), account: *account, profile, causes, entries }))
+    }
+
     /// The entry of a source, even if it is removed.
-    pub(super) fn entry(&self, source: Source) -> Option<&DirectoryEntry> {
+    pub(crate) fn entry(&self, source: Source) -> Option<&DirectoryEntry> {
         self.entries.iter().find(|entry| entry.source == source)
     }
 
@@ -71,11 +84,8 @@ pub(super) fn address(person: &Person) -> Option<Email> {
 }
 
 impl People<'_> {
-    pub(super) async fn read(&self, user: &UserId) -> Result<Option<Known>, Refusal> {
-        let DirectoryAccount { account, profile, entries, causes, .. } =
-            self.context.ask(DirectoryAccountQuery { user: user.clone() }).await?;
-        let profile = profile.map(|profile| *profile).unwrap_or_default();
-        Ok(account.map(|account| Known { user: user.clone(), account: *account, profile, causes, entries }))
+    pub(crate) async fn read(&self, user: &UserId) -> Result<Option<Known>, Refusal> {
+        Known::read(self.context.router, user, self.context.deadline).await
     }
 
     /// The account that has a unique name.
@@ -131,11 +141,10 @@ impl People<'_> {
                 {
                     return Ok(Err(conflict(Conflict::Exists, Some(known.user))));
                 }
-                Some(known) if self.source == Source::Saml => {
-                    let person = with_stored_spellings(person.clone(), &known);
-                    (Some(known), person)
-                }
-                Some(known) => (Some(known), person.clone()),
+                Some(known) => match Box::pin(self.returning(&known, person)).await? {
+                    Ok(person) => (Some(known), person),
+                    Err(reason) => return Ok(Err(conflict(reason, None))),
+                },
                 None => match self.linked(person).await? {
                     Ok(known) => (known, person.clone()),
                     Err(reason) => return Ok(Err(conflict(reason, None))),

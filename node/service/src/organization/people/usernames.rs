@@ -5,12 +5,15 @@
 //! Invariants: the candidates depend only on the user name, and there is always at least one.
 
 use crate::accounts::Username;
-use crate::accounts::names::{USERNAME_MAX, fold_directory_name};
+use crate::accounts::names::USERNAME_MAX;
+use crate::accounts::spellings::caseless;
 use messenger_proto::people::{Person, Source};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The highest number that is appended to a taken username. Suffixes from a hash follow.
 const NUMBER_MAX: u32 = 9;
+/// The digits that a first sign-in through a provider can append to a taken username.
+pub(crate) const PROVIDER_SUFFIXES: [char; 3] = ['2', '3', '4'];
 /// The number of candidates with a suffix from a hash.
 const HASHED: u64 = 3;
 /// The number of hexadecimal digits of an object id in Entra ID.
@@ -33,17 +36,17 @@ pub(crate) fn basis(source: Source, person: &Person) -> &str {
     }
 }
 
-/// The folded domain of a user name, with the sign that separates it from the name.
+/// The lowercase domain of a user name, with the sign that separates it from the name.
 pub(super) fn domain(user_name: &str) -> Option<(char, String)> {
     match (user_name.rsplit_once('\\'), user_name.split_once('@')) {
-        (Some((domain, _)), _) => Some(('\\', fold_directory_name(domain))),
-        (None, Some((_, domain))) => Some(('@', fold_directory_name(domain))),
+        (Some((domain, _)), _) => Some(('\\', caseless(domain))),
+        (None, Some((_, domain))) => Some(('@', caseless(domain))),
         (None, None) => None,
     }
 }
 
 /// A user name without its domain.
-fn local_part(user_name: &str) -> &str {
+pub(super) fn local_part(user_name: &str) -> &str {
     let name = user_name.trim();
     let name = name.rsplit_once('\\').map_or(name, |(_, name)| name);
     name.split_once('@').map_or(name, |(name, _)| name)

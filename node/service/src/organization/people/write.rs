@@ -153,9 +153,7 @@ impl People<'_> {
             details: details.map(Box::new),
         };
         self.context.run_once(None, op).await?;
-        for name in released {
-            self.context.release(name, &user).await;
-        }
+        self.context.release_all(&released, &user).await;
         Ok(Outcome { action, user: Some(user) })
     }
 
@@ -174,9 +172,7 @@ impl People<'_> {
             details: Some(Box::new(ManagedDetails { email: None, email_verified: false, ..details_of(Some(&other)) })),
         };
         self.context.run_once(None, op).await?;
-        for name in released {
-            self.context.release(name, &other.user).await;
-        }
+        self.context.release_all(&released, &other.user).await;
         Ok(())
     }
 

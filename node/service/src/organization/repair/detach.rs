@@ -12,6 +12,9 @@ use messenger_proto::ids::UserId;
 use messenger_proto::people::Source;
 use messenger_proto::user_groups::GroupSource;
 
+const UNCONFIRMED: &str = "This deactivates the account, because its reactivation is unconfirmed. For the same person, run \
+    `messenger user reactivate`.";
+
 impl Repairs<'_> {
     /// Removes the selected links of an account, and its memberships in the user groups of those directories.
     ///
@@ -48,6 +51,8 @@ impl Repairs<'_> {
             report.removed.push(link.view(self.context));
         }
         op.signs_out = !request.keep_sessions && !stored.is_deactivated;
+        stored.guard_unconfirmed(&mut op);
+        report.reason = op.deactivates.then(|| UNCONFIRMED.to_owned());
         (report.action, report.signed_out) = (RepairAction::Detach, op.signs_out);
         if !request.dry_run {
             self.write(stored, op, details.join(" ")).await?;

@@ -8,6 +8,7 @@ use crate::accounts::flows::AccountContext;
 use crate::organization::people::{People, spellings};
 use messenger_base::api::repair::AccountLink;
 use messenger_base::config::{LinkRule, ProviderConfig, ProviderKind};
+use messenger_proto::access_changes::RecordedLink;
 use messenger_proto::accounts::{LinkedIdentity, NameId};
 use messenger_proto::error::Refusal;
 use messenger_proto::people::{DirectoryEntry, Source};
@@ -45,6 +46,39 @@ impl Link {
     pub(super) fn of_entry(entry: DirectoryEntry) -> Self {
         let DirectoryEntry { source, person, is_removed, .. } = entry;
         Self::Directory(RepairedEntry { source, person: Box::new(person), is_removed })
+    }
+
+    pub(super) fn of_record(link: &RecordedLink) -> Self {
+        match link.clone() {
+            RecordedLink::Directory(entry) => Self::Directory(entry),
+            RecordedLink::Provider(identity) => Self::Provider(identity),
+        }
+    }
+
+    pub(super) fn to_record(&self) -> RecordedLink {
+        match self.clone() {
+            Self::Directory(entry) => RecordedLink::Directory(entry),
+            Self::Provider(identity) => RecordedLink::Provider(identity),
+        }
+    }
+
+    /// Whether an account can have only one of the two links.
+    pub(super) fn has_provider_of(&self, other: &Self) -> bool {
+        self.protocol() == other.protocol() && (self.entry().is_some() || self.issuer() == other.issuer())
+    }
+
+    /// Whether the identity is among these unique names, in any spelling.
+    pub(super) fn is_among(&self, names: &[NameId]) -> bool {
+        self.spellings().iter().any(|name| names.contains(name))
+    }
+
+    pub(super) fn is_same_identity(&self, other: &Self) -> bool {
+        self.is_among(&other.spellings())
+    }
+
+    /// Whether the link's directory controls the account's address and can dismiss its owner.
+    pub(super) fn is_managing(&self) -> bool {
+        self.entry().is_some_and(|entry| entry.source != Source::Saml)
     }
 
     pub(super) fn entry(&self) -> Option<&RepairedEntry> {

@@ -7,18 +7,22 @@
 //! Must not know: HTTP, or how audit records are stored.
 //! Invariants: a dry run writes nothing. A repair that was interrupted is completed by repeating it. An admin can change the links
 //! only of an account whose password they could reset, so a repair gives them access to no further account.
+//! Every write that changes who can sign in is recorded for the owner and the other admins.
 
 mod detach;
 mod links;
 mod pages;
 mod relink;
 mod rename;
+mod review;
+mod undo;
 
 pub use pages::Repair;
 
 use crate::accounts::flows::AccountContext;
 use crate::accounts::{Email, credentials};
 use crate::moderation::audit::Target;
+use crate::organization::people::ownership;
 use links::Link;
 use messenger_base::api::repair::{AccountLinks, RepairReport};
 use messenger_proto::accounts::{Account, ClaimName, NameId, NameQuery, SettleName};
@@ -87,12 +91,24 @@ impl Stored {
             entry: None,
             signs_out: false,
             deactivates: false,
+            action: None,
+            undo: None,
         }
     }
 
     /// A report without changes.
     fn report(&self, dry_run: bool) -> RepairReport {
         RepairReport { user_id: self.user.to_string(), username: self.username(), dry_run, ..RepairReport::default() }
+    }
+
+    /// Deactivates the account if a command erases the record that its reactivation is unconfirmed. Otherwise, the next holder of
+    /// its address could reset the password.
+    fn guard_unconfirmed(&self, op: &mut RepairAccount) {
+        let mut entries = self.links.iter().filter_map(Link::entry);
+        let is_lost =
+            |source| op.detached.contains(&source) || op.entry.as_ref().is_some_and(|new| new.source == source);
+        let is_exposed = entries.any(|entry| is_lost(entry.source) && ownership::is_pending(&entry.person));
+        op.deactivates |= is_exposed && self.account.password.is_none();
     }
 
     /// Adds the removal of the current and the pending address to a command.
@@ -186,6 +202,7 @@ impl Repairs<'_> {
         let (context, user, listed) = (self.context, &stored.user, &stored.account.names);
         op.names.sort_unstable();
         op.names.dedup();
+        op.action = self.action_of(stored, &op).await?;
         for name in op.names.iter().filter(|name| !listed.contains(name)) {
             self.claim(*name, user).await?;
         }

@@ -9,8 +9,9 @@ use super::links::{Link, Protocol, Selector};
 use super::{Repairs, Stored, conflict, invalid};
 use crate::accounts::provider_identity;
 use crate::organization::deactivation::has_other_admin;
+use crate::organization::ldap;
+use crate::organization::people::ownership::forget_former_identity;
 use crate::organization::people::spellings;
-use crate::organization::{ldap, scim};
 use messenger_base::api::repair::{RelinkRequest, RepairAction, RepairReport, ReplacedAccount};
 use messenger_proto::accounts::{NameId, ServerRole};
 use messenger_proto::error::Refusal;
@@ -38,7 +39,7 @@ fn with_external_id(stored: &Stored, source: Source, external_id: String) -> Rep
     });
     entry.person.external_id = Some(external_id);
     if source == Source::Scim {
-        scim::forget_former_identity(&mut entry.person);
+        forget_former_identity(&mut entry.person);
     }
     // Only SCIM deletes people. Another source's removed entry is the disabled copy from an interrupted relink.
     entry.is_removed &= source == Source::Scim;
@@ -173,12 +174,10 @@ impl Repairs<'_> {
         let mut details = vec!["action=relink".to_owned(), format!("to={}", link.describe())];
         let mut is_linked = false;
         for own in &stored.links {
-            let is_same_provider =
-                own.protocol() == link.protocol() && (own.entry().is_some() || own.issuer() == link.issuer());
             let is_former = request.from_issuer.as_deref().is_some_and(|issuer| own.issuer() == Some(issuer));
             if own.key() == link.key() && own.key().is_some_and(|key| stored.account.names.contains(&key)) {
                 is_linked = true;
-            } else if is_same_provider || is_former || request.detach_others {
+            } else if own.has_provider_of(&link) || is_former || request.detach_others {
                 own.remove(context, &mut op);
                 details.push(format!("from={}", own.describe()));
                 report.removed.push(own.view(context));
@@ -278,17 +277,22 @@ impl Repairs<'_> {
         // Without a password or another directory, the account is only a leftover that no dismissal would reach.
         let is_managed = |source: &Source| *source != Source::Saml && Protocol::Directory(*source) != link.protocol();
         op.deactivates = other.account.password.is_none() && !other.account.directories.iter().any(is_managed);
+        other.guard_unconfirmed(&mut op);
         op.signs_out = !op.deactivates;
         if op.deactivates {
-            let is_admin = other.account.role() == ServerRole::Admin && !other.is_deactivated;
-            if is_admin && !has_other_admin(self.context, &other.user).await? {
-                let detail =
-                    format!("{} is the last active admin. Make another account an admin first.", other.label());
-                return Err(conflict(detail));
-            }
+            self.check_not_last_admin(&other).await?;
             other.release_email(&mut op);
         }
         Ok(Some(Duplicate { stored: other, link, op }))
+    }
+
+    pub(super) async fn check_not_last_admin(self, stored: &Stored) -> Result<(), Refusal> {
+        let is_admin = stored.account.role() == ServerRole::Admin && !stored.is_deactivated;
+        if is_admin && !has_other_admin(self.context, &stored.user).await? {
+            let detail = format!("{} is the last active admin. Make another account an admin first.", stored.label());
+            return Err(conflict(detail));
+        }
+        Ok(())
     }
 
     /// Erases the disabled copy of a link from the account whose identity has moved.

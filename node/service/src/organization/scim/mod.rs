@@ -12,7 +12,6 @@ mod budget;
 pub mod discovery;
 mod filter;
 mod groups;
-mod identity;
 mod index;
 mod lists;
 mod patch;
@@ -26,7 +25,6 @@ mod users;
 mod values;
 
 pub use groups::GroupLog;
-pub(crate) use identity::forget_former_identity;
 pub use projection::Projection;
 pub use schema::ResourceType;
 pub use search::Search;

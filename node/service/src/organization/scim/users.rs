@@ -7,15 +7,16 @@
 
 use super::budget::Budget;
 use super::filter::Filter;
-use super::identity::{Replacement, contested, visible_attributes};
 use super::patch::{self, Change, is_primary};
 use super::projection::set_schemas;
 use super::search::Window;
 use super::values::elements;
 use super::{CONCURRENT_QUERIES, ErrorType, Projection, ResourceType, Scim, ScimError};
+use crate::organization::people::ownership::{Replacement, contested, visible_attributes};
 use crate::organization::people::{Action, Conflict, Outcome, People, Person, Provisioned, Source};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::UserId;
 use messenger_proto::user_groups::GroupSource;
 use serde_json::{Value, json};
@@ -155,8 +156,10 @@ impl<'a> Scim<'a> {
         if outcome.action == Action::Conflict(Conflict::UserNameTaken)
             && let Some(found) = self.people().find_by_user_name(&person.user_name).await?
             && !found.entry.person.active
+            && found.is_deactivated
         {
-            Box::pin(self.note_rejected_id(&found, person.external_id.as_deref())).await?;
+            let disputed = contested(&found.entry.person, person.external_id.as_deref());
+            Box::pin(self.note_rejection((&found.user, found.entry.version), disputed)).await?;
         }
         self.written(outcome, projection).await
     }
@@ -178,19 +181,10 @@ impl<'a> Scim<'a> {
         self.written(self.change_user(id, attributes_of, &patch::of_patch(USER, body)?).await?, projection).await
     }
 
-    /// Whether a deactivated account has been so since its creation.
-    async fn was_never_active(self, user: &UserId) -> Result<bool, Refusal> {
-        let account = self.context.account(user).await?;
-        Ok(account.revoked_at == Some(account.created_at))
-    }
-
-    /// Records that the provider has sent another id for a leaver, because it may send the other attributes separately.
-    async fn note_rejected_id(self, found: &Provisioned, sent: Option<&str>) -> Result<(), ScimError> {
-        let is_reactivated_by_admin = !found.is_deactivated && !found.entry.person.active;
-        let Some(person) = contested(&found.entry.person, sent).filter(|_| !is_reactivated_by_admin) else {
-            return Ok(());
-        };
-        match self.people().update(&found.user, &person, Some(found.entry.version)).await?.action {
+    /// Stores what a rejected request has shown, because the provider may send its attributes again separately.
+    async fn note_rejection(self, (user, version): (&UserId, u64), person: Option<Person>) -> Result<(), ScimError> {
+        let Some(person) = person else { return Ok(()) };
+        match self.people().update(user, &person, Some(version)).await?.action {
             Action::Conflict(Conflict::Modified) => Err(conflict_error(Conflict::Modified)),
             _ => Ok(()),
         }
@@ -202,19 +196,23 @@ impl<'a> Scim<'a> {
         start: fn(&Person) -> Value,
         changes: &[Change<'_>],
     ) -> Result<Outcome, ScimError> {
+        let user: &UserId = &id.parse().map_err(|_| ScimError::not_found(USER))?;
+        self.context.router.require(Feature::Provisioning)?;
+        let names_id = changes.iter().any(|change| change.attribute.name == "externalId");
         loop {
-            let found = self.existing_user(id).await?;
-            let (user, entry) = (&found.user, &found.entry);
+            let known = self.people().read(user).await?.ok_or_else(|| ScimError::not_found(USER))?;
+            let entry = known
+                .entry(Source::Scim)
+                .filter(|entry| !entry.is_removed)
+                .ok_or_else(|| ScimError::not_found(USER))?;
             let person = person_of(start(&entry.person), changes, entry.person.active)?;
-            let has_left = found.is_deactivated && !entry.person.active;
-            let is_unused = has_left && self.was_never_active(user).await?;
-            let names_id = changes.iter().any(|change| change.attribute.name == "externalId");
-            let sent = person.external_id.clone();
-            let checked = Replacement { former: &entry.person, has_left, is_unused, names_id }.check(person);
+            let (sent, replacement) = (person.external_id.clone(), Replacement::new(&known, &entry.person, names_id));
+            let checked = replacement.check(person);
             if checked.is_err() {
-                Box::pin(self.note_rejected_id(&found, sent.as_deref())).await?;
+                Box::pin(self.note_rejection((user, entry.version), replacement.after_rejection(sent.as_deref())))
+                    .await?;
             }
-            let person = checked?;
+            let person = checked.map_err(|reason| ErrorType::Uniqueness.because(reason))?;
             let outcome = self.people().update(user, &person, Some(entry.version)).await?;
             let again = Instant::now() + Duration::from_millis(rand::random_range(0..=RETRY_PAUSE_MS));
             if !matches!(outcome.action, Action::Conflict(Conflict::Modified)) || again >= self.context.deadline {

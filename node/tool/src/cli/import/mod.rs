@@ -3,6 +3,7 @@
 //! Owns: its arguments, the upload, and following the task until it ends.
 //! Must not know: archive formats; the cluster reads the archive.
 
+mod people;
 mod report;
 mod user_map;
 
@@ -31,6 +32,9 @@ const EXAMPLES: &str = "Examples:
   messenger import slack-export.zip --as ann --download-files
   messenger import mattermost.zip --as ann --source chat.example.com --user-map users.txt
   messenger import --as ann --follow TASK_ID
+  messenger import --as ann --mail-links --origin https://chat.example.com
+  messenger import --as ann --save-links links.csv --origin https://chat.example.com
+  messenger import --as ann --people
 
 The user must be an admin. Conversations become server-readable threads. Users are matched by verified email address,
 and the others get new accounts. Importing the same archive again creates nothing twice. The import continues if this
@@ -41,7 +45,7 @@ command is interrupted.";
 #[command(after_help = EXAMPLES)]
 pub struct ImportArgs {
     /// The export: a zip archive, or Mattermost's JSONL file
-    #[arg(value_name = "FILE", required_unless_present_any = ["follow", "cancel"])]
+    #[arg(value_name = "FILE", required_unless_present_any = ["follow", "cancel", "people", "mail_links", "save_links"])]
     archive: Option<PathBuf>,
     /// Admin to import as: an account signed in with `messenger login`; with --token, the token's user id, not a username
     #[arg(long = "as", value_name = "USER", required_unless_present = "token")]
@@ -64,6 +68,8 @@ pub struct ImportArgs {
     /// Cancel an import; what it has imported stays
     #[arg(long, value_name = "TASK_ID", conflicts_with = "archive")]
     cancel: Option<String>,
+    #[command(flatten)]
+    invitations: people::PeopleArgs,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
@@ -90,6 +96,9 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     let who = Whose { name: args.user.as_deref(), device: &device, token: args.token.as_deref(), data: &args.data };
     let Bearer { token, session: _session, .. } = who.find(&servers).await?;
     let rest = Rest::new(RestConfig::new(servers, token));
+    if args.invitations.is_requested() {
+        return people::run(&rest, &args.invitations, args.output).await;
+    }
     let task = match (&args.archive, &args.follow, &args.cancel) {
         (Some(archive), ..) => start(&rest, archive, &options).await?,
         (_, Some(id), _) => rest.task(id).await?,

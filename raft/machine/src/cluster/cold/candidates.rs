@@ -119,7 +119,7 @@ impl Chooser<'_> {
         Ok((sizes, is_closed || total > BYTES_MAX))
     }
 
-    /// The block that immediately precedes a message, if it is shorter than a page.
+    /// The block that immediately precedes a message, if it is partial or shorter than a page.
     fn small_block_before(&self, thread: ThreadId, seq: Seq) -> Result<Option<ColdBlock>, TableError> {
         let earlier = KeyWriter::of::<ColdBlockKey>().thread(thread).numbers(Seq(0), seq);
         let Some((key, row)) = rows::collect::<ColdBlockKey>(self.tables, &earlier, Direction::Backward, 1)?.pop()
@@ -129,7 +129,7 @@ impl Chooser<'_> {
         let between =
             keys_of(MessageKey::TAG, BlockSpan { thread, first: key.last, last: Seq(seq.0.saturating_sub(1)) });
         let is_small = row.messages < PAGE_MAX && row.location.length as usize <= BYTES_MAX / 2;
-        Ok((is_small && !rows::any(self.tables, &between)?).then(|| key.block(&row)))
+        Ok(((is_small || row.partial.is_some()) && !rows::any(self.tables, &between)?).then(|| key.block(&row)))
     }
 }
 

@@ -7,8 +7,8 @@
 //!
 //! Owns: the formats of blocks and segments, the choice of blocks, and the commands that offload and recall them.
 //! Must not know: how a segment is transferred or cached.
-//! Invariants: a row is in the shard or in a referenced block, never in both. The blocks of a thread do not overlap. Rows are dropped
-//! only if they have the checksum of the stored block. No rule or lookup sees an offloaded row as missing.
+//! Invariants: a row is in the shard or in the span of a block, never in both. The blocks of a thread do not overlap. Rows are dropped
+//! only if they have the checksum of the stored rows. No rule or lookup sees an offloaded row as missing.
 
 mod candidates;
 pub mod codec;
@@ -18,6 +18,7 @@ mod numbers;
 mod offload;
 mod outline;
 mod pacing;
+pub mod parts;
 mod reads;
 pub mod salvage;
 mod schedule;

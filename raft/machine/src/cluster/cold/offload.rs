@@ -4,11 +4,11 @@
 //! Must not know: when a block is due, or whether its segment is stored; the proposer has verified that.
 //! Invariants: a command can be repeated or delayed without harm, because it acts only on content with the expected checksum.
 
-use super::{FAMILIES, Outlines, codec, keys_of, numbers, outline};
+use super::{FAMILIES, Outlines, codec, keys_of, numbers, outline, parts};
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::client_seq::ClientSeqKey;
-use crate::engine::rows::cold_block::{ColdBlockKey, ColdBlockRow};
+use crate::engine::rows::cold_block::{ColdBlockKey, ColdBlockRow, PackedOutlines, PartialBlock};
 use crate::engine::rows::cold_count::ColdCountKey;
 use crate::engine::rows::cold_reference::{ColdReferenceKey, ColdReferenceRow};
 use crate::engine::rows::cold_segment::{ColdSegmentKey, ColdSegmentRow};
@@ -20,7 +20,7 @@ use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
 use bytes::Bytes;
-use messenger_proto::cold::{BlockContent, BlockSpan, ColdBlock, CommitBlocks, RecallBlocks};
+use messenger_proto::cold::{BlockContent, BlockPart, BlockSpan, ColdBlock, CommitBlocks, RecallBlocks};
 use messenger_proto::command::{Command, Op};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
@@ -93,12 +93,17 @@ impl Rule for CommitBlocks {
             if location.segment != segment || !slots.contains(&Slot::of_thread(span.thread)) {
                 return refuse(ErrorCode::InvalidRequest, "a block does not belong to the segment");
             }
-            match block_from(&step.rows, span.thread, span.first)?.filter(|(_, row)| row.first <= span.last) {
+            let part =
+                self.part.unwrap_or(BlockPart { first: span.first, last: span.last, checksum: location.checksum });
+            if self.part.is_some() && ![span.first, part.first, part.last, span.last].is_sorted() {
+                return refuse(ErrorCode::InvalidRequest, "the part is not within its block");
+            }
+            match block_from(&step.rows, span.thread, part.first)?.filter(|(_, row)| row.first <= part.last) {
                 Some((key, row)) if key.block(&row).span == span && row.location.checksum == location.checksum => {
                     step.delete(&ColdReferenceKey::of(&key.block(&row)));
                     put_block(step, key, &ColdBlockRow { location, ..row });
                 }
-                None if is_on => offload(step, block)?,
+                None if is_on => offload(step, block, part)?,
                 _ => {}
             }
         }
@@ -125,7 +130,7 @@ pub fn offloaded_bytes(tables: &dyn Tables, commands: &[Command]) -> Result<u64,
 
 fn put_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlockRow) {
     step.put(&key, row);
-    step.put(&ColdReferenceKey::of(&key.block(row)), &ColdReferenceRow { length: row.location.length });
+    step.put(&ColdReferenceKey::of(&key.block(row)), &ColdReferenceRow { length: row.length() });
 }
 
 pub(super) fn remove_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlockRow) -> Result<(), TableError> {
@@ -134,17 +139,32 @@ pub(super) fn remove_block(step: &mut Step<'_>, key: ColdBlockKey, row: &ColdBlo
     count(step, key.thread, row, u64::saturating_sub)
 }
 
-fn offload(step: &mut Step<'_>, &ColdBlock { span, location }: &ColdBlock) -> Result<(), TableError> {
+/// Replaces the rows of a part, which no block covers, unless they have changed or do not continue the block's offloaded parts.
+fn offload(step: &mut Step<'_>, block: &ColdBlock, part: BlockPart) -> Result<(), TableError> {
+    let ColdBlock { span: whole, location } = *block;
+    let span = BlockSpan { first: part.first, last: part.last, ..whole };
     let local = LocalBlock::read(&step.rows, span)?;
-    if codec::checksum(&local.rows.to_wire()) != location.checksum {
+    let content = local.rows.to_wire();
+    if codec::checksum(&content) != part.checksum {
         return Ok(());
     }
+    let (mut messages, mut length) = (local.messages.len() as u32, content.len() as u32);
+    let outlines = if part.first > whole.first {
+        let key = ColdBlockKey { thread: span.thread, last: Seq(part.first.0 - 1) };
+        let Some(earlier) = step.get(&key)?.filter(|row| row.location == location) else { return Ok(()) };
+        remove_block(step, key, &earlier)?;
+        (messages, length) = (messages + earlier.messages, length + earlier.length());
+        earlier.outlines
+    } else {
+        PackedOutlines::default()
+    };
     for row in &local.rows.rows {
         step.rows.delete(&row.key);
     }
     numbers::update(step, &local.numbers)?;
-    let messages = local.messages.len() as u32;
-    let row = ColdBlockRow { first: span.first, location, messages, outlines: outline::pack(local.messages) };
+    let outlines = outline::append(outlines, local.messages).ok_or_else(|| TableError("corrupt outlines".into()))?;
+    let partial = (part.last < whole.last).then_some(PartialBlock { content_last: whole.last, length });
+    let row = ColdBlockRow { first: whole.first, location, messages, outlines, partial };
     put_block(step, ColdBlockKey::of(span), &row);
     let key = ColdThreadKey { thread: span.thread };
     let mut thread = step.get(&key)?.unwrap_or_default();
@@ -162,7 +182,7 @@ fn count(
     let key = ColdCountKey { slot: Slot::of_thread(thread) };
     let mut totals = step.get(&key)?.unwrap_or_default();
     totals.messages = change(totals.messages, block.messages.into());
-    totals.bytes = change(totals.bytes, block.location.length.into());
+    totals.bytes = change(totals.bytes, block.length().into());
     if totals.messages == 0 {
         step.delete(&key);
     } else {
@@ -175,11 +195,15 @@ impl Rule for RecallBlocks {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         step.moves_cold_rows = true;
         for BlockContent { span, content } in &self.blocks {
-            let key = ColdBlockKey::of(*span);
-            let Some(block) = step.get(&key)? else { continue };
+            // A partial block may have grown since its content was requested. The checksum identifies it.
+            let Some((key, block)) = block_from(&step.rows, span.thread, span.first)? else { continue };
             let Some(recalled) = codec::decode_block(&block.location, content) else { continue };
             let mut removed = Vec::new();
             for row in &*recalled {
+                // The later messages of a partial block have stayed local, and may have changed.
+                if block.partial.is_some() && parts::seq_of(row)? > key.last {
+                    continue;
+                }
                 if row.key.first() == Some(&ClientSeqKey::TAG) {
                     removed.push((ClientSeqKey::decode(&row.key)?, None));
                 }

@@ -75,9 +75,32 @@ struct Counters {
     middle: u64,
 }
 
-pub(super) fn pack(messages: Vec<(Seq, MessageMeta)>) -> PackedOutlines {
-    let (mut entries, mut templates, mut last) = (Vec::<u8>::new(), Vec::<Bytes>::new(), Counters::default());
-    let mut previous = [0_u64; 6];
+/// Advances `last` and `numbers` by the entry at the start of `rest`, and returns its id. `None` if the bytes are corrupt.
+fn read_entry(rest: &mut &[u8], last: &mut Counters, numbers: &mut [u64; 6]) -> Option<u128> {
+    let flags = *rest.split_off_first()?;
+    for (bit, number) in numbers.iter_mut().enumerate() {
+        if flags & (1_u8 << bit) != 0 {
+            *number = decode_varint(&mut *rest).ok()?;
+        }
+    }
+    let [seq, rev, time, middle, ..] = *numbers;
+    *last = Counters {
+        seq: last.seq.wrapping_add(seq),
+        rev: last.rev.wrapping_add(rev),
+        time: last.time.wrapping_add(time),
+        middle: last.middle ^ middle,
+    };
+    let high = (u128::from(last.time) << 32) | u128::from(last.middle);
+    Some(rest.split_off(..6)?.iter().fold(high, |id, byte| (id << 8) | u128::from(*byte)))
+}
+
+/// Adds the outlines of later messages. `None` if the existing bytes are corrupt.
+pub(super) fn append(packed: PackedOutlines, messages: Vec<(Seq, MessageMeta)>) -> Option<PackedOutlines> {
+    let (mut rest, mut last, mut previous) = (&packed.entries[..], Counters::default(), [0_u64; 6]);
+    while !rest.is_empty() {
+        read_entry(&mut rest, &mut last, &mut previous)?;
+    }
+    let (mut entries, mut templates) = (packed.entries.to_vec(), packed.templates);
     for (seq, meta) in messages {
         let (id, changed) = (meta.id.0, meta.changed.0);
         let next =
@@ -104,29 +127,17 @@ pub(super) fn pack(messages: Vec<(Seq, MessageMeta)>) -> PackedOutlines {
         entries.extend_from_slice(&id.to_be_bytes()[10..]);
         (last, previous) = (next, numbers);
     }
-    PackedOutlines { entries: entries.into(), templates }
+    Some(PackedOutlines { entries: entries.into(), templates })
 }
 
 /// Each message's outline, encoded as the first field of its row. `None` if the bytes are corrupt.
 pub(super) fn unpack(packed: &PackedOutlines) -> Option<Vec<(Seq, Bytes)>> {
     let (mut rest, mut last, mut outlines) = (&packed.entries[..], Counters::default(), Vec::new());
     let mut numbers = [0_u64; 6];
-    while let Some(&flags) = rest.split_off_first() {
-        for (bit, number) in numbers.iter_mut().enumerate() {
-            if flags & (1_u8 << bit) != 0 {
-                *number = decode_varint(&mut rest).ok()?;
-            }
-        }
-        let [seq, rev, time, middle, changed, index] = numbers;
-        last = Counters {
-            seq: last.seq.wrapping_add(seq),
-            rev: last.rev.wrapping_add(rev),
-            time: last.time.wrapping_add(time),
-            middle: last.middle ^ middle,
-        };
+    while !rest.is_empty() {
+        let id = read_entry(&mut rest, &mut last, &mut numbers)?;
+        let [.., changed, index] = numbers;
         let template = packed.templates.get(usize::try_from(index).ok()?)?;
-        let high = (u128::from(last.time) << 32) | u128::from(last.middle);
-        let id = rest.split_off(..6)?.iter().fold(high, |id, byte| (id << 8) | u128::from(*byte));
         let mut row = Vec::with_capacity(2 * ID_FIELD + template.len());
         write_delimited(1, &mut row, |meta| {
             Field::write(&MessageId(id), 1, meta);

@@ -169,7 +169,7 @@ impl Salvage {
     /// [`TableError`] if the rows cannot be read.
     pub fn offer_rows(&mut self, tables: &dyn Tables) -> Result<(), TableError> {
         for wanted in self.lacking.clone() {
-            let local = LocalBlock::read(tables, wanted.block.span)?.rows.rows;
+            let local = LocalBlock::read(tables, content_span(wanted))?.rows.rows;
             let mut fragments = self.fragments.iter().filter(|it| overlap(it.span, wanted.block.span));
             let stored = reassemble(wanted, &[], &local)
                 .or_else(|| fragments.find_map(|it| reassemble(wanted, &it.rows, &local)));
@@ -195,10 +195,16 @@ impl Salvage {
     }
 }
 
+/// The messages that a block's checksum covers.
+fn content_span(StoredBlock { block, content_last, .. }: StoredBlock) -> BlockSpan {
+    BlockSpan { last: content_last.unwrap_or(block.span.last), ..block.span }
+}
+
 /// The stored form of a block, if these rows include exactly its rows.
-fn reassemble(StoredBlock { block, .. }: StoredBlock, cold: &[Row], local: &[Row]) -> Option<Bytes> {
+fn reassemble(wanted: StoredBlock, cold: &[Row], local: &[Row]) -> Option<Bytes> {
+    let block = wanted.block;
     let tables = MemoryTables(cold.iter().chain(local).map(|row| (row.key.to_vec(), row.value.clone())).collect());
-    let content = Bytes::from(LocalBlock::read(&tables, block.span).ok()?.rows.to_wire());
+    let content = Bytes::from(LocalBlock::read(&tables, content_span(wanted)).ok()?.rows.to_wire());
     let stored = if block.location.compressed.is_some() { codec::compress(&content)? } else { content };
     codec::content_of(&block.location, &stored).map(|_| stored)
 }

@@ -135,7 +135,9 @@ fn blocks_of(tables: &dyn Tables, segment: SegmentId) -> Result<Vec<StoredBlock>
 
 impl Lookup for SegmentBlocksQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<SegmentBlocks, Stop> {
-        Ok(SegmentBlocks { blocks: blocks_of(tables, self.segment)?.iter().map(|it| it.block).collect() })
+        let stored = blocks_of(tables, self.segment)?;
+        let partial = stored.iter().filter(|it| it.content_last.is_some()).map(|it| it.block.span).collect();
+        Ok(SegmentBlocks { blocks: stored.iter().map(|it| it.block).collect(), partial })
     }
 }
 

@@ -22,12 +22,33 @@ messenger_proto::wire_struct! {
         2 => location: BlockLocation,
         3 => messages: u32,
         4 => outlines: PackedOutlines,
+        /// Set until the last part is offloaded. The key and the metadata then cover only the offloaded parts.
+        5 [ColdParts] => partial: Option<PartialBlock>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The progress of a block that is offloaded in parts.
+    #[derive(Copy)]
+    pub struct PartialBlock {
+        /// The last message of the stored content.
+        1 => content_last: Seq,
+        /// The length of the offloaded parts.
+        2 => length: u32,
     }
 }
 
 messenger_proto::wire_struct! {
     /// The metadata of a block's messages, in the format that `cold/outline.rs` describes.
+    #[derive(Default)]
     pub struct PackedOutlines { 1 => entries: Bytes, 2 => templates: Vec<Bytes> }
+}
+
+impl ColdBlockRow {
+    /// The length of the rows that the block replaces.
+    pub(crate) fn length(&self) -> u32 {
+        self.partial.map_or(self.location.length, |partial| partial.length)
+    }
 }
 
 impl ColdBlockKey {
@@ -40,7 +61,8 @@ impl ColdBlockKey {
     /// The block that this key's row describes, with its number of messages.
     #[must_use]
     pub fn stored(self, row: &ColdBlockRow) -> StoredBlock {
-        StoredBlock { block: self.block(row), messages: row.messages }
+        let content_last = row.partial.map(|partial| partial.content_last);
+        StoredBlock { block: self.block(row), messages: row.messages, content_last }
     }
 
     /// The block that this key's row describes.

@@ -14,7 +14,7 @@ row_key! {
 }
 
 messenger_proto::wire_struct! {
-    /// The length of the block.
+    /// The length of the block's offloaded parts.
     pub struct ColdReferenceRow { 1 => length: u32 }
 }
 

@@ -38,11 +38,19 @@ messenger_proto::wire_struct! {
         601 => keywords: Vec<Keyword>,
         /// `None` in an older row that [`crate::threads::backfill`] has not refreshed yet.
         7 [Succession] => status: Option<MemberStatus>,
+        8 [PassiveMembers] => suspended: bool,
+    }
+}
+
+impl MemberDevicesRow {
+    /// Whether the member is not expected to read messages: a bot, or a user who cannot sign in.
+    pub(crate) fn is_passive(&self) -> bool {
+        self.suspended || !matches!(self.status, None | Some(MemberStatus::Person | MemberStatus::Guest))
     }
 }
 
 messenger_proto::wire_code! {
-    /// The state of a member's account, as far as it affects [`crate::threads::succession`].
+    /// The state of a member's account, as far as it affects [`crate::threads::succession`] and receipt counts.
     pub enum MemberStatus {
         1 => Person = "person",
         2 => Bot = "bot",
@@ -87,7 +95,7 @@ mod tests {
             let keywords = Keyword::new("deploy").into_iter().filter(|_| hides_reads).collect();
             row_round_trips(&MemberDevicesRow {
                 version, devices_version, devices, profile_version, pushes, hides_reads, default_level, keywords,
-                status: hides_reads.then_some(MemberStatus::Guest),
+                status: hides_reads.then_some(MemberStatus::Guest), suspended: hides_reads,
             });
         }
     }

@@ -1,6 +1,7 @@
 //! Tests of devices' write access.
 
 use crate::devices::rows::member_access::MemberAccessKey;
+use crate::engine::rule::Lookup;
 use crate::engine::tables::{Direction, TableError, Tables, Visit};
 use crate::engine::tests::properties::{family, run_batches};
 use crate::engine::tests::*;
@@ -13,6 +14,7 @@ use messenger_proto::limits::{BEGUN_RETENTION, BEGUN_THREADS_MAX};
 use messenger_proto::member_snapshot::{MemberSnapshotDelivered, NewMember, UpdateMemberSnapshot};
 use messenger_proto::model::PresenceAudience;
 use messenger_proto::moderation::{FileReport, ReportReason, ReportSubject, ReportedUser, Suspend};
+use messenger_proto::send_check::SendCheckQuery;
 use proptest::prelude::*;
 use std::cell::Cell;
 
@@ -386,5 +388,20 @@ proptest! {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn the_check_before_the_send_hook_rejects_a_token_that_has_ended() {
+    let suspension = Op::Suspend(Suspend { user: user("ben"), device: None, suspended: true });
+    let deletion = Op::DeleteDevice(DeleteDevice { user: user("ben"), device: device("phone") });
+    for (change, code) in [(suspension, ErrorCode::Suspended), (deletion, ErrorCode::DeviceRevoked)] {
+        let mut world = World::of(&["al", "ben"]);
+        let (sender, device, issued_at) = (user("ben"), device("phone"), Some(Millis(1)));
+        let query = SendCheckQuery { thread: GROUP, sender, device, sends: Vec::new(), audience: None, issued_at };
+        let rejection = |world: &World| Some(query.look_up(&world.threads.tables, Millis(1)).ok()?.refusal?.code);
+        assert_ne!(rejection(&world), Some(code));
+        world.change(change);
+        assert_eq!(rejection(&world), Some(code));
     }
 }

@@ -139,6 +139,7 @@ families! {
     accounts::login_name::LoginNameKey => Prefix, // one per name that an account has, or that somebody is about to take
     accounts::account::AccountKey => Prefix, // one per account, and per registration that came to nothing
     accounts::sign_in::SignInKey => Prefix, // one per device that is signed in, 64 of a user at most
+    accounts::access_change::AccessChangeKey => Prefix, // one per relink or similar change, up to 32 per account
     users::profile::ProfileKey => Prefix, // one per user that has a profile
     search::name_word::NameWordKey => Derived(division::named_user), // one per word of a user's names, 32 at most
     integrations::api_key::ApiKeyKey => Prefix, // one per API key, 64 of a user at most
@@ -167,8 +168,9 @@ families! {
     integrations::delivery_response::DeliveryResponseKey => Prefix, // one per delivery about a message that had a response body
     integrations::event_sequence::EventSequenceKey => Prefix, // one per user that had a webhook event
     integrations::feed::FeedKey => Corrected, // one, while the feed has events
-    integrations::feed_event::FeedEventKey => Derived(division::feed_event), // one per recent event that a webhook has not attempted
+    integrations::feed_event::FeedEventKey => Derived(division::feed_event), // in version 10, one per recent event that a webhook has not attempted
     integrations::delivered_batch::DeliveredBatchKey => Corrected, // one per batch of successful deliveries, up to 200 per webhook
+    integrations::feed_page::FeedPageKey => Copied, // one per 16 recent events that a webhook has not attempted
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
     integrations::app_home::AppHomeKey => Prefix, // one per user and app that has published a Home tab for that user

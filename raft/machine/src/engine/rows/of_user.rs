@@ -36,6 +36,7 @@ families! {
     contacts: ContactsKey,
     suspension: SuspensionKey,
     directory_entry: DirectoryEntryKey,
+    access_change: AccessChangeKey,
     push_target: PushTargetKey,
     push_preferences: PushPreferencesKey,
     bot_commands: BotCommandsKey,

@@ -48,6 +48,7 @@ fn check_recipients(shard: &Shard, model: &Model) {
                 },
                 delivered_at: delivered.map(Millis),
                 read_at: read.map(Millis),
+                passive: false,
             })
             .collect();
         assert_eq!(shard.recipients(message.id, NAMES[*viewer]).unwrap(), expected);
@@ -281,9 +282,11 @@ proptest! {
         }
         let told: Vec<_> = got.into_iter().filter(|event| event.seq.is_some()).map(bare).collect();
         let all = world.shard.thread_events(GROUP).into_iter().filter(|event| event.seq.is_some());
+        let last = world.model.seen.len() as u64;
         let sees = |event: &ThreadEvent| {
             let of = event.body.subject().map_or(event.seq.unwrap(), |of| of.seq);
-            world.model.sees(who, event.seq.unwrap().0) && world.model.sees(who, of.0)
+            let is_member_then_or_later = (event.seq.unwrap().0..=last).any(|seq| world.model.sees(who, seq));
+            is_member_then_or_later && world.model.sees(who, of.0)
         };
         let seen: Vec<_> = all.filter(sees).map(bare).collect();
         prop_assert_eq!(told, seen, "every event once, in order, as it was");

@@ -54,6 +54,7 @@ fn publish(members: &[&str]) -> Op {
         admins: users(&["gone"]),
         channel: None,
         has_more: false,
+        name: None,
     }
     .into()
 }

@@ -6,6 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
+use bytes::Bytes;
 use messenger_proto::delivery::{DeliveryId, DeliveryStatus, QueueHistory};
 use messenger_proto::ids::Millis;
 use messenger_proto::webhook::WebhookId;
@@ -32,6 +33,18 @@ messenger_proto::wire_struct! {
         9 => backlog_max: u32,
         /// The successful deliveries that are stored in batches. `from` is the time in the key of the oldest batch.
         10 [WebhookCursors] => batched: Option<Lane>,
+        11 [WebhookPages] => open_batch: Option<OpenBatch>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The latest successful deliveries, while they are too few for a separate row.
+    pub struct OpenBatch {
+        1 => count: u32,
+        /// When the oldest was queued.
+        2 => from: Millis,
+        /// An encoded [`super::delivered_batch::DeliveredBatchRow`], because every send decodes the queue's row.
+        3 => deliveries: Bytes,
     }
 }
 

@@ -5,6 +5,7 @@
 //! Must not know: when the row is written or read.
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
+use super::feed_page::FeedEntry;
 use crate::engine::rows::key::row_key;
 use messenger_proto::ids::MessageId;
 use messenger_proto::webhook::{PayloadVersion, WebhookId};
@@ -18,9 +19,20 @@ messenger_proto::wire_struct! {
     /// The state of the feed. The row exists only while the feed has events.
     #[derive(Default)]
     pub struct FeedRow {
-        /// No event is stored before this position. Scans start here, so that they skip the tombstones of deleted rows.
+        /// No row of events has a key before this position. Scans start here, so that they skip the tombstones of deleted rows.
         1 => floor: Option<MessageId>,
         2 => cursors: Vec<FeedCursor>,
+        3 [WebhookPages] => pages: Option<FeedPages>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The part of the feed that is stored in pages.
+    pub struct FeedPages {
+        /// Events before this position have a row each.
+        1 => from: MessageId,
+        /// The newest events, in order of position.
+        2 => open: Vec<FeedEntry>,
     }
 }
 
@@ -39,7 +51,16 @@ messenger_proto::wire_struct! {
         7 => gap: u32,
         /// A split has made the count unknown. The cursor accepts no events, and sweeps move its deliveries to rows.
         8 => is_closed: bool,
+        /// Both halves of a split get every page, so a closed cursor skips the events outside these slots. The shard's extent
+        /// cannot replace this field, because a restore drops it.
+        9 [WebhookPages] => slots: Option<FeedSlots>,
     }
+}
+
+messenger_proto::wire_struct! {
+    /// The slots in `from..to`.
+    #[derive(Copy)]
+    pub struct FeedSlots { 1 => from: u32, 2 => to: u32 }
 }
 
 #[cfg(test)]

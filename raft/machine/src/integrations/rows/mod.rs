@@ -15,6 +15,7 @@ pub mod delivery_response;
 pub mod event_sequence;
 pub mod feed;
 pub mod feed_event;
+pub mod feed_page;
 pub mod incoming_webhooks;
 pub mod task;
 pub mod task_part;

@@ -142,8 +142,14 @@ fn the_send_check_reports_only_sends_that_cannot_store_a_new_message() {
     let check = |shard: &Shard, sender: &str| {
         let planned = |(id, seq)| PlannedSend { command: CommandId([id; 16]), client_seq: ClientSeq(seq) };
         let sends = [(1, 2), (2, 1), (2, 2)].map(planned).into();
-        let query =
-            SendCheckQuery { thread: GROUP, sender: user(sender), device: device("phone"), sends, audience: None };
+        let query = SendCheckQuery {
+            thread: GROUP,
+            sender: user(sender),
+            device: device("phone"),
+            sends,
+            audience: None,
+            issued_at: None,
+        };
         let found = ask(shard, query).unwrap();
         (found.repeats, found.refusal.map(|refusal| refusal.code))
     };

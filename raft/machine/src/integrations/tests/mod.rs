@@ -6,6 +6,7 @@ pub(crate) mod apps;
 pub(crate) mod bots;
 pub(crate) mod deliveries;
 mod feed;
+mod feed_model;
 pub(crate) mod slack_apps;
 pub(crate) mod streams;
 pub(crate) mod tasks;

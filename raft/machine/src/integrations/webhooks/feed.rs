@@ -1,7 +1,7 @@
 //! The feed: a shard's recent webhook events in order, and each webhook's cursor into them.
 //!
-//! An event is stored once, with a bitmap of the cursors that receive it. Its pending deliveries are derived from that row, and
-//! recording their outcomes moves the cursor. The row is deleted when all cursors have passed it.
+//! An event is stored once, with a bitmap of the cursors that receive it. Its pending deliveries are derived from it, and
+//! recording their outcomes moves the cursor. It is deleted from the [`pages`] when all cursors have passed it.
 //!
 //! Owns: positions, the ids of derived deliveries, moving cursors, and deleting the events behind them.
 //! Must not know: which webhooks may receive an event; what happens to a delivery after it leaves the feed.
@@ -9,17 +9,17 @@
 //! scans a bounded number of events. A cursor accepts no event after a gap of [`GAP_MAX`] events, so the cost of a read depends on
 //! its limit and not on the traffic of other webhooks.
 
+use super::pages;
 use super::queue::{REMOVED_MAX, new_delivery};
 use crate::engine::rows;
-use crate::engine::rows::key::{Key, KeyRange};
 use crate::engine::step::Step;
 use crate::engine::tables::{Direction, Overlay, TableError, Tables};
-use crate::integrations::rows::feed::{FeedCursor, FeedKey, FeedRow};
-use crate::integrations::rows::feed_event::{FeedEventKey, FeedEventRow};
-use bytes::Bytes;
+use crate::integrations::rows::feed::{FeedCursor, FeedKey, FeedPages, FeedRow, FeedSlots};
+use crate::integrations::rows::feed_event::FeedEventRow;
 use messenger_proto::delivery::{Delivery, DeliveryId, EventId, WebhookEvent};
 use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::slot::Slot;
+use messenger_proto::split::Extent;
 use messenger_proto::webhook::{PayloadVersion, WebhookId};
 use std::ops::ControlFlow;
 
@@ -54,10 +54,6 @@ pub(super) fn delivery_id(event: EventId, webhook: WebhookId, version: PayloadVe
     DeliveryId(mixed & !0xff | version)
 }
 
-fn range(from: MessageId, to: MessageId) -> KeyRange {
-    KeyRange { from: FeedEventKey { position: from }.encode(), to: FeedEventKey { position: to }.encode() }
-}
-
 /// The index and the mask of a cursor's bit in a bitmap.
 fn bit_of(cursor: &FeedCursor) -> (usize, u8) {
     (cursor.bit as usize / 8, 1 << (cursor.bit % 8))
@@ -67,20 +63,20 @@ fn bit_of(cursor: &FeedCursor) -> (usize, u8) {
 fn delivery_of(cursor: &FeedCursor, row: FeedEventRow) -> Option<Delivery> {
     let (index, mask) = bit_of(cursor);
     let id = delivery_id(row.event.id, cursor.webhook, cursor.version);
-    (row.recipients.get(index)? & mask != 0).then(|| new_delivery(id, row.event, cursor.version))
+    let is_owned = cursor.slots.is_none_or(|slots| (slots.from..slots.to).contains(&u32::from(id.slot().get())));
+    (is_owned && row.recipients.get(index)? & mask != 0).then(|| new_delivery(id, row.event, cursor.version))
 }
 
 /// Visits the events of a range, each with the cursor's delivery, until `visit` breaks.
 fn scan(
     tables: &dyn Tables,
+    pages: Option<&FeedPages>,
     cursor: &FeedCursor,
     (end, direction): (MessageId, Direction),
     mut visit: impl FnMut(MessageId, Option<Delivery>) -> ControlFlow<()>,
 ) -> Result<(), TableError> {
-    let events = range(cursor.first, end.min(after(cursor.last)));
-    rows::scan::<FeedEventKey>(tables, &events, direction, |key, value| {
-        Ok(visit(key.position, delivery_of(cursor, rows::decode::<FeedEventKey>(Bytes::copy_from_slice(value))?)))
-    })
+    let events = cursor.first..end.min(after(cursor.last));
+    pages::scan(tables, pages, (events, direction), &mut |position, row| visit(position, delivery_of(cursor, row)))
 }
 
 /// The feed of a shard. Changes are stored by [`Feed::save`].
@@ -133,7 +129,17 @@ impl Feed {
             while cursors.iter().any(|cursor| cursor.bit == bit) {
                 bit += 1;
             }
-            cursors.push(FeedCursor { webhook, version, bit, first: last, last, count: 0, gap: 0, is_closed: false });
+            cursors.push(FeedCursor {
+                webhook,
+                version,
+                bit,
+                first: last,
+                last,
+                count: 0,
+                gap: 0,
+                is_closed: false,
+                slots: None,
+            });
             cursors.len() - 1
         });
         let cursor = &mut cursors[index];
@@ -156,8 +162,7 @@ impl Feed {
         for cursor in self.row.cursors.iter_mut().filter(|cursor| cursor.last != position) {
             cursor.gap = cursor.gap.saturating_add(1);
         }
-        self.row.floor.get_or_insert(position);
-        step.put(&FeedEventKey { position }, &FeedEventRow { event, recipients: self.recipients.into() });
+        pages::append(step, &mut self.row, position, &FeedEventRow { event, recipients: self.recipients.into() });
         step.put(&FeedKey, &self.row);
     }
 
@@ -171,7 +176,7 @@ impl Feed {
         let mut found = Vec::new();
         for cursor in self.cursors(webhook).filter(|_| limit > 0) {
             let end = found.len() + limit;
-            scan(tables, cursor, (after(cursor.last), Direction::Forward), |_, delivery| {
+            scan(tables, self.row.pages.as_ref(), cursor, (after(cursor.last), Direction::Forward), |_, delivery| {
                 found.extend(delivery);
                 if found.len() < end { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             })?;
@@ -190,7 +195,7 @@ impl Feed {
         let (mut found, end) = (Vec::new(), after(position(before.0 | ((1 << 80) - 1))));
         for cursor in self.cursors(webhook) {
             let (full, mut previous) = (found.len() + limit, None);
-            scan(tables, cursor, (end, Direction::Backward), |position, delivery| {
+            scan(tables, self.row.pages.as_ref(), cursor, (end, Direction::Backward), |position, delivery| {
                 // Any event of a millisecond can have its highest id.
                 let time = Some(position.created_at());
                 if found.len() >= full && time != previous {
@@ -215,7 +220,7 @@ impl Feed {
         for (index, cursor) in self.row.cursors.iter().enumerate() {
             if cursor.webhook == webhook
                 && (cursor.first..=cursor.last).contains(&position)
-                && let Some(row) = rows::get(tables, &FeedEventKey { position })?
+                && let Some(row) = pages::get(tables, &self.row, position)?
                 && let Some(delivery) = delivery_of(cursor, row.clone()).filter(|delivery| delivery.id == id)
             {
                 return Ok(Some((delivery, index, row)));
@@ -243,7 +248,7 @@ impl Feed {
         let mut taken = Vec::new();
         for cursor in self.row.cursors.iter_mut().filter(|cursor| cursor.webhook == webhook) {
             let (start, mut scanned, mut next) = (taken.len(), 0, after(cursor.last));
-            scan(tables, cursor, (next, Direction::Forward), |position, delivery| {
+            scan(tables, self.row.pages.as_ref(), cursor, (next, Direction::Forward), |position, delivery| {
                 scanned += 1;
                 let is_over = scanned > SCAN_MAX || taken.len() - start == REMOVED_MAX;
                 if is_over || delivery.as_ref().is_some_and(|delivery| !is_taken(delivery.id)) {
@@ -268,12 +273,12 @@ impl Feed {
         id: DeliveryId,
     ) -> Result<Option<Delivery>, TableError> {
         let Some((delivery, index, row)) = self.locate(&step.rows, webhook, id)? else { return Ok(None) };
-        let (cursor, key) = (&mut self.row.cursors[index], FeedEventKey { position: position(id.0) });
-        let (mut recipients, (byte, mask)) = (row.recipients.to_vec(), bit_of(cursor));
+        let (mut recipients, (byte, mask)) = (row.recipients.to_vec(), bit_of(&self.row.cursors[index]));
         recipients[byte] &= !mask;
-        step.put(&key, &FeedEventRow { recipients: recipients.into(), ..row });
+        pages::replace(step, &mut self.row, position(id.0), &FeedEventRow { recipients: recipients.into(), ..row })?;
+        let cursor = &mut self.row.cursors[index];
         (cursor.count, self.is_changed) = (cursor.count.saturating_sub(1), true);
-        if cursor.first == key.position {
+        if cursor.first == position(id.0) {
             self.advance(&step.rows, webhook, |_| false)?;
         }
         self.drop_empty_cursors();
@@ -290,22 +295,12 @@ impl Feed {
         self.row.cursors.retain(|cursor| cursor.webhook != webhook);
     }
 
-    /// Deletes up to [`REMOVED_MAX`] events that all cursors have passed, and stores the cursors.
+    /// Deletes a bounded number of events that all cursors have passed, and stores the cursors.
     pub(super) fn save(mut self, step: &mut Step<'_>) -> Result<(), TableError> {
-        if let Some(floor) = self.row.floor.filter(|_| self.needs_trim()) {
-            (self.row.floor, self.is_changed) = (self.needed_from(), true);
-            let (passed, mut keys) = (range(floor, self.row.floor.unwrap_or(MessageId(u128::MAX))), Vec::new());
-            rows::scan::<FeedEventKey>(&step.rows, &passed, Direction::Forward, |key, _| {
-                if keys.len() == REMOVED_MAX {
-                    self.row.floor = Some(key.position);
-                    return Ok(ControlFlow::Break(()));
-                }
-                keys.push(key);
-                Ok(ControlFlow::Continue(()))
-            })?;
-            for key in &keys {
-                step.delete(key);
-            }
+        if self.row.floor.is_some() && self.needs_trim() {
+            let needed = self.needed_from();
+            pages::trim(step, &mut self.row, needed)?;
+            self.is_changed = true;
         }
         match self.row.floor {
             _ if !self.is_changed => {}
@@ -317,10 +312,11 @@ impl Feed {
 }
 
 /// Closes all cursors in one half of a split. Each has lost an unknown number of events to the other half.
-pub(super) fn after_split(rows: &mut Overlay<'_>) -> Result<(), TableError> {
+pub(super) fn after_split(rows: &mut Overlay<'_>, extent: &Extent) -> Result<(), TableError> {
     if let Some(mut feed) = rows::get(rows, &FeedKey)? {
+        let slots = feed.pages.is_some().then_some(FeedSlots { from: extent.from, to: extent.to });
         for cursor in &mut feed.cursors {
-            (cursor.count, cursor.is_closed) = (0, true);
+            (cursor.count, cursor.is_closed, cursor.slots) = (0, true, slots);
         }
         rows::put(rows, &FeedKey, &feed);
     }

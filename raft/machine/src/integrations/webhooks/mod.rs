@@ -13,6 +13,7 @@ mod delivered;
 pub(crate) mod events;
 mod feed;
 mod outcomes;
+mod pages;
 mod parcels;
 mod queue;
 mod reads;

@@ -62,7 +62,7 @@ impl Rule for SettleDeliveries {
                 queue.insert(step, &delivery);
             }
         }
-        delivered::add(step, &mut queue, successes);
+        delivered::add(step, &mut queue, successes)?;
         queue.trim(step)?;
         feed.save(step)?;
         queue.save(step)?;
@@ -160,6 +160,7 @@ impl Rule for SweepDeliveries {
                 }
             }
         }
+        delivered::close(&mut step.rows, self.webhook, &mut queue.row, Vec::new())?;
         queue.trim(step)?;
         queue.save(step)?;
         Ok(Outcome::done(None))

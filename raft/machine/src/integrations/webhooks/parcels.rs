@@ -85,7 +85,9 @@ fn emoji(tables: &dyn Tables, event: &WebhookEvent, now: Millis) -> Result<Optio
 
 fn message(tables: &dyn Tables, key: MessageKey, viewer: Option<&UserId>) -> Result<Option<Message>, TableError> {
     let Some(row) = rows::get(tables, &key)? else { return Ok(None) };
-    let Some(viewer) = viewer else { return Ok(Some(row.into_message(key))) };
+    let Some(viewer) = viewer else {
+        return crate::messages::reply_counts::corrected(tables, row.into_message(key), None).map(Some);
+    };
     match View::find(tables, key.thread, viewer)? {
         Some(view) if view.sees(key.seq)? => view.message(None, key, row).map(Some),
         _ => Ok(None),

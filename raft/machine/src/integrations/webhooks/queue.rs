@@ -174,7 +174,8 @@ impl Queue {
         }
         let key = DeliveryQueueKey { webhook: self.webhook };
         let is_empty = DeliveryStatus::ALL.iter().all(|status| self.row.lane(*status).count == 0);
-        if self.row.removed && is_empty && self.row.batched.is_none() && !Feed::load(&step.rows)?.needs_trim() {
+        let has_batches = self.row.batched.is_some() || self.row.open_batch.is_some();
+        if self.row.removed && is_empty && !has_batches && !Feed::load(&step.rows)?.needs_trim() {
             step.delete(&key);
         } else {
             step.put(&key, &self.row);

@@ -62,6 +62,7 @@ pub fn next_work(tables: &dyn Tables) -> Result<Vec<(Work, Millis)>, TableError>
             .iter()
             .filter_map(|status| Some(expiry(*status, queue.lane(*status).oldest()?)))
             .chain(queue.batched.as_ref().map(|lane| expiry(DeliveryStatus::Delivered, lane.from)))
+            .chain(queue.open_batch.as_ref().map(|open| expiry(DeliveryStatus::Delivered, open.from)))
             .chain(in_feed.map(|oldest| Millis(oldest.0.saturating_add(feed::KEPT_MS))));
         let sweep = expiries.min().map(|first| Millis(first.0.saturating_add(SWEEP_DELAY_MS)));
         let is_counting = DeliveryStatus::ALL.iter().any(|status| queue.lane(*status).uncounted.is_some());

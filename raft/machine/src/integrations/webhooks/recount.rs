@@ -23,8 +23,8 @@ pub(super) const SWEEP_COUNTS: usize = 4_096;
 
 /// Starts counting every queue of one half. The parent keeps the statistics, so that their sum over all shards does not change.
 pub(crate) fn after_split(rows: &mut Overlay<'_>, half: Half) -> Result<(), TableError> {
-    feed::after_split(rows)?;
     let extent = split::extent(rows)?.ok_or_else(|| TableError("a shard has no extent after a split".into()))?;
+    feed::after_split(rows, &extent)?;
     let all = KeyWriter::of::<DeliveryQueueKey>().range();
     for (key, mut queue) in rows::collect::<DeliveryQueueKey>(rows, &all, Direction::Forward, usize::MAX)? {
         for &status in DeliveryStatus::ALL {

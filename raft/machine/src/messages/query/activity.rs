@@ -8,7 +8,8 @@
 //! Invariants: every item is checked against the current membership, blocks and message row. A mention or reply is unread exactly if
 //! the thread's unread counts include it. The page has every item from `stopped_at` up, unless it is marked as partial.
 
-use super::{locate, reply_threads};
+use super::locate;
+use super::reply_threads::{self, Marker};
 use crate::cold;
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
@@ -18,9 +19,7 @@ use crate::engine::tables::{Direction, TableError, Tables};
 use crate::imports::quiet;
 use crate::messages::disappear;
 use crate::messages::rows::activity::{ActivityKey, ActivityRow, Feed};
-use crate::messages::rows::followed_root::FollowedRootKey;
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
-use crate::messages::rows::message_id::MessageIdKey;
 use crate::messages::rows::reply::ReplyKey;
 use crate::threads::list;
 use crate::threads::membership::is_arriving;
@@ -127,14 +126,11 @@ impl<'a> Reader<'a> {
 
     /// Whether a mention or a reply is unread.
     fn is_unread(&self, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
-        let view = &self.view;
-        let root = meta.root().map(|id| rows::expect(view.tables, &MessageIdKey { id })).transpose()?;
-        let Some(root) = root.map(|place| place.seq).filter(|root| view.member.sees(*root)) else {
-            return Ok(self.read.as_ref().is_none_or(|read| read.seq < seq));
-        };
-        let key = FollowedRootKey { thread: view.id, user: view.visibility.viewer().clone(), root };
-        let state = rows::get(view.tables, &key)?.unwrap_or_default();
-        Ok(state.following && reply_threads::read_up_to(view, root, &state) < seq && view.sees(root)?)
+        Ok(match reply_threads::awaited_marker(&self.view, seq, meta)? {
+            Some(Marker::Thread) => self.read.as_ref().is_none_or(|read| read.seq < seq),
+            Some(Marker::ReplyThread) => true,
+            None => false,
+        })
     }
 }
 

@@ -4,7 +4,7 @@
 //! the thread for whoever joined it.
 //! Must not know: where the device is, receipts, which of the events are in sight.
 //! Invariants: memory is bounded by the budget and one event; a message is told as it is now, but for what others did to it
-//! after the user had left.
+//! after the user had left. Of the events between two stays, only changes to messages from before the absence are returned.
 
 use super::super::rows::event::{EventKey, EventRow};
 use super::super::rows::message::{self, MessageKey, MessageRow};
@@ -14,6 +14,7 @@ use crate::cold::{self, Outlines, gaps};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::tables::{Direction, TableError};
+use crate::imports::quiet;
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
 use bytes::Bytes;
@@ -34,6 +35,8 @@ const UNLOADED_BYTES: usize = 256;
 #[allow(clippy::large_enum_variant, reason = "nearly every item is an event")]
 pub(crate) enum Item {
     Event(ThreadEvent),
+    /// The event happened while the user was not a member, and only advances the position.
+    Withheld(Position),
     /// The event needs a message whose block is unavailable.
     Unavailable {
         at: Position,
@@ -45,7 +48,7 @@ impl Item {
     pub(crate) fn rev(&self) -> Rev {
         match self {
             Self::Event(event) => event.rev,
-            Self::Unavailable { at, .. } => at.rev,
+            Self::Withheld(at) | Self::Unavailable { at, .. } => at.rev,
         }
     }
 }
@@ -54,13 +57,12 @@ impl Item {
 pub(crate) type Sized = (Item, usize);
 
 /// Messages, then other events, of each until they take more than the budget; and whether that was all.
-pub(crate) fn collect(
-    missed: &Missed<'_>,
-    ranges: &[SeqRange],
-    budget: &Budget,
-) -> Result<(Vec<Sized>, bool), TableError> {
-    let (mut events, all_messages) = scan::<MessageKey>(missed, ranges, budget, |key, row| missed.message(key, row))?;
-    let (others, all_others) = scan::<EventKey>(missed, ranges, budget, |key, row| missed.other(key, row))?;
+pub(crate) fn collect(missed: &Missed<'_>, after: Seq, budget: &Budget) -> Result<(Vec<Sized>, bool), TableError> {
+    let stays = quiet::exclude(&missed.head, missed.member.followed(after, missed.end.seq));
+    let whole = (after < missed.end.seq).then(|| SeqRange { first: after.next(), last: missed.end.seq });
+    let whole = quiet::exclude(&missed.head, Vec::from_iter(whole));
+    let (mut events, all_messages) = scan::<MessageKey>(missed, &stays, budget, |key, row| missed.message(key, row))?;
+    let (others, all_others) = scan::<EventKey>(missed, &whole, budget, |key, row| missed.other(key, row))?;
     events.extend(others);
     Ok((events, all_messages && all_others))
 }
@@ -147,9 +149,25 @@ impl Missed<'_> {
         Ok(filled.or_else(|| Some(self.unavailable(at, subject.unwrap_or(at.seq)))))
     }
 
+    /// Whether an event of the absence that followed `removal` changes a message that the user's devices may have stored.
+    fn changes_stored_message(&self, body: &ThreadEventBody, removal: Seq) -> Result<bool, TableError> {
+        let Some(of) = body.subject().filter(|of| of.seq < removal && self.member.sees(of.seq)) else {
+            return Ok(false);
+        };
+        // An edit was encrypted only for the members at that time.
+        let is_encrypted_edit = matches!(body, ThreadEventBody::Edited(_))
+            && rows::expect(self.tables, &MessageKey { thread: self.thread, seq: of.seq })?.enveloped;
+        Ok(!is_encrypted_edit)
+    }
+
     /// Adds the current state of its subject to a stored event.
     fn fill(&self, key: EventKey, event: EventRow, mut bytes: usize) -> Result<Sized, TableError> {
         let EventRow { rev, at, mut body } = event;
+        if let Some(removal) = self.member.absent_since(key.seq)
+            && !self.changes_stored_message(&body, removal)?
+        {
+            return Ok((Item::Withheld(Position { seq: key.seq, rev }), bytes));
+        }
         match &mut body {
             ThreadEventBody::Edited(edited) if self.member.sees(edited.of.seq) => {
                 self.tell_edited(edited)?;

@@ -5,26 +5,32 @@
 //! Invariants: the recipients of a message are those who were members when it was sent, less its sender; times are
 //! those of the step that first passed the message. A message that disappeared before it was delivered has failed, and so
 //! has one for whoever kept its sender away; of one that was sent again, only what came after that counts.
+//! The counts never wait for a passive member, unless the message has no other recipient.
 
 use super::super::disappear;
 use super::super::resend;
 use super::super::rows::resent::ResentRow;
 use super::super::rows::watermark::WatermarkRow;
 use super::super::watermarks;
+use crate::devices::rows::member_devices::MemberDevicesKey;
 use crate::engine::rows;
-use crate::engine::tables::{TableError, Tables};
+use crate::engine::rows::key::KeyWriter;
+use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::membership::members;
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::MemberRow;
 use crate::users::blocks;
 use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 use messenger_proto::model::{DeliveryState, Message, ReceiptCounts, ReceiptKind, Recipient};
-use std::collections::BTreeMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Every member there ever was and how far it got: what counting a page of messages takes, read once.
 pub(crate) struct Standings {
     head: HeadRow,
     members: Vec<(UserId, MemberRow, WatermarkRow)>,
+    /// The passive members, which are read on first use.
+    passive: OnceCell<BTreeSet<UserId>>,
 }
 
 /// Somebody for whom a message failed.
@@ -77,7 +83,7 @@ impl Standings {
     pub(crate) fn of(tables: &dyn Tables, thread: ThreadId) -> Result<Self, TableError> {
         let head = rows::expect(tables, &HeadKey { thread })?;
         if head.channel {
-            return Ok(Self { head, members: Vec::new() });
+            return Ok(Self { head, members: Vec::new(), passive: OnceCell::new() });
         }
         let mut marks = watermarks::all(tables, (thread, &head))?;
         let standing = |(user, member)| {
@@ -85,7 +91,21 @@ impl Standings {
             (user, member, marks)
         };
         let members = members(tables, thread)?.into_iter().map(standing).collect();
-        Ok(Self { head, members })
+        Ok(Self { head, members, passive: OnceCell::new() })
+    }
+
+    fn is_passive(&self, tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
+        // The only recipient always counts.
+        if self.members.len() <= 2 {
+            return Ok(false);
+        }
+        if let Some(passive) = self.passive.get() {
+            return Ok(passive.contains(user));
+        }
+        let range = KeyWriter::of::<MemberDevicesKey>().thread(thread).range();
+        let known = rows::collect::<MemberDevicesKey>(tables, &range, Direction::Forward, usize::MAX)?;
+        let passive = known.into_iter().filter(|(_, row)| row.is_passive()).map(|(key, _)| key.user);
+        Ok(self.passive.get_or_init(|| passive.collect()).contains(user))
     }
 
     fn judge<'a>(&self, tables: &'a dyn Tables, message: &'a Message) -> Result<Judge<'a>, TableError> {
@@ -123,7 +143,8 @@ impl Standings {
         if self.head.channel {
             return Ok(());
         }
-        let mut counts = ReceiptCounts { of: 0, delivered: 0, read: 0 };
+        let none = || ReceiptCounts { of: 0, delivered: 0, read: 0 };
+        let (mut readers, mut reached, mut unreached) = (none(), none(), none());
         let judge = self.judge(tables, message)?;
         for (user, _, marks) in self.recipients(&message.sender, message.seq) {
             // When a mark came by matters only to what disappears.
@@ -133,13 +154,34 @@ impl Standings {
                 let times = judge.times(user, marks)?;
                 (times.delivered_at.is_some(), times.read_at.is_some())
             };
+            let counts = if read || !self.is_passive(tables, message.thread, user)? {
+                &mut readers
+            } else if delivered {
+                &mut reached
+            } else {
+                &mut unreached
+            };
             counts.of += 1;
             counts.delivered += u32::from(delivered);
             counts.read += u32::from(read);
         }
-        message.receipts = Some(counts);
+        message.receipts = Some([readers, reached].into_iter().find(|counts| counts.of > 0).unwrap_or(unreached));
         Ok(())
     }
+}
+
+/// What [`Standings::count`] returns for a new message, without reading every member.
+pub(crate) fn initial_counts(
+    tables: &dyn Tables,
+    (thread, head): (ThreadId, &HeadRow),
+    sender: &UserId,
+) -> Result<ReceiptCounts, TableError> {
+    let (others, mut passive) = (head.members.saturating_sub(1), head.passive);
+    if passive > 0 && others > 1 {
+        let known = rows::get(tables, &MemberDevicesKey { thread, user: sender.clone() })?;
+        passive -= u32::from(known.is_some_and(|row| row.is_passive()));
+    }
+    Ok(ReceiptCounts { of: if passive < others { others - passive } else { others }, delivered: 0, read: 0 })
 }
 
 /// Counts the receipts of those of a page that are the viewer's own.
@@ -170,7 +212,8 @@ pub(crate) fn recipients(tables: &dyn Tables, message: &Message, now: Millis) ->
             _ => DeliveryState::Sent,
         };
         let Times { delivered_at, read_at } = times;
-        recipients.push(Recipient { user: user.clone(), state, delivered_at, read_at });
+        let passive = standings.is_passive(tables, message.thread, user)?;
+        recipients.push(Recipient { user: user.clone(), state, delivered_at, read_at, passive });
     }
     Ok(recipients)
 }

@@ -15,10 +15,11 @@ use crate::engine::step::Stop;
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::imports::quiet;
 use crate::messages::rows::followed_root::{FollowedRootKey, FollowedRootRow};
-use crate::messages::rows::message::MessageKey;
+use crate::messages::rows::message::{MessageKey, MessageMeta};
+use crate::messages::rows::message_id::MessageIdKey;
 use crate::messages::rows::reply::ReplyKey;
 use crate::messages::rows::reply_thread::{ReplyThreadKey, ReplyThreadRow};
-use crate::messages::{disappear, replies};
+use crate::messages::{disappear, replies, reply_counts};
 use crate::threads::arrival;
 use crate::threads::membership::is_arriving;
 use crate::threads::rows::member::SeqRange;
@@ -26,7 +27,8 @@ use crate::threads::view::View;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX, UNREAD_MAX};
 use messenger_proto::replies::{
-    Attention, FOLLOWED_ROOTS_MAX, FollowedQuery, ReplyThread, ReplyThreadQuery, ReplyThreadsAnswer, ReplyThreadsQuery,
+    Attention, FOLLOWED_ROOTS_MAX, FollowedQuery, ReplySummary, ReplyThread, ReplyThreadQuery, ReplyThreadsAnswer,
+    ReplyThreadsQuery,
 };
 use messenger_proto::weight;
 use std::cmp::Reverse;
@@ -42,6 +44,32 @@ pub(crate) fn read_up_to(view: &View<'_>, root: Seq, state: &FollowedRootRow) ->
     // A follow outlasts a membership. In a channel, everything before the latest join counts as read.
     let joined = view.member.current().filter(|_| view.head.channel).map(|span| span.joined_seq);
     state.read.as_ref().map_or(root, |read| read.seq).max(joined.unwrap_or_default())
+}
+
+/// The read marker that must pass a mention or a reply before it stops counting as unread.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Marker {
+    Thread,
+    ReplyThread,
+}
+
+/// The marker that a mention or a reply waits for. `None` if it was read in its reply thread, or does not concern the viewer.
+pub(crate) fn awaited_marker(view: &View<'_>, seq: Seq, meta: &MessageMeta) -> Result<Option<Marker>, TableError> {
+    let root = meta.root().map(|id| rows::expect(view.tables, &MessageIdKey { id })).transpose()?;
+    // A root outside the viewer's history, as after joining a group, cannot be followed or marked as read.
+    let Some(root) = root.map(|place| place.seq).filter(|root| view.member.sees(*root)) else {
+        return Ok(Some(Marker::Thread));
+    };
+    let key = FollowedRootKey { thread: view.id, user: view.visibility.viewer().clone(), root };
+    let state = rows::get(view.tables, &key)?.unwrap_or_default();
+    if seq <= read_up_to(view, root, &state) {
+        return Ok(None);
+    }
+    if state.following && view.sees(root)? {
+        return Ok(Some(Marker::ReplyThread));
+    }
+    // Unlike other mentions, a mention of everyone makes no one a follower.
+    Ok(meta.audience.as_ref().is_some_and(|audience| audience.everyone).then_some(Marker::Thread))
 }
 
 /// Counts the unread replies under a root. It examines up to `budget` replies, and subtracts those that it examined.
@@ -113,10 +141,15 @@ pub(crate) fn state(view: &View<'_>, root: Seq, id: MessageId) -> Result<ReplyTh
     let mut budget = REPLIES_SCANNED;
     let unread =
         replies.as_ref().map(|replies| count_unread(view, (root, replies), &state, &mut budget)).transpose()?;
+    // The last reply is the cursor of a list and the target of a read marker, so it is returned even if it was deleted.
+    let summary = |row: ReplyThreadRow| {
+        reply_counts::remaining(view.tables, MessageKey { thread, seq: root }, &row, Some(&view.visibility))
+            .map(|remaining| ReplySummary { count: remaining.map_or(0, |it| it.count), last: row.replies.last })
+    };
     Ok(ReplyThread {
         thread,
         root: id,
-        replies: replies.map(|row| row.replies),
+        replies: replies.map(summary).transpose()?,
         following: state.following,
         last_read: state.read.map(|read| read.id),
         unread: unread.unwrap_or_default(),

@@ -14,7 +14,7 @@
 //! What a user that left sees ends with its removal: of a message that says something else since then it is told that there
 //! was one, and no more; of one that was changed since, no reactions. A session that asks for such a thread wants only what
 //! its device is still to hear: a device that never was in the thread, neither by what it acknowledged nor by `last_seen`, is
-//! told nothing.
+//! told nothing. A user who has rejoined also receives the intervening changes to earlier messages.
 
 use super::super::rows::event::EventKey;
 use super::super::rows::message::{self, MessageKey};
@@ -43,6 +43,7 @@ use messenger_proto::event::{ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
 use messenger_proto::limits::{CLOCK_OVERLAP, GAP_TAIL, RESUME_EVENTS_MAX};
 use messenger_proto::query::{Gap, ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread};
+use messenger_proto::slot::Slot;
 use std::ops::ControlFlow;
 
 impl Lookup for ResumeQuery {
@@ -243,8 +244,7 @@ impl<'a> Missed<'a> {
     fn add_events(&self, answer: &mut ResumedThread, budget: &mut Budget) -> Result<Option<OpenGap>, TableError> {
         // The SDKs do not fill the same gap twice, so a replay starts with events, and its next response reports any gap.
         answer.gap = if self.rewinds { None } else { self.gap(&mut answer.position)? };
-        let ranges = quiet::exclude(&self.head, self.member.followed(answer.position.seq, self.end.seq));
-        let (mut items, all) = missed_events::collect(self, &ranges, budget)?;
+        let (mut items, all) = missed_events::collect(self, answer.position.seq, budget)?;
         items.extend(missed_receipts::collect(self)?.into_iter().map(|event| (Item::Event(event), EVENT_OVERHEAD)));
         items.sort_by_key(|(item, _)| item.rev());
         // A scan that stopped early took at least the budget, so the loop stops no later than it.
@@ -263,6 +263,7 @@ impl<'a> Missed<'a> {
                     answer.position = Position { seq: event.seq.unwrap_or(answer.position.seq), rev: event.rev };
                     answer.events.push(event);
                 }
+                Item::Withheld(at) => answer.position = at,
                 Item::Unavailable { at, message } => {
                     opens.get_or_insert(OpenGap { from: self.start, messages: Vec::new() }).messages.push(message);
                     (answer.position, last_skipped) = (at, Some(at.seq));
@@ -286,7 +287,7 @@ impl<'a> Missed<'a> {
         Ok(opens)
     }
 
-    /// Whether an event of its user's stays concerns the user.
+    /// Whether an event concerns the user.
     fn in_sight(&self, event: &ThreadEvent) -> Result<bool, TableError> {
         if self.head.resent && resend::is_overtaken(self.tables, event, &self.query.user, self.end.seq)? {
             return Ok(false);
@@ -403,7 +404,9 @@ fn place(
     let key = PositionKey { thread, user: query.user.clone(), device: query.device.clone() };
     let Some(acknowledged) = positions::get(tables, head, &key)? else { return Ok((Position::default(), None)) };
     let Some(id) = query.last_seen else { return Ok((acknowledged, None)) };
-    if let Some(at) = rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread) {
+    if id.slot() == Slot::of_thread(thread)
+        && let Some(at) = rows::get(tables, &MessageIdKey { id })?.filter(|at| at.thread == thread)
+    {
         let key = MessageKey { thread, seq: at.seq };
         let rev = cold::expect_meta(tables, key)?.rev;
         return Ok((earlier(acknowledged, Position { seq: at.seq, rev }), None));

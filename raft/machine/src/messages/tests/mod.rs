@@ -11,6 +11,7 @@ pub(crate) mod later;
 pub(crate) mod link_previews;
 pub(crate) mod message_batch;
 pub(crate) mod pages;
+mod passive_members;
 pub(crate) mod pins;
 pub(crate) mod polls;
 pub(crate) mod private_reads;

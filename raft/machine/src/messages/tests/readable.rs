@@ -32,7 +32,16 @@ fn a_search_returns_the_result_of_the_index_only_if_the_rows_allow_it() {
     shard.run(create(PAIR, ThreadKind::OneToOne, "al", &["ben"])).unwrap();
     let search = |viewer, thread, prepared| {
         let (viewer, device, threads, criteria) = (user(viewer), device("phone"), vec![thread], Criteria::default());
-        let query = SearchMessages { viewer, device, threads, is_explicit: true, criteria, after: None, limit: 1 };
+        let query = SearchMessages {
+            viewer,
+            device,
+            threads,
+            is_explicit: true,
+            criteria,
+            after: None,
+            limit: 1,
+            public: None,
+        };
         let result = crate::answer(&shard.tables, &mut PreparedIndex(prepared), &query.into(), Millis(shard.now));
         result.unwrap().map(|result| result.map_err(|refusal| refusal.code))
     };

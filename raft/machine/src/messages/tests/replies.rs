@@ -2,16 +2,18 @@
 
 use crate::engine::tests::*;
 use crate::notifications::tests::wake::{bursts, jobs, world_in};
+use crate::threads::tests::group_admin::ask;
 use crate::users::tests::deletion::settle_outbox;
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::channel_wake::{WAKE_CHANNEL, WAKE_PAGE_MAX, WakePage, WakePageAnswer, WakePageQuery};
+use messenger_proto::feature::Feature;
 use messenger_proto::inbox::{SetThreadSettings, TimeChange};
 use messenger_proto::leaving::{EraseMember, LeftMessages};
 use messenger_proto::metadata::{Metadata, MetadataEntry};
 use messenger_proto::model::Encryption;
 use messenger_proto::own_deletions::DeleteForUser;
 use messenger_proto::push::{PushPlatform, PushTarget, SetPushTarget};
-use messenger_proto::replies::{Audience, SendExtras, UpdateReplyThread};
+use messenger_proto::replies::{Audience, ReplyThreadQuery, SendExtras, UpdateReplyThread};
 use messenger_proto::wake::{Notify, ToWakeQuery, WAKE, WAKE_AFTER_MS, WITHDRAW};
 use messenger_proto::wire::Wire;
 
@@ -266,5 +268,68 @@ fn everything_requires_version_8() {
         let command = messenger_proto::request::CommandHeader::INTERNAL.with(op.clone());
         assert_eq!((op.since(), command.in_force()), (Version::EIGHT, Version::EIGHT));
         assert!(shard.run(op).unwrap_err().is_version_inactive());
+    }
+}
+
+#[test]
+fn a_mention_of_everyone_in_a_reply_counts_once_until_it_is_read() {
+    let mut shard = world_in(Shard { version: Feature::UnfollowedReads.version(), ..Shard::new() });
+    let root = say(&mut shard, "ann", Audience::default());
+    let everyone = || Audience { everyone: true, ..under(root) };
+    let first = say(&mut shard, "cid", everyone());
+    let second = say(&mut shard, "cid", everyone());
+    assert_eq!(["ann", "bob", "cid"].map(|name| attention(&mut shard, name)), [(2, 2), (2, 0), (0, 0)]);
+    shard.run(read("bob", first)).unwrap();
+    assert_eq!(attention(&mut shard, "bob"), (1, 0));
+    for name in ["ann", "bob"] {
+        let op = UpdateReplyThread { id: root, user: user(name), following: None, read_up_to: Some(second) };
+        shard.run(op.into()).unwrap();
+    }
+    shard.run(follow("ann", root, false)).unwrap();
+    assert_eq!(["ann", "bob"].map(|name| attention(&mut shard, name)), [(0, 0); 2]);
+    let third = say(&mut shard, "cid", everyone());
+    assert_eq!(["ann", "bob"].map(|name| attention(&mut shard, name)), [(1, 0); 2]);
+    shard.run(delete("cid", third)).unwrap();
+    assert_eq!(attention(&mut shard, "bob"), (0, 0));
+}
+
+/// The count and the last reply of the thread's first message. Its reply thread must have the same count.
+fn remaining(shard: &Shard, name: &str) -> Option<(u64, MessageId)> {
+    let root = shard.history(GROUP, name).unwrap().remove(0);
+    let replies = root.extras.and_then(|extras| extras.replies);
+    let state = ask(shard, ReplyThreadQuery { id: root.id, viewer: user(name), device: device("phone") }).unwrap();
+    assert_eq!(state.replies.unwrap().count, replies.map_or(0, |replies| replies.count));
+    replies.map(|replies| (replies.count, replies.last))
+}
+
+#[test]
+fn reply_counts_omit_replies_after_any_kind_of_deletion() {
+    let current = Feature::ReplyCounts.version();
+    for version in [Version::EIGHT, current] {
+        let mut shard = world_in(Shard { version, ..Shard::new() });
+        let root = say(&mut shard, "ann", Audience::default());
+        let ids = ["cid", "bob", "bob"].map(|name| say(&mut shard, name, under(root)));
+        shard.run(delete("bob", ids[2])).unwrap();
+        shard.version = current;
+        shard.run(delete("bob", ids[2])).unwrap();
+        assert_eq!(remaining(&shard, "ann"), Some((2, ids[1])));
+        shard.run(DeleteForUser { thread: GROUP, user: user("bob"), messages: vec![ids[1]] }.into()).unwrap();
+        assert_eq!(["ann", "bob"].map(|name| remaining(&shard, name)), [Some((2, ids[1])), Some((1, ids[0]))]);
+        shard.run(delete("ann", ids[1])).unwrap();
+        assert_eq!(["ann", "bob"].map(|name| remaining(&shard, name)), [Some((1, ids[0])); 2]);
+        shard.run(EraseMember { thread: GROUP, user: user("cid"), messages: LeftMessages::Erase }.into()).unwrap();
+        assert_eq!(remaining(&shard, "ann"), None);
+
+        let Op::SendMessage(op) = send_for("ann", 999, 60) else { unreachable!() };
+        let op = SendMessage { extras: SendExtras { audience: under(root), ..SendExtras::default() }.if_any(), ..op };
+        let expiring = message(shard.run(op.clone().into()));
+        assert_eq!(expiring.extras.unwrap().reply_number, 4);
+        shard.now += 60_000;
+        let due = crate::messages::disappear::due_messages(&shard.tables, 1).unwrap();
+        shard.run(expire(due)).unwrap();
+        assert_eq!(remaining(&shard, "ann"), None);
+        let (id, retention) = (CommandId([1; 16]), Retention::Keyed);
+        shard.command(Command { id, retention, body_hash: 1, nonce: 0, bearer: None, op: op.into() }).unwrap();
+        assert_eq!(remaining(&shard, "ann"), Some((1, expiring.id)), "a resend restores it");
     }
 }

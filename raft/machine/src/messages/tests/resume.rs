@@ -309,3 +309,18 @@ fn an_answer_that_is_full_names_where_every_thread_goes_on() {
     assert_eq!(got, [vec![1, 2, 3, 4, 5, 6], vec![1, 2, 3, 4, 5, 6]]);
     assert_eq!(rounds, 12);
 }
+
+#[test]
+fn a_rejoining_member_receives_only_the_changes_to_earlier_messages() {
+    let mut shard = Shard::with_group(&["ann", "bob"]);
+    let [deleted, edited] = [1, 2].map(|number| shard.send(GROUP, "ann", number).id);
+    shard.run(remove("bob", "bob")).unwrap();
+    let unseen = shard.send(GROUP, "ann", 3).id;
+    for op in [delete("ann", deleted), delete("ann", unseen), title("ann", None), edit("ann", edited, "new")] {
+        shard.run(op).unwrap();
+    }
+    let missed = |shard: &Shard| seqs(&shard.resume_one(GROUP, "bob", Some(position(4, 4)), None));
+    assert_eq!(missed(&shard), [0; 0]);
+    shard.run(add("ann", &["bob"])).unwrap();
+    assert_eq!(missed(&shard), [6, 9, 10]);
+}

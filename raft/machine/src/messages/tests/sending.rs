@@ -3,7 +3,7 @@
 use crate::engine::rows;
 use crate::engine::rows::shard::ShardKey;
 use crate::engine::tests::*;
-use messenger_proto::command::{ClaimKey, MessageReply};
+use messenger_proto::command::{ClaimKey, MessageReply, ReleaseKey};
 use messenger_proto::limits::{KEYED_RETENTION, MINTED_RETENTION};
 use messenger_proto::model::ReceiptCounts;
 use messenger_proto::slot::Slot;
@@ -246,6 +246,21 @@ fn a_claimed_key_keeps_its_body_and_leaves_the_command_to_come() {
     assert!(again.replayed && thread_of(&again).1);
     assert!(shard.command(keyed(1, 10, claim())).unwrap().replayed);
     assert_eq!(shard.command(keyed(1, 10, send(GROUP, "ann", 1))).unwrap_err().code, ErrorCode::IdempotencyKeyReused);
+}
+
+#[test]
+fn only_the_unused_claim_of_the_same_body_is_released() {
+    let mut shard = Shard::new();
+    let claim = |body_hash| keyed(1, body_hash, Op::ClaimKey(ClaimKey {}));
+    let release = |number, body_hash| keyed(number, 0, Op::ReleaseKey(ReleaseKey { id: claim(0).id, body_hash }));
+    shard.command(claim(10)).unwrap();
+    shard.command(release(2, 11)).unwrap();
+    assert_eq!(shard.command(claim(11)).unwrap_err().code, ErrorCode::IdempotencyKeyReused);
+    shard.command(release(3, 10)).unwrap();
+    let make = || keyed(1, 11, create(GROUP, ThreadKind::Group, "ann", &["bob"]));
+    assert!(!shard.command(make()).unwrap().replayed);
+    shard.command(release(4, 11)).unwrap();
+    assert!(shard.command(make()).unwrap().replayed);
 }
 
 #[test]

@@ -19,6 +19,7 @@ use messenger_proto::message_filter::{
     Keyword, KeywordsChange, LevelChange, OutdatedKeywordsQuery, PreferencesChange, UpdatePushPreferences,
 };
 use messenger_proto::model::Encryption;
+use messenger_proto::polls::NewPoll;
 use messenger_proto::push::{PushPreferences, SetPushPreferences};
 use messenger_proto::replies::{Audience, SendExtras, UpdateReplyThread};
 use messenger_proto::wake::{Burst, ToWakeQuery, WAKE_AFTER_MS, WAKE_WITHIN_MS, WITHDRAW};
@@ -108,6 +109,10 @@ fn answer_to(shard: &Shard, page: WakePage) -> WakePageAnswer {
 /// Sends a message, and returns whether the job that it enqueues notifies bob.
 fn notifies(shard: &mut Shard, text: &str, audience: Audience) -> bool {
     let sent = say(shard, text, audience);
+    is_notified(shard, &sent)
+}
+
+fn is_notified(shard: &Shard, sent: &Message) -> bool {
     let is_its = |burst: &Burst| burst.until > sent.id.created_at();
     let in_group = |burst| match shard.ask(&ToWakeQuery { thread: GROUP, burst, user: None }.into()) {
         Ok(Answer::ToWake(answer)) => answer.members,
@@ -198,6 +203,22 @@ fn keywords_notify_in_readable_threads_unless_they_are_muted() {
         let muted_until = Some(TimeChange { to: Some(Millis(u64::MAX)) });
         shard.run(SetThreadSettings { muted_until, ..set_level("bob", None) }.into()).unwrap();
         assert!(!plain(&mut shard, "rollback"));
+    }
+}
+
+#[test]
+fn keywords_match_formatted_text_and_poll_options() {
+    for mut shard in readable_threads() {
+        prefer(&mut shard, keywords(&["code red", "on-call", "unbelievable"]));
+        for text in ["code **red**", "on\u{2011}call", "un**believ**able"] {
+            assert!(plain(&mut shard, text), "{text}");
+        }
+        shard.now += WAKE_AFTER_MS;
+        let Op::SendMessage(op) = send(GROUP, "ann", shard.log.len() as u64) else { unreachable!() };
+        let poll = NewPoll { options: vec!["Wait".into(), "Code red".into()], multiple: false, anonymous: false };
+        let extras = SendExtras { poll: Some(poll), ..SendExtras::default() }.if_any();
+        let sent = message(shard.run(SendMessage { readable: true, extras, ciphertext: "Now?".into(), ..op }.into()));
+        assert!(is_notified(&shard, &sent));
     }
 }
 

@@ -74,6 +74,8 @@ messenger_proto::wire_struct! {
         /// The watermarks of up to two members; see [`crate::messages::watermarks`].
         60 [CompactReceipts] => first_watermark: Option<Arc<InlineWatermark>>,
         61 [CompactReceipts] => second_watermark: Option<Arc<InlineWatermark>>,
+        /// The number of current members who are not expected to read messages. Always 0 in a channel.
+        62 [PassiveMembers] => passive: u32,
     }
 }
 
@@ -161,6 +163,7 @@ mod tests {
                 resent,
                 changes_hidden_from,
                 hidden,
+                passive: hidden,
                 pushes: is_hidden,
                 burst_until: Some(Millis(seq)).filter(|_| resent),
                 withdrawal_due: resent.then_some(Millis(seq)),

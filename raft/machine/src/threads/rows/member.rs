@@ -198,6 +198,12 @@ impl MemberRow {
         })
     }
 
+    /// If an event happened between two stays, the removal that ended the earlier one.
+    pub(crate) fn absent_since(&self, seq: Seq) -> Option<Seq> {
+        let (earlier, later) = self.spans.split_at(self.spans.partition_point(|span| span.joined_seq <= seq));
+        earlier.last().map(Span::last_seq).filter(|removal| *removal < seq && !later.is_empty())
+    }
+
     /// The place just before the first event in the member's sight: its joining, or what followed when it cleared the thread.
     #[must_use]
     pub fn start(&self) -> Position {

@@ -16,6 +16,7 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::own_deletions;
 use crate::messages::reactions;
+use crate::messages::reply_counts;
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
 use crate::messages::rows::resent::ResentKey;
 use crate::threads::rows::head::HeadRow;
@@ -90,6 +91,11 @@ impl Visibility {
         self.blocked.is_empty()
     }
 
+    /// Whether [`Self::hides`] can hold for any message.
+    pub(crate) fn may_hide(&self) -> bool {
+        self.has_own_deletions || !self.is_open()
+    }
+
     /// Whether a message is hidden from the viewer.
     pub(crate) fn hides(&self, tables: &dyn Tables, sender: &UserId, seq: Seq) -> Result<bool, TableError> {
         if self.is_own_deletion(tables, seq)? {
@@ -162,7 +168,7 @@ impl Visibility {
             let mut message = [row.into_message(key)];
             envelopes::open(tables, Viewer { user: &self.viewer, device }, &mut message)?;
             let [message] = message;
-            return Ok(message);
+            return reply_counts::corrected(tables, message, Some(self));
         };
         if let Some(extras) = &mut row.extras {
             // They belong to the latest text, which is hidden from the viewer.
@@ -175,7 +181,8 @@ impl Visibility {
         let (kind, sealed) = own.map_or((shared_kind, None), |stored| (stored.kind, Some(stored.ciphertext)));
         let ciphertext = sealed.or(text.map(|text| text.ciphertext));
         let enveloped = is_enveloped.then_some(Enveloped { kind });
-        Ok(Message { ciphertext, enveloped, edited_at, ..row.into_message(key) })
+        let message = Message { ciphertext, enveloped, edited_at, ..row.into_message(key) };
+        reply_counts::corrected(tables, message, Some(self))
     }
 
     fn hide_reactions(&self, tables: &dyn Tables, row: &mut MessageRow) -> Result<(), TableError> {

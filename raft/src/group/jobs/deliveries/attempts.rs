@@ -5,6 +5,7 @@
 //! Invariants: an attempt keeps running between two calls, and is canceled when [`Attempts`] is dropped. No thread is started
 //! before the first attempt.
 
+use super::cost;
 use crate::blocking;
 use crate::group::jobs::courier::DEADLINE;
 use futures_util::future::BoxFuture;
@@ -36,13 +37,15 @@ fn runtime(fallback: &Handle) -> &Handle {
     let start = || {
         let threads = blocking::webhook_threads();
         let mut builder = Builder::new_multi_thread();
-        builder.worker_threads(threads).thread_name("webhooks").on_thread_start(lower_priority).enable_all();
+        builder.worker_threads(threads).thread_name("webhooks").on_thread_start(start_thread).enable_all();
+        builder.on_thread_park(cost::report_thread).on_thread_stop(cost::report_thread);
         builder.build().inspect_err(|error| tracing::warn!(%error, "cannot start the webhook threads")).ok()
     };
     RUNTIME.get_or_init(start).as_ref().map_or(fallback, Runtime::handle)
 }
 
-fn lower_priority() {
+fn start_thread() {
+    cost::register_thread();
     // On other systems this call applies to the whole process.
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICE) {
@@ -75,7 +78,12 @@ impl Attempts {
         for (position, (id, attempt)) in batch.into_iter().enumerate() {
             awaited.insert(id);
             self.ids.insert(id);
-            self.tasks.spawn(boxed(async move { (id, timeout(DEADLINE, attempt).await.unwrap_or_default()) }));
+            self.tasks.spawn(boxed(async move {
+                let outcome = timeout(DEADLINE, attempt).await.unwrap_or_default();
+                // A busy thread does not park.
+                cost::report_thread();
+                (id, outcome)
+            }));
             if position == 0 {
                 // The first delivery is the trial of a half-open circuit breaker, and the runtime prefers the task spawned last.
                 tokio::task::yield_now().await;
@@ -96,6 +104,7 @@ impl Attempts {
 
 #[cfg(test)]
 mod tests {
+    use super::cost::tests::{WORK, work};
     use super::*;
     use futures_util::FutureExt;
     use messenger_proto::ids::Millis;
@@ -106,6 +115,22 @@ mod tests {
         let attempt = messenger_proto::delivery::Attempt { at: Millis(0), duration_ms, status: Some(204), error: None };
         let outcome = Attempted { id, earlier: 0, attempt, response: None, retry_at: None, dead: None };
         (id, sleep(Duration::from_millis(duration_ms.into())).map(|()| vec![outcome]).boxed())
+    }
+
+    #[tokio::test]
+    async fn an_attempt_costs_the_work_of_the_tasks_that_it_spawns_and_not_its_wait() {
+        let attempt = async {
+            tokio::spawn(async { work() }).await.unwrap();
+            sleep(5 * WORK).await;
+            Vec::new()
+        };
+        let (mut attempts, mut batch) = (Attempts::default(), vec![(DeliveryId(1), attempt.boxed())]);
+        while !batch.is_empty() || !attempts.ids().is_empty() {
+            attempts = attempts.run(&Handle::current(), std::mem::take(&mut batch)).await.unwrap().0;
+        }
+        let time = cost::take_threads_time();
+        assert!((WORK..5 * WORK).contains(&time), "{time:?}");
+        assert!(cost::take_threads_time() < WORK, "the time is charged once");
     }
 
     #[tokio::test(start_paused = true)]

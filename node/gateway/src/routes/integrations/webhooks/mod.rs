@@ -22,7 +22,6 @@ use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::request::Replied;
 use messenger_proto::webhook::Webhook;
-use messenger_service::access::revocations::Decides;
 use messenger_service::integrations::webhooks::management::{Authority, WebhookManager};
 use serde_json::json;
 use views::{WebhookList, WebhookView};
@@ -103,8 +102,6 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 
 /// The use cases, for a caller who may manage webhooks.
 async fn manager<'a>(state: &'a GatewayState, who: &Identity) -> Result<WebhookManager<'a>, ApiError> {
-    // The registry is not in the caller's shard, so it cannot reject a revoked device itself.
-    state.revocations().check(who, Decides::Gateway).await?;
     let (router, deadline) = (state.router(), state.deadline());
     let authority = Authority::of(who, router, deadline).await?;
     Ok(WebhookManager { authority, router, sender: state.webhook_sender(), now: state.now(), deadline })

@@ -35,11 +35,11 @@ use serde::Serialize;
 use serde_json::json as example;
 
 /// The default lifetime of an invite: seven days.
-const SECONDS_DEFAULT: u32 = 7 * 86_400;
+pub(super) const SECONDS_DEFAULT: u32 = 7 * 86_400;
 /// The maximum lifetime of an invite: one year.
 const SECONDS_MAX: u32 = 366 * 86_400;
 /// The maximum length of the web client's origin, in bytes.
-const ORIGIN_MAX: usize = 256;
+pub(super) const ORIGIN_MAX: usize = 256;
 
 pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {
@@ -149,6 +149,13 @@ struct InvitePage {
     next_cursor: NextCursor,
 }
 
+/// Validates the origin of the web client, which a link starts with.
+pub(super) fn web_origin(origin: Option<Bounded<ORIGIN_MAX>>) -> Result<String, ApiError> {
+    let is_web = |origin: &str| origin.starts_with("https://") || origin.starts_with("http://");
+    let origin = origin.map(|Bounded(origin)| origin).filter(|origin| is_web(origin) && check_origin(origin).is_ok());
+    origin.ok_or_else(|| ApiError::field("origin", "must be an origin such as https://chat.example.org"))
+}
+
 impl InviteRequest {
     fn validate(self) -> Result<NewInvite, ApiError> {
         let (role, max_uses) = (self.role.unwrap_or_default(), self.max_uses.map_or(1, |Count(uses)| uses));
@@ -158,14 +165,9 @@ impl InviteRequest {
         if self.guest.is_some() && role != ServerRole::User {
             return Err(ApiError::field("role", "must be user if the invite creates guests"));
         }
-        let is_web = |origin: &String| origin.starts_with("https://") || origin.starts_with("http://");
-        let origin = self.origin.map(|Bounded(origin)| origin);
-        let mail = match (self.email, origin.filter(|origin| is_web(origin) && check_origin(origin).is_ok())) {
-            (Some(email), Some(origin)) => Some((email, origin)),
-            (Some(_), None) => {
-                return Err(ApiError::field("origin", "must be an origin such as https://chat.example.org"));
-            }
-            (None, _) => None,
+        let mail = match self.email {
+            Some(email) => Some((email, web_origin(self.origin)?)),
+            None => None,
         };
         let seconds = self.expires_in_seconds.map_or(SECONDS_DEFAULT, |Count(seconds)| seconds);
         Ok(NewInvite { role, seconds: seconds.into(), max_uses, mail, guest: self.guest.map(Into::into) })
@@ -183,6 +185,10 @@ async fn create(
     if let Some((email, _)) = &new.mail {
         if !context.accounts.mails() {
             return Err(ApiError::new(E::Conflict, "This cluster does not send email. Create a link instead."));
+        }
+        if context.is_unclaimed(&Login::Email(email.clone())).await? {
+            let detail = "An imported account has this email address. Send its owner a personal link instead.";
+            return Err(ApiError::new(E::EmailTaken, detail));
         }
         if let Some(holder) = context.user_of(&Login::Email(email.clone())).await?
             && context.account(&holder).await?.email_verified

@@ -5,6 +5,8 @@
 //! Invariants: the role is read from the account's shard for every request, never from the token. Only a person's own device with
 //! both scopes is admitted, so no API key or app has these rights.
 
+pub(crate) mod access_changes;
+pub(crate) mod claims;
 pub(crate) mod compliance;
 pub(crate) mod invites;
 pub(crate) mod keys;

@@ -39,7 +39,7 @@ const fn route(
 }
 
 /// The id of an operation is the label of its metric.
-const OPERATIONS: &[Operation] = &[
+pub(crate) const OPERATIONS: &[Operation] = &[
     route(Verb::Get, USERS, "read", |method| on(method, handlers::search_users)),
     route(Verb::Post, USERS, "write", |method| on(method, handlers::create_user)),
     route(Verb::Get, USER, "read", |method| on(method, handlers::get_user)),

@@ -10,9 +10,11 @@ use axum::response::Response;
 use bytes::Bytes;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_raft::background::{Background, WorkKind};
 use std::io;
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};
+use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 
 /// The media type of one JSON object per line.
@@ -48,17 +50,26 @@ impl From<Refusal> for Broken {
 pub(crate) struct Download {
     chunks: mpsc::Sender<io::Result<Bytes>>,
     buffer: Vec<u8>,
+    background: Background,
+    /// When the work on the buffered chunk began.
+    resumed_at: Instant,
 }
 
 impl Download {
-    /// Appends bytes, and waits if the client is behind.
+    /// Appends bytes, and waits if the client is behind or sends are delayed.
     pub(crate) async fn put(&mut self, bytes: &[u8]) -> Result<(), Broken> {
         self.buffer.extend_from_slice(bytes);
-        if self.buffer.len() >= CHUNK { self.flush().await } else { Ok(()) }
+        if self.buffer.len() >= CHUNK {
+            self.flush().await?;
+            self.background.admit(WorkKind::Export).await;
+            self.resumed_at = Instant::now();
+        }
+        Ok(())
     }
 
     /// Sends the buffered bytes. A writer must call it last.
     pub(crate) async fn flush(&mut self) -> Result<(), Broken> {
+        self.background.charge(WorkKind::Export, self.resumed_at.elapsed());
         let chunk = std::mem::take(&mut self.buffer);
         self.chunks.send_timeout(Ok(chunk.into()), PATIENCE).await.map_err(|_| Broken::Gone)
     }
@@ -69,6 +80,7 @@ impl Download {
 /// # Errors
 /// [`ErrorCode::Overloaded`] while too many downloads are in progress.
 pub(crate) fn download<F: Future<Output = Result<(), Broken>> + Send + 'static>(
+    background: Background,
     media_type: &'static str,
     file_name: &str,
     write: impl FnOnce(Download) -> F,
@@ -81,7 +93,7 @@ pub(crate) fn download<F: Future<Output = Result<(), Broken>> + Send + 'static>(
     let (chunks, receiver) = mpsc::channel(WAITING + 1);
     // The slot for the error is reserved, so that aborting never waits for the client.
     let abort = chunks.clone().try_reserve_owned().map_err(ApiError::internal)?;
-    let writing = write(Download { chunks, buffer: Vec::new() });
+    let writing = write(Download { chunks, buffer: Vec::new(), background, resumed_at: Instant::now() });
     messenger_erased::spawn(async move {
         let _permit = permit;
         if let Err(broken) = writing.await {

@@ -37,7 +37,7 @@ fn verified_email(response: &Response) -> Result<Option<Email>, ProviderError> {
     match (response.status, response.body.as_array()) {
         (StatusCode::OK, Some(addresses)) => {
             let primary = addresses.iter().find(|address| address["primary"] == true && address["verified"] == true);
-            Ok(primary.and_then(|address| Email::new(address["email"].as_str()?).ok()))
+            Ok(primary.and_then(|address| Email::verified(address["email"].as_str()?)))
         }
         // The token has no permission to read addresses.
         (StatusCode::NOT_FOUND, _) => Ok(None),

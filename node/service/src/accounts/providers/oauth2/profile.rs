@@ -47,7 +47,7 @@ impl Profile {
         })?;
         let text = |path: &str| select(document, path).and_then(Value::as_str).map(str::to_owned);
         let is_verified = select(document, &fields.email_verified).is_some_and(|flag| *flag == true || *flag == "true");
-        let email = text(&fields.email).filter(|_| is_verified).and_then(|email| Email::new(&email).ok());
+        let email = text(&fields.email).filter(|_| is_verified).and_then(|email| Email::verified(&email));
         let claims = PersonClaims {
             name: text(&fields.name),
             given_name: text(&fields.given_name),

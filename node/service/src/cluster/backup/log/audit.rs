@@ -115,9 +115,12 @@ fn needs(
         let state_of =
             |id: u128| if is_recorded && !pending.contains(&id) { CopyState::Shipped } else { CopyState::Pending };
         for op in ops {
-            if let Op::CommitBlocks(op) = &op {
+            // Each part repeats its block, which is needed from the first part on.
+            if let Op::CommitBlocks(op) = &op
+                && op.part.is_none_or(|part| op.blocks.iter().any(|block| block.span.first == part.first))
+            {
                 // The command has no count, and a block has at least one message.
-                let blocks = op.blocks.iter().map(|&block| StoredBlock { block, messages: 1 });
+                let blocks = op.blocks.iter().map(|&block| StoredBlock { block, messages: 1, content_last: None });
                 needs.entry(Group { state: state_of(op.segment.0), is_latest }).or_default().blocks.extend(blocks);
             }
             for file in files.completed_by(&op).into_iter().filter(|_| wants_files) {

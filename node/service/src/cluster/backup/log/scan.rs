@@ -1,4 +1,4 @@
-//! What the stored segments contain, regardless of the progress objects.
+//! The contents of the stored segments, regardless of the progress objects.
 //!
 //! Owns: the meaning of shipped commands for a backup, and the progress that the segments prove.
 //! Must not know: which backups exist.

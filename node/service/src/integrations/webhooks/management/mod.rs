@@ -315,11 +315,7 @@ impl WebhookManager<'_> {
 
     /// Reads a webhook that was just written, and copies the registry to the shards.
     async fn publish(&self, id: WebhookId) -> Result<Webhook, Refusal> {
-        let webhook = self.get(id).await.map_err(|refusal| match refusal.code {
-            // These codes promise that the request had no effect, but the write has succeeded.
-            ErrorCode::Unavailable | ErrorCode::Overloaded => Refusal::new(ErrorCode::OutcomeUnknown, refusal.detail),
-            _ => refusal,
-        })?;
+        let webhook = self.get(id).await?;
         self.sync().await;
         Ok(webhook)
     }

@@ -1,10 +1,13 @@
 //! Tests of provisioning, against shards in memory.
 
 mod arrivals;
+mod claims;
 mod identity;
 mod lifecycle;
 mod linking;
+mod model;
 mod repair;
+mod review;
 
 use super::*;
 use crate::access::revocations::Revocations;
@@ -89,6 +92,7 @@ impl ShardTransport for Transport {
 struct World {
     memory: Arc<Memory>,
     accounts: Accounts,
+    mailer: Mailer,
     router: Router,
     revocations: Revocations,
 }
@@ -111,9 +115,10 @@ impl World {
         let router = Router::new(Transport(Arc::clone(&memory)), cluster.clone());
         let timed = Arc::clone(&memory);
         let clock = Arc::new(move || Millis(timed.now.load(SeqCst)));
-        let accounts = Accounts::new(config, cluster, clock, Mailer::new(None), Providers::default());
+        let mailer = Mailer::new(None);
+        let accounts = Accounts::new(config, cluster, clock, mailer.clone(), Providers::default());
         accounts.set_usernames_indexed();
-        Self { memory, accounts, revocations: Revocations::new(router.clone()), router }
+        Self { memory, accounts, mailer, revocations: Revocations::new(router.clone()), router }
     }
 
     fn context(&self) -> AccountContext<'_> {

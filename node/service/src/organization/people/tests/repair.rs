@@ -12,11 +12,11 @@ use messenger_proto::accounts::NameQuery;
 use messenger_proto::user_groups::GroupSource;
 use serde_json::json;
 
-const OLD: &str = "https://old.example";
-const NEW: &str = "https://new.example";
+pub(super) const OLD: &str = "https://old.example";
+pub(super) const NEW: &str = "https://new.example";
 
 /// A cluster with the SAML provider `corp` and the provider `social`, which have the same issuer.
-fn world() -> World {
+pub(super) fn world() -> World {
     let providers = json!({
         "corp": { "type": "saml", "issuer": NEW, "client_id": "chat" },
         "social": { "issuer": NEW, "client_id": "chat" },
@@ -24,11 +24,11 @@ fn world() -> World {
     World::with(serde_json::from_value(json!({ "providers": providers, "emergency_admins": ["root"] })).unwrap())
 }
 
-fn operator(world: &World) -> Repairs<'_> {
+pub(super) fn operator(world: &World) -> Repairs<'_> {
     Repairs { context: world.context(), admin: None, record: &drop::<Target> }
 }
 
-fn relink_to(provider: &str, external_id: &str) -> RelinkRequest {
+pub(super) fn relink_to(provider: &str, external_id: &str) -> RelinkRequest {
     RelinkRequest { provider: provider.into(), external_id: Some(external_id.into()), ..RelinkRequest::default() }
 }
 
@@ -36,12 +36,12 @@ fn rename_to(username: &str) -> RenameRequest {
     RenameRequest { username: Some(username.into()), ..RenameRequest::default() }
 }
 
-async fn saml(world: &World, issuer: &str, subject: &str, name: &str) -> UserId {
+pub(super) async fn saml(world: &World, issuer: &str, subject: &str, name: &str) -> UserId {
     let person = person(&format!("{issuer}\n{subject}"), &format!("{name}@corp.example"));
     world.people(Source::Saml).apply(&person).await.unwrap().user.unwrap()
 }
 
-async fn run(repairs: Repairs<'_>, repair: Repair, mut request: ProviderRepairRequest) -> Vec<RepairReport> {
+pub(super) async fn run(repairs: Repairs<'_>, repair: Repair, mut request: ProviderRepairRequest) -> Vec<RepairReport> {
     let mut reports = Vec::new();
     loop {
         let page = repairs.page(repair, &request).await.unwrap();
@@ -215,4 +215,14 @@ async fn an_admin_gains_no_access_that_a_password_reset_would_not_give() {
     }
     assert_eq!(operator(&world).rename(&root, &rename_to("former")).await.unwrap_err().code, ErrorCode::Conflict);
     assert_eq!(admin.rename(&ann, &rename_to("anna")).await.unwrap().action, RepairAction::Rename);
+}
+
+#[tokio::test]
+async fn a_detach_deactivates_an_account_whose_reactivation_is_unconfirmed() {
+    let world = world();
+    let attributes = json!({ "_unconfirmed": "pending" }).to_string().into();
+    let john = Person { attributes, ..person("1", "john@corp.example") };
+    let user = world.people(Source::Scim).apply(&john).await.unwrap().user.unwrap();
+    assert!(operator(&world).detach(&user, &DetachRequest::default()).await.unwrap().reason.is_some());
+    assert!(world.is_deactivated(&user).await);
 }

@@ -3,11 +3,11 @@
 mod filters;
 mod patches;
 
-use super::identity::{Replacement, contested, forget_former_identity};
 use super::schema::ENTERPRISE;
 use super::search::Window;
 use super::{ErrorType, Projection, ResourceType, Search};
 use crate::organization::people::Person;
+use crate::organization::people::ownership::{Replacement, contested, forget_former_identity};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ fn ann() -> Value {
 fn a_reactivation_without_the_external_id_requires_an_unchanged_and_uncontested_user() {
     let change = |former: &Person, person: &Person, names_id: bool| {
         let person = Person { attributes: "{}".into(), ..person.clone() };
-        Replacement { former, has_left: true, is_unused: false, names_id }.check(person).ok()
+        Replacement { former, is_deactivated: true, is_in_doubt: true, names_id }.check(person).ok()
     };
     let returns = |former: &Person, names_id: bool| {
         change(former, &Person { active: true, ..former.clone() }, names_id).is_some()

@@ -6,6 +6,7 @@
 
 mod map;
 mod report;
+pub(crate) mod review;
 
 use super::accounts::post;
 use super::people::{PersonArgs, existing};
@@ -13,13 +14,16 @@ use crate::cli::operators::AdminArgs;
 use crate::cli::{CliError, Output};
 use clap::{ArgGroup, Args};
 use http::Method;
+use map::Row;
 use messenger_base::api::repair::{
     AccountLinks, DetachRequest, ProviderRepairRequest, RelinkRequest, RenameRequest, RepairAction, RepairPage,
     RepairReport,
 };
 use messenger_client::Call;
+use messenger_proto::ids::UserId;
 use report::Totals;
 use serde_json::{Value, json};
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 pub(crate) const LINKS_EXAMPLES: &str = "Examples:
@@ -49,7 +53,7 @@ pub(crate) const RELINK_EXAMPLES: &str = "Examples:
   messenger user relink --all --provider corp --from-issuer https://old.example --replace --dry-run
   messenger user relink --map subjects.csv --provider corp --keep-sessions
 
-The holder of the new identity receives the account, with its role and messages.
+The holder of the new identity receives the account, with its role and messages. The owner is notified.
 See docs/operating/organization/repair.md.";
 
 #[derive(Debug, Args)]
@@ -229,14 +233,55 @@ fn of_provider(provider: Option<&str>) -> ProviderRepairRequest {
 }
 
 impl RunArgs {
-    async fn request(&self, action: &str, user: &str, body: &Value) -> Result<RepairReport, CliError> {
-        let person = existing(&self.admin, user).await?;
-        self.admin.ask(&post(format!("/admin/users/{}/{action}", person.id), body)).await?.read()
+    async fn request(&self, action: &str, user: &UserId, body: &Value) -> Result<RepairReport, CliError> {
+        self.admin.ask(&post(format!("/admin/users/{user}/{action}"), body)).await?.read()
     }
 
     async fn one(&self, action: &str, user: &str, body: &Value) -> Result<(), CliError> {
-        report::print(&self.request(action, user, body).await?, self.output);
+        let person = existing(&self.admin, user).await?;
+        report::print(&self.request(action, &person.id, body).await?, self.output);
         Ok(())
+    }
+
+    fn conflict(&self, row: &Row, reason: &str) -> RepairReport {
+        RepairReport {
+            username: Some(row.user.clone()),
+            action: RepairAction::Conflict,
+            dry_run: self.dry_run,
+            reason: Some(format!("line {}: {reason}", row.line)),
+            ..RepairReport::default()
+        }
+    }
+
+    /// Reads a file and finds its accounts, without changing any. An unknown user is reported as a conflict.
+    async fn resolve(&self, action: &str, path: &Path, totals: &mut Totals) -> Result<Vec<(UserId, Row)>, CliError> {
+        let unusable = |cause: String| CliError::Usage(format!("{}: {cause}", path.display()));
+        let bytes = std::fs::read(path).map_err(|error| unusable(error.to_string()))?;
+        let rows = map::parse(&bytes).map_err(unusable)?;
+        let (mut found, mut lines) = (Vec::<(UserId, Row)>::new(), HashMap::new());
+        for row in rows {
+            match existing(&self.admin, &row.user).await {
+                Ok(person) => {
+                    if let Some(earlier) = lines.insert(person.id.clone(), row.line) {
+                        return Err(unusable(format!("line {} names {person}, as line {earlier} does", row.line)));
+                    }
+                    found.push((person.id, row));
+                }
+                Err(CliError::Usage(_)) if row.may_be_header => map::report_header(row.line),
+                Err(CliError::Usage(reason) | CliError::Refused(reason)) => {
+                    // A swap of two usernames refers to a temporary name that an earlier line assigns.
+                    let renamed = found.iter().find(|(_, earlier)| action == "rename" && earlier.value == row.user);
+                    if let Some(user) = renamed.map(|(user, _)| user.clone()) {
+                        found.push((user, row));
+                    } else {
+                        let reason = format!("{reason}; the first column must be a username, an address or a user id");
+                        totals.add(&self.conflict(&row, &reason), self.output);
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(found)
     }
 
     async fn mapped(
@@ -246,15 +291,9 @@ impl RunArgs {
         body: &(dyn Fn(Option<String>) -> Value + Sync),
     ) -> Result<(), CliError> {
         let mut totals = Totals::default();
-        for (user, value) in map::read(path)? {
-            let report = match self.request(action, &user, &body(Some(value))).await {
-                Err(CliError::Usage(reason) | CliError::Refused(reason)) => RepairReport {
-                    username: Some(user),
-                    action: RepairAction::Conflict,
-                    dry_run: self.dry_run,
-                    reason: Some(reason),
-                    ..RepairReport::default()
-                },
+        for (user, row) in self.resolve(action, path, &mut totals).await? {
+            let report = match self.request(action, &user, &body(Some(row.value.clone()))).await {
+                Err(CliError::Usage(reason) | CliError::Refused(reason)) => self.conflict(&row, &reason),
                 result => result?,
             };
             totals.add(&report, self.output);

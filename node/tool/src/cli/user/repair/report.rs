@@ -16,7 +16,7 @@ pub(super) fn link(link: &AccountLink) -> String {
     parts.join(", ")
 }
 
-fn account(username: Option<&str>, user_id: &str) -> String {
+pub(super) fn account(username: Option<&str>, user_id: &str) -> String {
     match username {
         Some(name) if user_id.is_empty() => name.to_owned(),
         Some(name) => format!("{name} ({user_id})"),

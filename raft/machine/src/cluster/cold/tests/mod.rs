@@ -2,12 +2,14 @@
 
 mod gaps;
 mod isolation;
+mod parts;
 mod properties;
 mod rules;
 mod salvage;
 pub(crate) mod shadow;
 
 use super::codec::{self, BlockRows};
+use super::parts::{CommandSize, divide};
 use super::{ColdReads, ColdTables};
 use crate::engine::rows::cold_count::ColdCountKey;
 use crate::engine::rows::cold_policy::ColdPolicyKey;
@@ -164,7 +166,19 @@ impl ColdShard {
         let ReplyBody::OpenedSegment(opened) = self.once(open).unwrap().body else { panic!("no segment") };
         let (object, blocks) = codec::encode_segment(opened.segment, blocks, true);
         self.bucket.insert(opened.segment, object);
-        Some(CommitBlocks { segment: opened.segment, blocks, is_last: true })
+        Some(CommitBlocks { segment: opened.segment, blocks, is_last: true, part: None })
+    }
+
+    /// Uploads the due blocks, and returns the commands that commit them in parts of up to `messages`.
+    fn upload_parts(&mut self, messages: usize) -> Vec<CommitBlocks> {
+        let (blocks, mut commands) = (self.candidates(FAR_FUTURE, false), Vec::new());
+        let Some(whole) = self.upload(&blocks) else { return commands };
+        for (content, block) in blocks.iter().zip(&whole.blocks) {
+            for part in divide(content, CommandSize { messages, bytes: 64 << 10 }).unwrap() {
+                commands.push(CommitBlocks { blocks: vec![*block], part: Some(part), ..whole });
+            }
+        }
+        commands
     }
 
     fn write(&mut self, blocks: &[BlockContent]) {
@@ -185,12 +199,11 @@ impl ColdShard {
             let due = self.local(DueSegmentsQuery { after }, FAR_FUTURE);
             for used in &due.segments {
                 let found = self.local(SegmentBlocksQuery { segment: used.segment }, FAR_FUTURE);
-                let blocks: Vec<BlockContent> = found.blocks.iter().map(|block| self.content(block)).collect();
-                if due.recalls {
-                    self.once(RecallBlocks { blocks, is_awaited: false }).unwrap();
-                } else {
-                    self.write(&blocks);
-                }
+                let contents = found.blocks.iter().map(|block| self.content(block));
+                let (blocks, moved): (Vec<_>, Vec<_>) =
+                    contents.partition(|block| due.recalls || found.partial.contains(&block.span));
+                self.write(&moved);
+                self.once(RecallBlocks { blocks, is_awaited: false }).unwrap();
             }
             next = due.next.map(Some);
         }

@@ -123,8 +123,16 @@ impl Twins {
         while has_more(self.cold.command(&command)) {}
     }
 
-    fn job(&mut self, (kind, a, _): Choice) {
+    fn job(&mut self, (kind, a, b): Choice) {
         match kind {
+            // The pass is interrupted, and its remaining parts arrive late or never.
+            ..35 if b.is_multiple_of(2) => {
+                let parts = self.cold.upload_parts(1 + a % 4);
+                for part in parts.iter().take(b % 7) {
+                    self.cold.once(part.clone()).unwrap();
+                }
+                self.delayed.extend(parts.into_iter().map(Op::from));
+            }
             ..33 => self.cold.offload(a.is_multiple_of(3)),
             33..35 => {
                 let blocks = self.cold.candidates(FAR_FUTURE, false);

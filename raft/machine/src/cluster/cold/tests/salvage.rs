@@ -36,7 +36,7 @@ proptest! {
         let damaged = Bytes::from(damaged);
         prop_assert!(truncates || blocks_in(&damaged).len() >= blocks.len() - 1);
 
-        let mut salvage = Salvage::new(id, &[StoredBlock { block: located[wanted], messages: 1 }], Some(damaged.clone()));
+        let mut salvage = Salvage::new(id, &[StoredBlock { block: located[wanted], messages: 1, content_last: None }], Some(damaged.clone()));
         salvage.offer_blocks(&blocks_in(&codec::encode_segment(SegmentId(2), &blocks[wanted..], compresses).0));
         let repaired = salvage.repaired().unwrap();
         prop_assert!(codec::is_intact(id, &repaired));

@@ -7,6 +7,7 @@ use messenger_proto::accounts::{Account, AccountChange, ChangeAccount, CreateAcc
 use messenger_proto::channel::{
     ChannelSettings, ChannelVisibility, ChannelsQuery, JOIN_DEFAULT_CHANNELS, JoinBasis, JoinChannel,
 };
+use messenger_proto::channel_names::{NamePermit, RevokeNamePermits};
 use messenger_proto::import::{AnnounceImport, ImportAccount, ImportedSpan, MarkImportedGuest, MessagesImported};
 use messenger_proto::limits::RESUME_EVENTS_MAX;
 use messenger_proto::query::SummariesQuery;
@@ -33,7 +34,7 @@ fn open_channel() -> Op {
 
 fn admit(members: &[&str], settings: ChannelSettings, has_more: bool) -> Op {
     let (members, channel) = (users(members), Some(settings));
-    PublishImportedThread { thread: GROUP, members, admins: Vec::new(), channel, has_more }.into()
+    PublishImportedThread { thread: GROUP, members, admins: Vec::new(), channel, has_more, name: None }.into()
 }
 
 fn announce() -> Op {
@@ -242,4 +243,20 @@ fn a_guest_joins_no_default_channel_at_the_import_or_when_it_claims_the_account(
         shard.run(ChangeAccount { user: user(name), based_on, change, names: None }.into()).unwrap();
         assert_eq!(jobs(&shard, &JOIN_DEFAULT_CHANNELS).len(), usize::from(name == "member"), "{name}");
     }
+}
+
+#[test]
+fn a_channel_is_not_published_under_a_name_whose_permit_was_revoked() {
+    let mut shard = Shard { version: messenger_proto::feature::Feature::MergedImports.version(), ..Shard::new() };
+    shard.run(open_channel()).unwrap();
+    shard.run(RevokeNamePermits { thread: GROUP }.into()).unwrap();
+    let named = |epoch| {
+        let Op::PublishImportedThread(op) = admit(&["ann"], PUBLIC, false) else { unreachable!() };
+        let name = Some(Box::new(NamePermit { title: Some("general (2)".into()), epoch }));
+        Op::from(PublishImportedThread { name, ..op })
+    };
+    assert!(shard.run(named(0)).is_err());
+    assert_eq!(listed(&shard), 0);
+    shard.run(named(1)).unwrap();
+    assert_eq!(crate::channels::names::public_title(&shard.tables, GROUP).unwrap().as_deref(), Some("general (2)"));
 }

@@ -6,12 +6,12 @@
 //! text, up to [`NAMES_MAX`] names, and one entry for each attachment of the part.
 
 use super::archive::{Archive, internal};
-use super::csv;
 use super::files::Files;
 use super::lines::{self, Author, COLUMNS, Line, MessageLine, Names, ThreadLine, WebhookNames};
 use super::manifest::{EncryptedThread, Report, Skipped};
 use crate::GatewayState;
 use crate::routes::users::exports::stream::{Broken, Download};
+use messenger_base::api::csv;
 use messenger_base::api::view::BallotView;
 use messenger_base::auth::Identity;
 use messenger_proto::compliance::{ExportedThread, ExportedVersion, ExportedVersionsQuery, ExportedVotesQuery};

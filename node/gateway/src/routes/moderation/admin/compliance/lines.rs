@@ -3,9 +3,9 @@
 //! Owns: their fields and columns.
 //! Must not know: how content is read, or how lines are divided into files.
 
-use super::csv;
 use super::files::FileView;
 use messenger_base::api::card::Card;
+use messenger_base::api::csv;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{BallotView, MessageView};
 use messenger_proto::compliance::{ExportedMember, ExportedThread, ExportedVersion};

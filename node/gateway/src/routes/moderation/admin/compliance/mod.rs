@@ -6,7 +6,6 @@
 
 mod archive;
 mod content;
-mod csv;
 mod files;
 mod lines;
 mod manifest;
@@ -244,7 +243,11 @@ async fn download(
     }
     let (criteria, part) = (Criteria::of(&task)?, compliance::part(state.actor(&who), id, number - 1).await?);
     let source = content::Source { state, who, task, criteria, part, number };
-    stream::download(stream::ZIP, &format!("compliance-export-{id}-part-{number}.zip"), move |out| async move {
-        Box::pin(content::write(out, &source)).await
-    })
+    let background = source.state.rates().background();
+    stream::download(
+        background,
+        stream::ZIP,
+        &format!("compliance-export-{id}-part-{number}.zip"),
+        move |out| async move { Box::pin(content::write(out, &source)).await },
+    )
 }

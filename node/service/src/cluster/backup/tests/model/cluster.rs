@@ -4,6 +4,7 @@ use super::bucket::{Bucket, Harm, Items, Process, content, items_in};
 use super::shards::{Shard, Shards};
 use crate::cluster::backup::log::Shipper;
 use crate::cluster::backup::manifest::Origin;
+use crate::cluster::bulk::BulkWork;
 use crate::cluster::cold::{self, Pass};
 use crate::files::{assets, media::Media};
 use crate::moderation::retention;
@@ -28,6 +29,7 @@ use messenger_proto::preserved::ERASE_PRESERVED;
 use messenger_proto::request::{CommandHeader, Operation, Routed};
 use messenger_proto::retention::THREAD_RETENTION;
 use messenger_proto::wire::Wire;
+use messenger_raft::background::WorkKind;
 use messenger_raft::{background::Background, clock::HybridClock, cold::BlockCache};
 use messenger_router::Router;
 use sha2::{Digest, Sha256};
@@ -201,6 +203,7 @@ impl Cluster {
             _ => return cold::schedule(router, media, *id, payload.is_empty()).await,
         };
         let (blocks, background) = (self.shards.blocks.clone(), Background::default());
+        let work = BulkWork::new(&background, WorkKind::Erasure);
         let pass = Pass {
             router: Arc::clone(router),
             media: self.media.clone(),
@@ -213,8 +216,8 @@ impl Cluster {
             _ if *kind == COLD_OFFLOAD => pass.offload(Wire::decode_from(payload).unwrap()).await,
             _ if *kind == COLD_CLEANUP => pass.clean(Wire::decode_from(payload).unwrap()).await,
             _ if *kind == RELEASED_ASSETS => assets::release(router, subject).await,
-            _ if *kind == ERASE_PRESERVED => retention::erase_preserved(router, subject).await,
-            _ => retention::enforce_in_thread(router, subject, &Wire::decode_from(payload).unwrap()).await,
+            _ if *kind == ERASE_PRESERVED => retention::erase_preserved(router, &work, subject).await,
+            _ => retention::enforce_in_thread(router, &work, subject, &Wire::decode_from(payload).unwrap()).await,
         }
     }
 

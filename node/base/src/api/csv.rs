@@ -4,12 +4,12 @@
 //! Must not know: the columns.
 
 /// Makes spreadsheets read the file as UTF-8.
-pub(super) const BYTE_ORDER_MARK: &str = "\u{feff}";
+pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 /// The characters that start a formula, with the full-width forms that some locales also accept.
 const FORMULA: [char; 8] = ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
 
 /// Appends a row.
-pub(super) fn push_row(out: &mut String, cells: &[&str]) {
+pub fn push_row(out: &mut String, cells: &[&str]) {
     for (index, cell) in cells.iter().enumerate() {
         out.push_str(if index == 0 { "\"" } else { ",\"" });
         push_cell(out, cell);

@@ -1,0 +1,143 @@
+//! Rejection of a flooding client's requests before they are routed.
+//!
+//! Routing, authenticating and auditing a request are a large part of its cost, so a node could spend most of its time on rejections.
+//! Once admission control has rejected a request, later ones with a known credential skip those steps if they would be rejected too.
+//!
+//! Owns: the recently rejected credentials, and the response.
+//! Must not know: how admission control decides.
+//! Invariants: this never admits a request, and stores only hashes of credentials. Without overload, it costs one atomic load.
+
+use super::cors::Visit;
+use super::{programs, service_level};
+use crate::GatewayState;
+use crate::parse::extract::bearer_of;
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::Response;
+use messenger_base::api::error::ApiError;
+use messenger_base::api::time::Rfc3339;
+use messenger_base::api::trace::TraceId;
+use messenger_base::auth::Identity;
+use messenger_proto::error::ErrorCode;
+use messenger_service::access::rates::Priority;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+use xxhash_rust::xxh3::xxh3_128;
+
+const CREDENTIALS_MAX: usize = 4_096;
+/// All credentials are forgotten at this interval, so that each is verified again.
+const LIFETIME: Duration = Duration::from_secs(5);
+
+struct Recent {
+    identities: BTreeMap<u128, Arc<Identity>>,
+    until: Instant,
+    headers: HeaderMap,
+    /// The start of the problem document, with the members that are the same for every request.
+    problem: String,
+}
+
+impl Recent {
+    fn new(state: &GatewayState, error: &ApiError) -> Option<Self> {
+        let mut problem = serde_json::to_value(error.problem(TraceId::random(), None, state.now())).ok()?;
+        problem.as_object_mut()?.retain(|name, _| name != "trace_id" && name != "timestamp");
+        let mut headers = HeaderMap::new();
+        error.set_headers(&mut headers);
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+        let problem = problem.to_string().strip_suffix('}')?.to_owned();
+        Some(Self { identities: BTreeMap::new(), until: Instant::now() + LIFETIME, headers, problem })
+    }
+}
+
+/// The credentials that admission control has rejected recently.
+#[derive(Default)]
+pub(crate) struct Rejected {
+    is_active: AtomicBool,
+    recent: Mutex<Option<Recent>>,
+}
+
+impl Rejected {
+    fn lock(&self) -> MutexGuard<'_, Option<Recent>> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A hash of the credential, unless it acts for another user.
+fn credential(headers: &HeaderMap) -> Option<u128> {
+    let value = headers.get(header::AUTHORIZATION).filter(|_| !headers.contains_key(&programs::ACTS_FOR_NAME))?;
+    Some(xxh3_128(value.as_bytes()))
+}
+
+/// Records that admission control has rejected a request with this error.
+pub(super) fn remember(state: &GatewayState, headers: &HeaderMap, identity: Arc<Identity>, error: &ApiError) {
+    let Some(credential) = credential(headers) else { return };
+    let mut recent = state.rejected().lock();
+    if recent.is_none() {
+        *recent = Recent::new(state, error);
+    }
+    if let Some(recent) = recent.as_mut().filter(|recent| recent.identities.len() < CREDENTIALS_MAX) {
+        recent.identities.insert(credential, identity);
+        state.rejected().is_active.store(true, Ordering::Relaxed);
+    }
+}
+
+/// The priority of a request that may be rejected without routing it.
+fn priority_of(request: &Request) -> Option<Priority> {
+    let path = request.uri().path().strip_prefix("/v1/")?;
+    // These paths carry acknowledgements, contain a secret, or would need escaping.
+    let needs_escaping = path.as_bytes().contains(&b'"') || path.as_bytes().contains(&b'\\');
+    if path.starts_with("events") || path.starts_with("incoming-webhooks") || needs_escaping {
+        return None;
+    }
+    match *request.method() {
+        Method::GET => Some(Priority::Read),
+        Method::POST | Method::PUT | Method::PATCH | Method::DELETE => Some(Priority::Send),
+        _ => None,
+    }
+}
+
+/// A listener's check for requests that it need not route. The default rejects nothing.
+#[derive(Clone, Default)]
+pub struct Shedder(Option<GatewayState>);
+
+impl std::fmt::Debug for Shedder {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_tuple("Shedder").field(&self.0.is_some()).finish()
+    }
+}
+
+impl Shedder {
+    /// The check for the listener that serves this gateway.
+    #[must_use]
+    pub fn of(state: &GatewayState) -> Self {
+        Self(Some(state.clone()))
+    }
+
+    /// The response to a request that admission control would reject.
+    pub(crate) fn reject(&self, request: &Request) -> Option<Response> {
+        let state = self.0.as_ref().filter(|state| state.rejected().is_active.load(Ordering::Relaxed))?;
+        let (credential, priority) = (credential(request.headers())?, priority_of(request)?);
+        let mut guard = state.rejected().lock();
+        if guard.take_if(|recent| recent.until <= Instant::now()).is_some() {
+            state.rejected().is_active.store(false, Ordering::Relaxed);
+        }
+        let recent = guard.as_ref()?;
+        let recall = || state.bearers().recall_token(bearer_of(request.headers()).ok()?);
+        let identity = recent.identities.get(&credential).cloned().or_else(recall)?;
+        state.rates().check_load(priority, &identity, state.admission().is_crowded()).err()?;
+        let (path, trace, now) = (request.uri().path(), TraceId::of(request.headers()), Rfc3339(state.now()));
+        let body = format!(r#"{},"instance":"{path}","trace_id":"{trace}","timestamp":"{now}"}}"#, recent.problem);
+        let mut headers = recent.headers.clone();
+        drop(guard);
+        trace.name(&mut headers);
+        Visit::of(state, request).answer(&mut headers);
+        let mut response = Response::new(Body::from(body));
+        (*response.status_mut(), *response.headers_mut()) = (StatusCode::SERVICE_UNAVAILABLE, headers);
+        service_level::count(request.method(), path, response.status(), Some(ErrorCode::Overloaded));
+        state.metrics().answered(&response, Duration::ZERO);
+        Some(response)
+    }
+}

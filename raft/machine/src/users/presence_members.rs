@@ -1,0 +1,68 @@
+//! Query for the users whose presence a connecting device looks up.
+//!
+//! Owns: which members of a thread share presence.
+//! Must not know: who is online, or who hides their presence.
+
+use crate::engine::rule::Lookup;
+use crate::engine::step::Stop;
+use crate::engine::tables::{TableError, Tables};
+use crate::threads::view::View;
+use crate::threads::{arrival, membership};
+use messenger_proto::ids::Millis;
+use messenger_proto::privacy::{PresenceMembers, PresenceMembersQuery, ThreadUsers};
+use std::collections::BTreeSet;
+
+impl Lookup for PresenceMembersQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<PresenceMembers, Stop> {
+        let (mut threads, mut seen) = (Vec::new(), BTreeSet::new());
+        for &thread in &self.threads {
+            let left = self.limit as usize - seen.len();
+            if left == 0 {
+                break;
+            }
+            if View::find(tables, thread, &self.viewer)?.is_none_or(|view| view.head.channel) {
+                continue;
+            }
+            let members = membership::members(tables, thread)?.into_iter();
+            let accepted = members.filter(|(_, row)| row.present() && !row.is_request()).map(|(user, _)| user);
+            let users = accepted.filter(|user| *user != self.viewer && seen.insert(user.clone())).take(left).collect();
+            threads.push(ThreadUsers { thread, users });
+        }
+        Ok(PresenceMembers { threads })
+    }
+
+    /// The query waits for pending joins, because a device looks up presence only once.
+    fn answerable(self, tables: &dyn Tables) -> Result<Option<Self>, TableError> {
+        let shown = arrival::shown(tables, self.threads.clone(), &self.viewer, |thread| *thread)?;
+        Ok((shown.len() == self.threads.len()).then_some(self))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::channels::tests::channels::new_channel;
+    use crate::engine::tests::*;
+    use messenger_proto::channel::ChannelVisibility;
+    use messenger_proto::privacy::PresenceMembersQuery;
+
+    #[test]
+    fn only_other_members_who_accepted_a_visible_chat_are_returned_once() {
+        let (mut shard, channel) = (Shard::eighth(), ThreadId([77; 16]));
+        let Op::CreateThread(mut group) = create(GROUP, ThreadKind::Group, "ann", &["bob", "cid", "dee", "eve"]) else {
+            unreachable!()
+        };
+        group.requests = users(&["eve"]);
+        shard.run(Op::CreateThread(group)).unwrap();
+        shard.run(remove("ann", "dee")).unwrap();
+        shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["cid"])).unwrap();
+        shard.run(new_channel(channel, "General", ChannelVisibility::Public, &["fay"])).unwrap();
+        let members = |viewer: &str, limit| {
+            let query = PresenceMembersQuery { viewer: user(viewer), threads: vec![channel, PAIR, GROUP], limit };
+            let Ok(Answer::PresenceMembers(found)) = shard.ask(&query.into()) else { unreachable!() };
+            found.threads.into_iter().flat_map(|thread| thread.users).collect::<Vec<_>>()
+        };
+        assert_eq!(members("ann", 10), users(&["cid", "bob"]));
+        assert_eq!(members("bob", 1), users(&["ann"]));
+        assert!(members("dee", 10).is_empty() && members("fay", 10).is_empty());
+    }
+}
