@@ -74,16 +74,16 @@ export const alias = {
 };
 
 /** The SDK's sources use this package's copies. */
-export const dedupe = ["@preact/signals-core", "preact", "sugar-high"];
+export const dedupe = ["@preact/signals-core", "chrono-node", "preact", "sugar-high", "turndown"];
 
 /** Browsers that can run the client. */
 export const target = ["chrome123", "firefox125", "safari17.5"];
 
-/** The service worker's part in notifications, as one script: not all of these browsers have service workers that are modules. */
-async function notifications(): Promise<string> {
-  const output = { format: "iife", name: "notifications" } as const;
+/** The service worker's TypeScript modules, as one script: not all of these browsers have service workers that are modules. */
+async function workerModules(): Promise<string> {
+  const output = { format: "iife", name: "modules" } as const;
   // The encryption is given its file, and looks for none beside a module.
-  const rolldownOptions = { input: path("src/push/worker.ts"), output, transform: { define: { "import.meta": "{}" } } };
+  const rolldownOptions = { input: path("src/service-worker-modules.ts"), output, transform: { define: { "import.meta": "{}" } } };
   const result = await build({
     configFile: false,
     logLevel: "warn",
@@ -102,7 +102,7 @@ function serviceWorker(): Plugin {
     apply: "build",
     enforce: "post",
     async generateBundle(_options, bundle) {
-      const source = (await readFile(path("src/service-worker.js"), "utf8")) + (await notifications());
+      const source = (await readFile(path("src/service-worker.js"), "utf8")) + (await workerModules());
       const copied = await readdir(path("public"));
       // The picker's data and the languages are fetched when they are first used.
       const tags: string[] = LANGUAGES.map(({ tag }) => tag);

@@ -11,6 +11,7 @@ import { dropAccount, openLast } from "./state/accounts";
 import { countInTitle, hearWorker, keepWoken } from "./state/notifications";
 import { overlays } from "./state/overlays";
 import { preference } from "./state/preferences";
+import { deleteShares } from "./state/share";
 import { finish, takeReturn } from "./state/sign-in";
 import { account, signedOut } from "./state/store";
 import { App } from "./ui/app";
@@ -26,8 +27,11 @@ effect(() => {
   const id = account.peek();
   if (signedOut.value === null || id === null) return;
   overlays.closeDialogs();
+  // After an expired session, the user signs in again and continues to share.
+  if (signedOut.value === "") deleteShares("all");
   void dropAccount(id);
 });
+deleteShares("expired");
 countInTitle();
 keepWoken();
 hearWorker();

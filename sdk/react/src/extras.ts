@@ -15,6 +15,7 @@ export { CustomEmoji } from "./emoji/custom-emoji.js";
 export { withNamedEmoji } from "./emoji/names.js";
 export { EmojiPicker } from "./emoji/picker.js";
 export { Held } from "./message/held.js";
+export { RejectedReactions } from "./message/rejected-reactions.js";
 export { openReport } from "./message/report.js";
 export { DamagedKeys } from "./security/damaged-keys.js";
 export { DeviceWarning } from "./security/device-warning.js";

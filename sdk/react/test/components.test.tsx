@@ -80,6 +80,26 @@ test("edits, reactions, names, typing and receipts are updated", async () => {
   await until(() => expect(page.querySelector("[aria-label=Read]")).not.toBeNull());
 });
 
+test("a message is read without the members who cannot read it", async () => {
+  const others = [
+    { ...person("bot"), bot: true },
+    { ...person("cy"), deactivated: true },
+    { ...person("di"), deleted: true },
+  ];
+  const people = [person("ann"), person("ben"), person("suspended"), ...others];
+  const members = people.map(({ id }) => ({ id, admin: false, joined: 0 }));
+  const marks = {
+    ben: { delivered: "1", read: "1" },
+    removed: { delivered: "1", read: "" },
+    suspended: { delivered: "", read: "", passive: true },
+  };
+  const { chat, push } = fakeChat([message("1", "mine", { sender: "ann" })], { people, threads: [thread({ members, marks })] });
+  render(chat);
+  await until(() => expect(page.querySelector("[aria-label=Read]")).not.toBeNull());
+  push({ t: "person", person: person("cy") });
+  await until(() => expect(page.querySelector("[aria-label='Read by 1 of 2']")).not.toBeNull());
+});
+
 test("a separate composer edits a message of the list, and keeps its draft", async () => {
   const { chat, calls } = fakeChat([message("1", "mine", { sender: "ann" })]);
   render(

@@ -23,7 +23,14 @@ export function fakeChat(messages: Message[] = [], state: Partial<Snapshot> = {}
     ...{ threads: [thread()], people: [person("ann"), person("ben")], presence: [], blocks: [], asking: [], unverified: [], keyNews: [] },
     ...state,
   };
-  const scripted = { snapshot: () => snapshot, history: () => ({ messages, more: false }), findGroups: () => [], ...results };
+  const scripted = {
+    snapshot: () => snapshot,
+    history: () => ({ messages, more: false }),
+    findGroups: () => [],
+    // The default result, null, would display the warning about an invalid member list, which hides less urgent warnings.
+    membership: () => ({ signed: true, unverified: [], unverifiedAdmins: [], outdated: [], signers: [], isLinked: true }),
+    ...results,
+  };
   const calls: Partial<Record<CallName, unknown[]>> = {};
   const handler = (_: object, name: CallName) => (args: unknown) => {
     (calls[name] ??= []).push(args);

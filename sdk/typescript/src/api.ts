@@ -34,6 +34,8 @@ export interface CallOptions {
   readonly key?: string;
   /** Aborts the request. The server may still have executed it. */
   readonly signal?: AbortSignal;
+  /** Selects retryable errors that are thrown at once instead. */
+  readonly isFinal?: (error: MessengerError) => boolean;
 }
 
 /** The options of a request to a route. */
@@ -143,7 +145,7 @@ export class Api {
   async download<P extends PathOf<"get">>(path: P, ...[given]: Given<Options<"get", P>>): Promise<Blob> {
     const options: CallOptions & { path?: object; query?: object } = given ?? {};
     const asked = expand(path, options.path ?? {}, options.query ?? {});
-    const answer = await this.answer({ method: "GET", path: asked, signal: options.signal, isFile: true });
+    const answer = await this.answer({ method: "GET", path: asked, signal: options.signal, isFinal: options.isFinal, isFile: true });
     if (answer.file === undefined) throw problemOf(answer.status, answer.body, answer.retryAfter);
     return answer.file;
   }
@@ -161,6 +163,7 @@ export class Api {
       key: options.key ?? (method === "post" ? freshKey() : undefined),
       body: options.body === undefined ? undefined : JSON.stringify(options.body),
       signal: options.signal,
+      isFinal: options.isFinal,
     };
     const answer = await this.answer(call);
     if (answer.status >= 300) throw problemOf(answer.status, answer.body, answer.retryAfter);
@@ -178,6 +181,8 @@ export class Api {
     const backoff = new Backoff(this.#pause, this.servers.count);
     let token = await this.#tokens?.token();
     let isRenewed = false;
+    /** The last attempt of a write that may have taken effect. */
+    let uncertain: RawAnswer | MessengerError | undefined;
     for (;;) {
       const at = this.servers.favourite;
       // A retry of a request that has waited for a directory would ask the user for another approval.
@@ -194,9 +199,10 @@ export class Api {
         }
       }
       const error = outcome instanceof MessengerError ? outcome : problemOf(outcome.status, outcome.body, outcome.retryAfter);
-      const result = (): RawAnswer => {
-        if (outcome instanceof MessengerError) throw outcome;
-        return outcome;
+      if (call.method !== "GET" && /^(outcome_unknown|internal|timed_out|unreachable|http_5)/.test(error.code)) uncertain = outcome;
+      const result = (last = outcome): RawAnswer => {
+        if (last instanceof MessengerError) throw last;
+        return last;
       };
       // Slow mode can last for hours, and its caller displays the wait.
       if (!error.retryable || directory.hasWaited || error.code === "slow_mode" || call.isFinal?.(error)) return result();
@@ -204,7 +210,9 @@ export class Api {
       // Another server can be asked sooner than this one would like, but for a limit, which is the user's.
       const isAsked = this.servers.count === 1 || error.status === 429;
       const pause = Math.max(backoff.next(), isAsked ? (error.retryAfter ?? 0) * 1000 : 0);
-      if (Date.now() + pause >= until) return result();
+      // These codes deny any effect, but describe only the last attempt. An inactive version rejects every attempt.
+      const deniesEffect = /^(unavailable|overloaded)$/.test(error.code) && !error.detail.includes("cluster finalize");
+      if (Date.now() + pause >= until) return result(deniesEffect ? uncertain : outcome);
       await sleep(pause, call.signal).catch(() => {
         throw aborted(call.signal);
       });

@@ -198,16 +198,18 @@ export function closedError(): MessengerError {
   return new MessengerError("The client was closed", { code: "closed" });
 }
 
-/** Calls `wake` when the network returns or the page becomes visible. Returns a function that stops listening. */
+/** Calls `wake` when the network is lost or returns, or the page becomes visible. Returns a function that stops listening. */
 export function onPageActive(wake: () => void): (() => void) | undefined {
   if (typeof document === "undefined") return undefined;
   const check = (): void => {
     if (document.visibilityState === "visible") wake();
   };
   window.addEventListener("online", wake);
+  window.addEventListener("offline", wake);
   document.addEventListener("visibilitychange", check);
   return () => {
     window.removeEventListener("online", wake);
+    window.removeEventListener("offline", wake);
     document.removeEventListener("visibilitychange", check);
   };
 }

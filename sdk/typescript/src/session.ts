@@ -8,6 +8,9 @@ import { MARGIN_S, type TokenSource } from "./token.js";
 /** Where a session's tokens are kept. */
 const KEY = "session";
 
+/** The last registration that may be unfinished. With a new key, its retry would find the username taken. */
+let unfinished: { username: string; key: string } | undefined;
+
 /** What is kept of a sign-in. */
 interface Kept {
   readonly userId: string;
@@ -47,10 +50,20 @@ export class Session implements TokenSource {
     this.#kept = kept;
   }
 
-  /** Creates an account and signs in. */
-  static register(options: SessionOptions, registration: Registration): Promise<Session> {
+  /** Creates an account and signs in. After a temporary failure, call it again to finish the same registration. */
+  static async register(options: SessionOptions, registration: Registration): Promise<Session> {
     const body = { ...registration, device_id: registration.device_id ?? newDeviceId() };
-    return Session.#begin(options, (api) => api.post("/v1/auth/register", { body }));
+    const earlier = unfinished?.username === body.username ? unfinished.key : undefined;
+    const key = earlier ?? freshKey();
+    if (earlier) unfinished = undefined;
+    try {
+      return await Session.#begin(options, (api) => api.post("/v1/auth/register", { body, key }));
+    } catch (error) {
+      if (!(error instanceof MessengerError) || error.retryable) unfinished = { username: body.username, key };
+      // The password or the address has changed, so this is another registration.
+      else if (earlier && error.code === "idempotency_key_reused") return Session.register(options, body);
+      throw error;
+    }
   }
 
   /** Signs in with a password. If the device has signed in before, pass its previous `device_id`. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { Api, MessengerError, tokensOf } from "messenger-sdk";
+import { Api, memoryStorage, MessengerError, Session, tokensOf } from "messenger-sdk";
 import { describe, typesOf } from "../scripts/schema.js";
 import { problemOf } from "../src/problem.js";
 import { FakeServer, message, token, type FakeAnswer } from "./support/fake-server.js";
@@ -48,6 +48,38 @@ void test("a call is repeated at the next server under one key, with a fresh tok
   assert.equal(new Set([...one.requests, ...two.requests].map(({ key }) => key)).size, 1);
   assert.notEqual(two.requests[0]?.token, two.requests[1]?.token);
   for (const fake of [one, two]) fake.close();
+});
+
+void test("a write does not end in unavailable after an attempt that may have taken effect", async () => {
+  const fake = await FakeServer.start();
+  const answers: FakeAnswer[] = [{ status: 503, body: { code: "outcome_unknown" } }];
+  fake.answer = () => answers.shift() ?? { status: 503, body: { code: "unavailable" }, headers: { "Retry-After": "60" } };
+  const send = (): Promise<unknown> => new Api({ servers: fake.url }).post("/v1/threads/{thread_id}/messages", NEW);
+  try {
+    await assert.rejects(send(), { code: "outcome_unknown" });
+    await assert.rejects(send(), { code: "unavailable" });
+  } finally {
+    fake.close();
+  }
+});
+
+void test("a registration that may have taken effect keeps its key, unless the server rejects the key", async () => {
+  const fake = await FakeServer.start();
+  const answers: FakeAnswer[] = [
+    { status: 503, body: { code: "outcome_unknown" }, headers: { "Retry-After": "60" } },
+    { status: 422, body: { code: "idempotency_key_reused" } },
+  ];
+  fake.answer = () => answers.shift() ?? { status: 409, body: { code: "username_taken" } };
+  const register = (password: string): Promise<Session> =>
+    Session.register({ servers: fake.url, storage: memoryStorage() }, { username: "ann", password });
+  try {
+    await assert.rejects(register("first password"), { code: "outcome_unknown" });
+    await assert.rejects(register("second password"), { code: "username_taken" });
+    const [first, second, third] = fake.requests.map(({ key }) => key);
+    assert.deepEqual([first === second, second === third], [true, false]);
+  } finally {
+    fake.close();
+  }
 });
 
 void test("a refusal is an error that says everything", async () => {

@@ -78,6 +78,23 @@ for (const encryption of ["e2e", "server"] as const) {
     await hers.delete(reply.id);
     await until("the deletion arrives", () => ben.events.at(-1)?.kind === "deleted");
     assert.deepEqual((await his.replies(root.id)).map(({ kind }) => kind), ["deleted"]);
+    assert.equal((await his.replyThread(root.id)).replyCount, 0);
+    await hers.edit(root.id, "no replies");
+    await until("the root's edit arrives", () => ben.events.at(-1)?.text === "no replies");
+    assert.equal(ben.events.at(-1)?.replies, undefined);
+  });
+
+  void test(`a member who rejoins receives the deletions of the absence (${encryption})`, async (context) => {
+    const [ann, ben] = await readableUsers(context, "ann", "ben");
+    const hers = await ann.messenger.createGroup("Team", [ben.userId], { encryption });
+    await Promise.all([ann.connect(), ben.connect()]);
+    const sent = await hers.send("regretted");
+    await received(ben, sent);
+    await ann.messenger.api.delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: hers.id, user_id: ben.userId } });
+    await hers.delete(sent.id);
+    await ann.messenger.api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: hers.id }, body: { user_ids: [ben.userId] } });
+    await received(ben, await hers.send("welcome back"));
+    assert.equal(ben.events.findLast(({ id }) => id === sent.id)?.kind, "deleted");
   });
 
   void test(`a deletion for oneself reaches a device that was offline (${encryption})`, async (context) => {

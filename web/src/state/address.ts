@@ -8,7 +8,7 @@ export type Route =
   | { page: "invite"; code: string }
   | { page: "admin"; section: string }
   /** Choosing a password by a code, as a link in a mail has it. */
-  | { page: "code"; code: string; login: string };
+  | { page: "code"; code: string; login: string; /** The link of an imported account. */ isClaim?: true };
 
 export function parse(hash: string): Route {
   const [path = "", message] = hash.replace(/^#\/?/, "").split("@", 2);
@@ -19,7 +19,7 @@ export function parse(hash: string): Route {
   if (/^admin(\/\w*)?$/.test(path)) return { page: "admin", section: path.slice(6) };
   if (hash.startsWith("#code=")) {
     const members = new URLSearchParams(hash.slice(1));
-    return { page: "code", code: members.get("code") ?? "", login: members.get("for") ?? "" };
+    return { page: "code", code: members.get("code") ?? "", login: members.get("for") ?? "", ...(members.has("claim") && { isClaim: true }) };
   }
   if (path.startsWith("t/") && path.length > 2) {
     const [id = "", root] = path.slice(2).split("/r/", 2);

@@ -34,7 +34,7 @@ export function keepLink(): void {
 async function show(id: string, name: string): Promise<void> {
   const linked = [route.peek(), parse(sessionStorage.getItem(LINK) ?? "")].find(({ page }) => page === "thread");
   sessionStorage.removeItem(LINK);
-  const isInvited = route.peek().page === "invite";
+  const isInvited = route.peek().page === "invite" || "isClaim" in route.peek();
   go(linked ?? { page: "list" });
   await openAccount({ id, name, isInMemory: isInMemory() });
   if (!linked) land(isInvited);

@@ -6,6 +6,7 @@ import { effect } from "@preact/signals";
 import type { Route } from "./address";
 import { invite } from "./invite";
 import { dialogs, go, route } from "./route";
+import { sharing } from "./share";
 import { chat, isGuest, sorted } from "./store";
 import { defaultChannels } from "./workspace";
 
@@ -21,7 +22,7 @@ async function isFirstAdmin(): Promise<boolean> {
 }
 
 export function land(isInvited: boolean): void {
-  if (invite.peek() !== null) return;
+  if (invite.peek() !== null || sharing.peek() !== null) return;
   const [opened, start] = [chat.peek(), route.peek()];
   const open = (to: Route): void => {
     const isBusy = dialogs.peek().length > 0 || document.activeElement?.matches(".shell input");

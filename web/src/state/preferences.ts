@@ -47,6 +47,8 @@ export const preference = {
   dismissed: stored<string[]>("dismissed", []),
   /** The device token of the last sign-in with a password. It does not name the user, so it can outlive a sign-out. */
   deviceToken: stored("deviceToken", ""),
+  /** Whether content from other apps may be waiting for a chat. */
+  hasShares: stored("hasShares", false),
   accounts: stored<Account[]>("accounts", []),
   current: stored<string>("current", ""),
 };

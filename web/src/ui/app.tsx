@@ -11,6 +11,7 @@ import { invite } from "../state/invite";
 import { overlays } from "../state/overlays";
 import { preference } from "../state/preferences";
 import { route } from "../state/route";
+import { sharing } from "../state/share";
 import { account, chat, ready, threads, unverified } from "../state/store";
 import { Attention } from "./attention/load";
 import { parts } from "./parts";
@@ -26,6 +27,11 @@ function Admin({ section }: { section: string }): JSX.Element | null {
   return loaded && <loaded.AdminPages section={section} />;
 }
 
+function Share(): JSX.Element | null {
+  const loaded = useLoaded(() => import("./conversation/share"));
+  return loaded && <loaded.SharePage />;
+}
+
 const conversationChunk = { load: () => import("./conversation/open-chat") };
 
 function Page(): JSX.Element {
@@ -35,17 +41,22 @@ function Page(): JSX.Element {
   const section = route.value.page === "admin" ? route.value.section : null;
   const view = route.value.page === "view" ? route.value.view : null;
   const isSearch = route.value.page === "search";
+  const isSharing = sharing.value !== null && route.value.page === "list";
   const isInside = account.value !== null && route.value.page !== "invite" && route.value.page !== "code";
   const code = ready.value && open.value === "" && section === null ? invite.value : null;
   // The list does not wait for the conversation's code, which is loaded right after it so that the first click is fast.
   const conversation = useLazy(conversationChunk, ready.value || route.value.page === "thread");
   return isInside ? (
-    <div class={`shell ${open.value === "" && code === null && section === null && view === null && !isSearch ? "" : "open"}`}>
+    <div
+      class={`shell ${open.value === "" && code === null && section === null && view === null && !isSearch && !isSharing ? "" : "open"}`}
+    >
       {unverified.value.length > 0 && <LoadedWarning draw={({ DeviceWarning }) => <DeviceWarning />} />}
       <ThreadList />
       <main>
         {code !== null ? (
           <OnDemand draw={({ Invitation }) => <Invitation key={code} code={code} />} />
+        ) : isSharing ? (
+          <Share />
         ) : section !== null ? (
           <Admin section={section} />
         ) : isSearch ? (
@@ -72,7 +83,10 @@ function Page(): JSX.Element {
       <Attention draw={({ Reminders }) => <Reminders key={account.value} />} />
     </div>
   ) : (
-    <Door />
+    <>
+      <Door />
+      {isSharing && <Share />}
+    </>
   );
 }
 

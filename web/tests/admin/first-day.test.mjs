@@ -33,12 +33,12 @@ test("a team's first day", async (day) => {
     ann = await visit(await all.cluster.tell("user", "create", "ann", "--role", "admin", "--url", site));
     await ann.getByLabel("New password", { exact: true }).fill(PASSWORD);
     await ann.getByRole("button", { name: "Save and sign in" }).click();
+    await button(ann, "Continue").click();
     await ann.getByLabel("Workspace name").fill("Acme");
     await ann.getByLabel("Description").fill("News for everyone");
     await button(ann, "Save and continue").click();
     await button(ann, "Create link").click();
     link = await ann.getByRole("textbox", { name: "Invitation link" }).inputValue();
-    await button(ann, "Continue").click();
     await button(ann, "Finish setup").click();
     await send(ann, "Welcome! The **kickoff** is at ten.");
     await message(ann, "kickoff").getByRole("img", { name: "Sent", exact: true }).waitFor();

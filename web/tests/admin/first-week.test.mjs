@@ -22,12 +22,12 @@ async function visit(url) {
 async function setUpWorkspace(admin) {
   await admin.getByLabel("New password", { exact: true }).fill(PASSWORD);
   await button(admin, "Save and sign in").click();
+  await admin.getByLabel("Slack or Mattermost export").waitFor();
+  await button(admin, "Continue").click();
   await admin.getByLabel("Workspace name").fill("Acme");
   await button(admin, "Save and continue").click();
   await button(admin, "Create link").click();
   const invitation = await admin.getByRole("textbox", { name: "Invitation link" }).inputValue();
-  await button(admin, "Continue").click();
-  await admin.getByLabel("Slack or Mattermost export").waitFor();
   await button(admin, "Finish setup").click();
   await post(admin, "Welcome to Acme");
   return invitation;

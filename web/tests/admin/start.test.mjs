@@ -11,6 +11,7 @@ test("an admin creates a default channel, names the workspace and imports histor
   const { page, username } = await member(all, "Ann Smith");
   await all.cluster.tell("user", "role", username, "admin");
   await page.goto(`${all.site.url}#/admin/start`);
+  await button(page, "Continue").click();
   await page.getByLabel("Workspace name").waitFor();
   await look(page, "start");
   await button(page, "Browse channels").click();
@@ -28,11 +29,12 @@ test("an admin creates a default channel, names the workspace and imports histor
   await register(reader, "Ben Okafor", "reader");
   await reader.getByLabel("Message to lobby").waitFor();
   await page.goto(`${all.site.url}#/admin/start`);
+  await button(page, "Continue").click();
   await page.getByLabel("Workspace name").fill("Acme");
   await button(page, "Save and continue").click();
   await reader.getByRole("heading", { name: "Acme" }).waitFor();
 
-  await button(page, "Continue").click();
+  await button(page, "1. Import history").click();
   for (const [buffer, outcome] of [
     [Buffer.alloc(300_000), "The import did not finish"],
     [await slackExport(), "The import is complete"],

@@ -128,8 +128,7 @@ test("a link survives signing in, offers to join its channel, and reaches far ba
   const page = await signedOutAt(linkTo(first));
   await enterPassword(page, ben);
   await leaveEarlier(page);
-  await page.getByText("Join this channel to see the linked message.").waitFor();
-  await page.getByText("Line 2099").waitFor();
+  await page.locator('.channel-preview [aria-current="true"]', { hasText: "The first decision" }).waitFor();
   await look(page, "link-join");
   await button(page, "Join channel").click();
   const excerpt = dialog(page, "Message in history");
@@ -290,6 +289,28 @@ test("search filters apply to the server and the device, and each result shows i
   assert.equal(await search.inputValue(), "rose");
   await search.fill("rose from:zoe");
   await page.getByText("No one has this name.").waitFor();
+});
+
+test("filters alone find a message in a channel that the user has not joined, and the result leads to it", async () => {
+  const { ann, ben } = await team();
+  const orchard = await create(ben, "channel", "orchard", []);
+  await say(ben, orchard, "Where do we order?");
+  await say(ben, orchard, "Quinces are at https://trees.invalid");
+  await sayMany(ben, orchard, 100);
+  const { page } = ann;
+  const field = page.getByRole("navigation").getByRole("searchbox");
+  await field.fill("from:okafor has:link");
+  await field.press("Enter");
+  const hit = page.locator(".hits li", { hasText: "Quinces" });
+  await hit.getByText("#orchard").waitFor();
+  await page.getByRole("main").getByRole("searchbox").fill("in:#orchard quinces");
+  await hit.locator("mark").waitFor();
+  await hit.getByText("not joined").click();
+  await page.locator('.channel-preview [aria-current="true"]', { hasText: "Quinces" }).waitFor();
+  await page.getByText("Where do we order?").waitFor();
+  await look(page, "search-unjoined");
+  await button(page, "Join channel").click();
+  await lit(page, "Quinces");
 });
 
 test("a poll is created, voted on, changed and closed, live and across devices", async () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp } from "node:fs/promises";
+import { appendFile, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -31,14 +31,20 @@ export async function setUpServer() {
     const local = ["--dir", join(directory, "server"), "--port", String(port), "--listen-ip", "127.0.0.1", "--skip-dns-check"];
     const acme = ["--acme-directory", `https://127.0.0.1:${port + 1}/dir`, "--acme-ca", join(directory, "ca.pem"), "--agree-tos"];
     const running = promisify(execFile)(process.env.MESSENGER_BIN, ["setup", NAME, ...local, ...acme]);
+    let nodeId;
     // The node outlives the command, even a failed one, so it is stopped together with Pebble.
     createInterface(running.child.stdout).on("line", (line) => {
       const node = /as process (\d+)/.exec(line);
-      if (node) pebble.adopt(Number(node[1]));
+      if (node) pebble.adopt((nodeId = Number(node[1])));
     });
     const { stdout } = await running;
     const [adminLink] = /https:\S+#code=\S+/.exec(stdout) ?? assert.fail(`the command printed no link:\n${stdout}`);
-    return { url: `https://${NAME}:${port}/`, adminLink, close: () => pebble.stop() };
+    /** Adds a section to the node's configuration, and reloads it. */
+    const configure = async (section) => {
+      await appendFile(join(directory, "server", "node.toml"), `\n${section}\n`);
+      process.kill(nodeId, "SIGHUP");
+    };
+    return { url: `https://${NAME}:${port}/`, adminLink, configure, close: () => pebble.stop() };
   } catch (error) {
     await pebble.stop();
     throw error;

@@ -40,7 +40,7 @@ const GENERAL = [
 /** Returns the zip archive. `U1` is the reader, and `U3` is a guest. */
 export async function slackExport() {
   const picture = await readFile(new URL("../../public/icon-192.png", import.meta.url));
-  const files = {
+  return zipExport({
     "users.json": [person("U1", "reader", "Reader"), person("U2", "bea", "Bea Costa"), person("U3", "gus", "Gus Meyer", { is_ultra_restricted: true })],
     "channels.json": [
       { id: "C1", name: "økonomi", creator: "U2", members: ["U1", "U2", "U3"] },
@@ -51,7 +51,11 @@ export async function slackExport() {
     "emojis/shipit.png": picture,
     "__avatars/U2/bea.png": picture,
     "__uploads/F1/chart.png": picture,
-  };
+  });
+}
+
+/** Zips files, each of which is a buffer or a JSON value. */
+export async function zipExport(files) {
   const folder = await mkdtemp(join(tmpdir(), "messenger-export-"));
   try {
     for (const [name, content] of Object.entries(files)) {

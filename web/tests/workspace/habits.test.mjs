@@ -70,6 +70,53 @@ test("/remind posts nothing in the chat, and asks before a note leaves an encryp
   await message(page, "buy a gift").waitFor();
 });
 
+test("/remind asks about a time that is unclear", async () => {
+  const { page } = await team();
+  await open(page, "town");
+  await send(page, "/remind me to call on the 15th at 4pm");
+  await dialog(page, "Remind me").getByText("Check the date and time.").waitFor();
+  await closeDialogs(page);
+  assert.equal(await composer(page).inputValue(), "/remind me to call on the 15th at 4pm");
+  await composer(page).fill("");
+});
+
+test("a paste keeps its formatting, unless it is undone, plain or inside code", async () => {
+  const { page } = await team();
+  await open(page, "town");
+  const field = composer(page);
+  const plain = "Plan\tCost\nDocs\t5";
+  const html = `<style>td {color:red}</style><img src="/missing.png"><table><tr><td style="font-weight:700">Plan<td>Cost
+    <tr><td><a href="https://a.example/">Docs</a><td>5</table>`;
+  const table = "| **Plan** | Cost |\n| --- | --- |\n| [Docs](https://a.example/) | 5 |\n";
+  const holds = async (text) => page.waitForFunction(([{ value }, text]) => value === text, [await field.elementHandle(), text]);
+  await field.evaluate(
+    (input, formats) => {
+      const copy = (event) => {
+        for (const [type, data] of Object.entries(formats)) event.clipboardData.setData(type, data);
+        event.preventDefault();
+      };
+      input.addEventListener("copy", copy, { once: true });
+    },
+    { "text/html": html, "text/plain": plain },
+  );
+  await field.fill("See");
+  for (const key of ["Control+a", "Control+c", "End", "Control+v"]) await field.press(key);
+  await holds(`See\n${table}`);
+  await field.press("Control+z");
+  await holds(`See${plain}`);
+  await field.press("Control+z");
+  await holds("See");
+
+  await field.press("Control+Shift+v");
+  await page.keyboard.insertText("\n```\n");
+  await field.press("Control+v");
+  await page.keyboard.insertText("\n```\n");
+  await field.press("Control+v");
+  await holds([`See${plain}`, plain, table].join("\n```\n"));
+  await field.press("Enter");
+  await message(page, "Cost").getByRole("cell", { name: "5", exact: true }).waitFor();
+});
+
 test("a message is marked as unread, and reported", async () => {
   const { page, ben, town } = await team();
   await open(page, "town");

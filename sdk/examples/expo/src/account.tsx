@@ -57,7 +57,7 @@ function Home({ onSignedOut }: { onSignedOut(): void }) {
   const signOut = () => chat.signOut().catch(showError);
   const confirmSignOut = async () => {
     const left = await chat.call("prepareSignOut", {}).catch(() => undefined);
-    if (left && left.messages + left.drafts === 0) return signOut();
+    if (left && left.messages + left.drafts + (left.reactions ?? 0) === 0) return signOut();
     Alert.alert("Sign out?", "Unsent messages and drafts will be deleted.", [{ text: "Cancel" }, { text: "Sign out", onPress: signOut }]);
   };
   return (

@@ -38,7 +38,12 @@ function Inbox({ user, contacts }: Props) {
   const [error, signOut, isSigningOut] = useActionState(async () => {
     try {
       const left = await chat.call("prepareSignOut", {}).catch(() => undefined);
-      if (left && left.messages + left.drafts > 0 && !confirm("Sign out and delete your unsent messages and drafts?")) return "";
+      if (
+        left &&
+        left.messages + left.drafts + (left.reactions ?? 0) > 0 &&
+        !confirm("Sign out and delete your unsent messages and drafts?")
+      )
+        return "";
       // Closes the chat in all tabs, and deletes the user's messages and keys. Until then, any tab can still request a token.
       await chat.signOut().finally(endSession);
       location.replace("/login");

@@ -8,7 +8,6 @@ import { useUi, type Ui } from "../shared/context.js";
 import { preview } from "../text/preview.js";
 import { TimeDialog } from "./time-dialog.js";
 import { dateAndTime } from "./times.js";
-import { readReminder } from "./typed-reminder.js";
 import { ActionButton } from "./view.js";
 import { explainLater, report, wordsIn } from "./words.js";
 
@@ -28,7 +27,11 @@ export async function remind(ui: Ui, command: TypedCommand): Promise<void> {
   const words = wordsIn(ui);
   const later = laterOf(chat);
   if (/^\s*(?:[@＠]|\[?#)/.test(rest)) return notify(words.remindOnlySelf);
-  const { note, at } = readReminder(rest, Date.now());
+  const { note, at, isCertain } = await import("./typed-reminder.js")
+    .then(({ readReminder }) => readReminder(rest, Date.now(), ui.locale))
+    // If the parser cannot be loaded, the user chooses the time.
+    .catch(() => ({ note: rest.trim(), at: null, isCertain: false }));
+  if (!command.isCurrent()) return;
   const isHere = (message: Message): boolean => message.rootId === root || message.id === root;
   const { messages } = chat.timeline(thread.id).peek();
   const latest = note === "" ? messages.findLast((message) => isHere(message) && isSaid(message) && message.outgoing === null) : undefined;
@@ -39,12 +42,13 @@ export async function remind(ui: Ui, command: TypedCommand): Promise<void> {
     notify(words.reminderSet(dateAndTime(ui.locale, time)));
   };
   // A note that was typed in an encrypted chat reaches the server only after the user has agreed.
-  if (at !== null && (latest || thread.readable)) return set(at).catch((error: unknown) => notify(explainLater(ui, error)));
+  if (at !== null && isCertain && (latest || thread.readable)) return set(at).catch((error: unknown) => notify(explainLater(ui, error)));
   ui.openDialog(
     <TimeDialog title={words.remind} proposed={at} onPick={set}>
       <p className="clip name" dir="auto">
         {latest ? preview(ui, latest) : summary(note)}
       </p>
+      {at !== null && !isCertain && <p>{words.checkTime}</p>}
       {!latest && <p className="quiet small">{words.noteIsReadable}</p>}
     </TimeDialog>,
   );

@@ -264,6 +264,21 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     input.current?.setSelectionRange(from + shift, to + shift);
   };
 
+  const paste = (event: React.ClipboardEvent<HTMLTextAreaElement>): void => {
+    const { clipboardData: data, currentTarget: field, isTrusted } = event;
+    if (!data) return;
+    const [html, plain] = [data.getData("text/html"), data.getData("text/plain")];
+    // Office programs add a picture of the text.
+    if (!isEdit && data.files.length > 0 && !(html && plain)) {
+      event.preventDefault();
+      choose([...data.files]);
+    } else if (html) {
+      const pasted = { html, plain, isTrusted, value: field.value, from: field.selectionStart, to: field.selectionEnd };
+      // The browser inserts the plain text, which remains if the converter fails to load or to convert.
+      import("./paste/index.js").then(({ formatPasted }) => formatPasted(field, pasted)).catch(() => undefined);
+    }
+  };
+
   const activate = (): void => void (panesOf(chat).active = pane);
   return (
     <form
@@ -335,14 +350,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
           onInput={(event) => type(event.currentTarget.value)}
           onKeyDown={keys}
           onBlur={() => reportTyping(true)}
-          onPaste={(event) => {
-            if (!event.clipboardData) return;
-            const { files, types } = event.clipboardData;
-            // Office programs add a picture of the text.
-            if (isEdit || files.length === 0 || (types.includes("text/plain") && types.includes("text/html"))) return;
-            event.preventDefault();
-            choose([...files]);
-          }}
+          onPaste={paste}
         />
         {thread.ttl !== 0 && (
           <span className="ttl quiet" title={t.disappearsAfter(duration(thread.ttl))}>

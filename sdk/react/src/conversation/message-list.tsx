@@ -2,7 +2,7 @@
 
 import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
-import { membershipChunk } from "../chunks.js";
+import { membershipChunk, menusChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
 import { PrivateRow, usePrivateMessages } from "../message/bots.js";
@@ -17,6 +17,7 @@ import { useHandlers } from "../shared/stable.js";
 import { useHistory } from "./history.js";
 import { useJump, useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
+import { useReading } from "./reading.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
 import { VirtualList } from "./virtual.js";
 
@@ -57,7 +58,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
 export const Messages = /* @__PURE__ */ replaceable(
   "MessageList",
   function Messages({ thread, root, onRootChange, jumpTo, onJump, selection, ...handlers }) {
-    const { chat, t, me, explain } = useUi();
+    const { chat, t, me, isOnline, explain } = useUi();
     const { id } = thread;
     const pane = paneOf(chat, id);
     const { timeline, lineage, notes } = useHistory(thread);
@@ -76,6 +77,8 @@ export const Messages = /* @__PURE__ */ replaceable(
     const jump = useJump(id, onRootChange);
     const { list, view, isViewed, attributes } = useListPane(pane, jump);
     const lit = useTarget(pane, stored, list);
+    // Reacting needs the menu, which could not be fetched once the device is offline.
+    useEffect(() => void (isOnline && menusChunk.load().catch(() => undefined)), [isOnline]);
     const wasOpened = useRef(false);
     useEffect(() => {
       if (!isReady || !view.isOnScreen || wasOpened.current) return;
@@ -152,6 +155,15 @@ export const Messages = /* @__PURE__ */ replaceable(
               !message.hidden &&
               message.at >= since,
           );
+    const reading = useReading({
+      thread,
+      timeline,
+      rows,
+      read: opened.unread > 0 ? opened.read : null,
+      // After a reload, the first page can have messages that the cached thread has not counted.
+      firstUnread: firstUnread ?? (opened.newest ? rows.find(({ upTo }) => upTo > opened.newest) : undefined),
+      isJumping: (jumpTo ?? resumeAt.current) !== undefined,
+    });
     // What this device can't read is no reason to load more of it, and there may be years of it.
     const [oldest] = rows;
     const isBefore = timeline.more && oldest?.kind === "before" && oldest.count >= MANY;
@@ -160,12 +172,11 @@ export const Messages = /* @__PURE__ */ replaceable(
         <div {...attributes}>
           {(timeline.ready || rows.length > 0) && (
             <VirtualList
-              rows={rows}
+              {...reading.props}
               estimate={estimate}
               label={t.messages}
               handle={list}
-              startAt={firstUnread !== undefined && opened.unread > 5 ? firstUnread.key : null}
-              onStart={() => timeline.more && !failed && !isBefore && load()}
+              onStart={() => timeline.more && !failed && !isBefore && !reading.isLoading && load()}
               onEnd={setAtEnd}
               onSeen={({ upTo }) => {
                 if (upTo <= seen.current) return;
@@ -239,7 +250,7 @@ export const Messages = /* @__PURE__ */ replaceable(
               )}
             </div>
           )}
-          {!atEnd && (
+          {(!atEnd || (reading.isLoading && timeline.ready)) && (
             <button type="button" className="newest" title={t.toNewest} onClick={() => list.current?.toEnd()}>
               <Icon name="down" />
               <span className="sr">{t.toNewest}</span>

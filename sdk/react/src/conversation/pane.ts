@@ -1,7 +1,7 @@
 // The state that the message list and the composer of one conversation or reply thread share, wherever they are rendered.
 
 import { effect, signal, type Signal } from "@preact/signals-core";
-import { holdDraft, type Chat, type Message } from "messenger-sdk/chat";
+import { holdDraft, type Chat, type Message, type ReadingPosition } from "messenger-sdk/chat";
 import type { Chosen } from "../files/chosen.js";
 import type { Press, Recording } from "../files/recorder.js";
 import { useChat } from "../hooks/provider.js";
@@ -37,6 +37,8 @@ export interface Pane {
   restoreDraft?: (text: string) => void;
   /** A draft that the engine has not stored yet. */
   unsaved?: string | undefined;
+  /** Where the user is reading in this tab, or `null` at the end. It is unset once the list is closed and has stored it. */
+  position?: ReadingPosition | null;
   field?: HTMLTextAreaElement | null;
   list?: { element: Element | null; toEnd(): void; jump(id: string): void } | undefined;
   /** The user has signed out, or the chat has closed. */

@@ -27,6 +27,7 @@ import { wordsOf } from "../strings/words.js";
 import { useApp } from "./apps.js";
 import { useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
+import { useReading } from "./reading.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
 import { VirtualList } from "./virtual.js";
 
@@ -93,6 +94,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
     }, [upTo, followed?.unread, isOnline, view]);
 
     const firstUnread = rows.find(({ message }) => opened.current !== null && message.id > opened.current && message.sender !== me);
+    const reading = useReading({ thread, root, timeline, rows: allRows, read: opened.current === "" ? root : opened.current, firstUnread });
     const count = replies.filter(isSaid).length;
     return (
       <aside
@@ -126,7 +128,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
         </div>
         <div {...attributes}>
           <VirtualList
-            rows={allRows}
+            {...reading.props}
             estimate={(row) => estimate(row)}
             label={t.replies(count)}
             handle={list}
@@ -159,7 +161,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
                     ) : (
                       t.replies(count)
                     )
-                  ) : !timeline.ready && !error ? (
+                  ) : reading.isLoading || (!timeline.ready && !error) ? (
                     t.loading
                   ) : (
                     <button type="button" className="link" onClick={() => void timeline.loadOlder()}>

@@ -13,6 +13,15 @@ export interface VirtualHandle {
   toRow(key: string): boolean;
 }
 
+/** A row that stays in place, and how many pixels above the upper edge it begins. */
+export interface Anchor {
+  key: string;
+  above: number;
+}
+
+/** Places a row near the top, below the end of the previous one. */
+export const nearTop = ({ key }: Row): Anchor => ({ key, above: -120 });
+
 interface Props<T extends Row> {
   rows: readonly T[];
   /** The height of a row that was not drawn yet. */
@@ -24,8 +33,14 @@ interface Props<T extends Row> {
   onEnd?(isAtEnd: boolean): void;
   /** The last row in view. */
   onSeen?(row: T): void;
-  /** Where to begin, if not at the end. */
-  startAt?: string | null;
+  /** Returns where to begin, if not at the end. It is called when the first rows arrive. */
+  startAt?(): Anchor | undefined;
+  /** Reports the topmost visible row, or `undefined` at the end. */
+  onPosition?(row: T | undefined, above: number): void;
+  /** `toEnd` was called before there were any rows. */
+  onSkip?(): void;
+  /** Rows that are added now are a backlog. The list follows them only while the first of them stays in view. */
+  isBacklog?: boolean;
   handle: { current: VirtualHandle | null };
   label: string;
   header?: ReactNode;
@@ -58,7 +73,10 @@ export function VirtualList<T extends Row>({
   onStart,
   onEnd,
   onSeen,
-  startAt = null,
+  startAt,
+  onPosition,
+  onSkip,
+  isBacklog = false,
   handle,
   label,
   header,
@@ -68,17 +86,17 @@ export function VirtualList<T extends Row>({
   const top = useRef<HTMLDivElement>(null);
   const geometry = useRef<Geometry>({ heights: new Map(), offsets: new Float64Array(1) });
   const drawn = useRef<{ rows: readonly T[]; width: number; height: number }>({ rows: [], width: 0, height: 0 });
-  /** What has to stay in place: the end, or a row and how far above the upper edge it begins. */
-  const anchor = useRef<"end" | { key: string; above: number }>(startAt === null ? "end" : { key: startAt, above: -120 });
+  const anchor = useRef<"end" | Anchor>("end");
+  const wasBacklog = useRef(false);
+  /** The key of the last row before the backlog. */
+  const beforeBacklog = useRef<string>(undefined);
   const isAtEnd = useRef<boolean | null>(null);
   /** How the scroller stood when `anchor` was last true. */
   const stood = useRef({ scrollTop: 0, scrollHeight: 0 });
   /** Which rows are in the page. */
-  const inPage = useRef<{ rows: readonly T[]; range: readonly [number, number] }>({
-    rows,
-    range: [Math.max(0, rows.length - 30), rows.length],
-  });
+  const inPage = useRef<{ rows: readonly T[]; range: readonly [number, number] }>({ rows: [], range: [0, 0] });
   const [, draw] = useState(0);
+  if (inPage.current.rows.length === 0) inPage.current = { rows, range: [Math.max(0, rows.length - 30), rows.length] };
   if (inPage.current.rows !== rows) inPage.current = { rows, range: moved(inPage.current.rows, rows, inPage.current.range) };
   const { range } = inPage.current;
 
@@ -138,7 +156,9 @@ export function VirtualList<T extends Row>({
     const atEnd = scrollHeight - scrollTop - element.clientHeight <= AT_END;
     const index = indexAt(Math.max(0, start));
     const row = drawn.current.rows[index];
-    anchor.current = atEnd || row === undefined ? "end" : { key: row.key, above: start - (geometry.current.offsets[index] as number) };
+    const above = start - (geometry.current.offsets[index] as number);
+    anchor.current = atEnd || row === undefined ? "end" : { key: row.key, above };
+    if (row) onPosition?.(atEnd ? undefined : row, above);
     stand();
     return atEnd;
   };
@@ -175,6 +195,12 @@ export function VirtualList<T extends Row>({
     if (width === 0) return void (drawn.current.width = 0);
     if (drawn.current.width !== width) heights.clear();
     const isNew = drawn.current.rows !== rows || drawn.current.width !== width;
+    const last = drawn.current.rows.at(-1);
+    if (!last) anchor.current = startAt?.() ?? "end";
+    // The last rows of a backlog can arrive in the render that ends it.
+    beforeBacklog.current =
+      anchor.current === "end" && (isBacklog || wasBacklog.current) ? (beforeBacklog.current ?? last?.key) : undefined;
+    wasBacklog.current = isBacklog;
     drawn.current = { rows, width, height: element.clientHeight };
     // Heights as they are now.
     let changed = isNew ? 0 : Infinity;
@@ -202,6 +228,11 @@ export function VirtualList<T extends Row>({
     const after = total - (offsets[Math.min(range[1], rows.length)] as number);
     ordered.style.paddingTop = `${before}px`;
     ordered.style.paddingBottom = `${after}px`;
+    const next = beforeBacklog.current && rows.findLastIndex(({ key }) => key === beforeBacklog.current) + 1;
+    if (next && total - (offsets[next] as number) > element.clientHeight) {
+      anchor.current = nearTop(rows[next] as T);
+      beforeBacklog.current = undefined;
+    }
     const held = anchor.current;
     if (held === "end") {
       element.scrollTop = element.scrollHeight;
@@ -229,7 +260,9 @@ export function VirtualList<T extends Row>({
 
   useImperativeHandle(handle, () => ({
     toEnd() {
+      if (rows.length === 0) onSkip?.();
       anchor.current = "end";
+      beforeBacklog.current = undefined;
       stand();
       draw((count) => count + 1);
     },

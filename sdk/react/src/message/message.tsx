@@ -172,6 +172,7 @@ function Unsent({ thread, message }: { thread: Thread; message: Message }): Reac
 const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ message }) {
   const ui = useUi();
   const { t, me, nameOf } = ui;
+  const isWaiting = (emoji: string) => message.unsentReactions?.some((unsent) => unsent.emoji === emoji && !unsent.error);
   return (
     <div className="reactions">
       {message.reactions.map(({ emoji, by }) => (
@@ -183,18 +184,24 @@ const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ 
             .slice(0, 20)
             .map((user) => (user === me ? t.you : nameOf(user)))
             .join(", ")}
-          aria-label={t.reactionWith(emoji, by.length)}
+          aria-label={t.reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
           onClick={() => toggleReaction(ui, message, emoji)}
         >
           <span>
             <Emoji text={emoji} />
           </span>
           {by.length > 1 && <span className="number">{by.length}</span>}
+          {isWaiting(emoji) && <Icon name="clock" size={12} />}
         </button>
       ))}
     </div>
   );
 });
+
+function Rejected({ message }: { message: Message }): ReactElement | null {
+  const extras = useLazy(extrasChunk);
+  return extras ? <extras.RejectedReactions message={message} /> : null;
+}
 
 /** Only the message under the pointer or with the focus renders its buttons. `release` removes them. */
 const pointerOf = /* @__PURE__ */ perUser((): { release?: () => void } => ({}));
@@ -362,6 +369,7 @@ const MessageBubble = /* @__PURE__ */ replaceable(
             </div>
           </div>
           {message.reactions.length > 0 && <Reactions message={message} />}
+          {message.unsentReactions?.some(({ error }) => error) && <Rejected message={message} />}
           {replies > 0 && <ReplyCount thread={thread} root={message.id} count={replies} actions={actions} />}
           {broadcast && rootId && cards && actions.openReplies && <cards.BroadcastLink onOpen={() => actions.openReplies?.(rootId)} />}
           {message.error !== null && <Unsent thread={thread} message={message} />}

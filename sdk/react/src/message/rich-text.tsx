@@ -58,7 +58,7 @@ function groupMention(group: Group | undefined, text: string): ReactElement | st
 function withHandles(text: string, groups: readonly Group[]): ReactElement {
   const longestFirst = [...groups].sort((a, b) => b.handle.length - a.handle.length);
   return inOrder(
-    text.split(/(?<![a-z\d@/=])(?=[@＠])/i).flatMap((piece) => {
+    text.split(/(?=[@＠])(?<![a-z\d@=]|(?<!^|[@＠]\S{1,32})\/)/i).flatMap((piece) => {
       const typed = /^[@＠]/.test(piece) ? piece.slice(1).toLowerCase() : "";
       const group = longestFirst.find(({ handle }) => typed.startsWith(handle) && endsName(typed, handle.length));
       return group ? [groupMention(group, piece), piece.slice(group.handle.length + 1)] : piece;

@@ -18,15 +18,16 @@ import { streamed, UNKNOWN } from "./messages/holes.js";
 import { takeImport } from "./messages/imported.js";
 import { messageOf } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
+import type { Reactions } from "./messages/reactions.js";
 import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type OwnSection, type Snapshot, type Thread } from "./model.js";
 import { Retry } from "./retry.js";
-import { PAGE, PUBLISHED, type Database, type Known, type StoredThread } from "./storage/database.js";
+import { PAGE, PUBLISHED, REACTIONS, type Database, type Known, type StoredThread } from "./storage/database.js";
 import { ReadableCache } from "./storage/readable-cache.js";
 import { CallError } from "./tabs/calls.js";
 import { countReply, loadFollowed, takeReplyThread } from "./threads/followed.js";
 import { ListedKinds, withKind } from "./threads/kinds.js";
 import { Pinning, reconciled, withRecipient } from "./threads/members.js";
-import { mayContinue, summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withSettings, withUnread } from "./threads/threads.js";
+import { mayContinue, summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withReadElsewhere, withSettings, withUnread } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, personOf, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -34,6 +35,8 @@ import type { Pictures } from "./users/pictures.js";
 /** The limit on threads with unapplied frames, and on such frames per thread. */
 const UNAPPLIED_MAX = 200;
 
+/** The most messages that are examined to count the unread ones. */
+const COUNTED_MAX = 1000;
 /** Partners whose profiles are asked for again after an absence. */
 const RENEWED = 100;
 /** Whether this device has files of messages. */
@@ -65,6 +68,9 @@ export class Engine {
   backup: Backup | undefined;
   /** Set by {@link loadBots}. */
   private bots: Bots | undefined;
+  /** Set by {@link loadReactions}. */
+  reactions: Reactions | undefined;
+  private openingReactions: Promise<Reactions> | undefined;
   readonly pending = new Pending(this);
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
@@ -92,6 +98,8 @@ export class Engine {
   private held = new Set<string>();
   /** Frames of threads that could not be fetched. A list that was requested before them may still arrive. */
   private readonly unapplied = new Map<string, ThreadFrame[]>();
+  /** Threads that were read here before the stream had caught up, so that their unread counts may lack its later messages. */
+  private readonly undercounted = new Set<string>();
   private readonly unsaved = new Set<string>();
   /** The message to be sent that pages were told of as the last of a thread, and how it stands. */
   private readonly lastToSend = new Map<string, string>();
@@ -139,7 +147,10 @@ export class Engine {
       deliver: (message) => this.pending.deliver(message),
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
-      onWake: () => this.runFiles(),
+      onWake: () => {
+        this.runFiles();
+        this.reactions?.wake();
+      },
       onReadable: (taken) => this.took(taken),
       // The next connection tries again.
       onError: (error) => console.warn("Messenger could not maintain its encryption keys.", error),
@@ -175,6 +186,15 @@ export class Engine {
     if (this.bots) return this.bots;
     const { Bots } = await import("./bots/index.js");
     return (this.bots ??= new Bots(this));
+  }
+
+  loadReactions(): Promise<Reactions> {
+    return (this.openingReactions ??= import("./messages/reactions.js")
+      .then(async ({ Reactions }) => (this.reactions = new Reactions(this, await this.database.value(REACTIONS))))
+      .catch((error: unknown) => {
+        this.openingReactions = undefined;
+        throw error;
+      }));
   }
 
   /** Fetches a thread that is not listed yet, and throws if this device cannot use it. */
@@ -228,6 +248,8 @@ export class Engine {
       this.ownDevices?.load(),
       this.keys.load(),
     ]);
+    // The next connection tries again.
+    if (await database.value(REACTIONS)) await this.loadReactions().catch(() => undefined);
     this.runFiles();
   }
 
@@ -347,6 +369,7 @@ export class Engine {
     // The server cannot check the rule against an encrypted text.
     if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
     if (message.groupMentions) message.groupMentions = message.groupMentions.map((group) => ({ ...group, own: this.groups.has(group) }));
+    this.reactions?.applyTo(message);
     const key = this.pending.keys.get(message.key);
     return key === undefined ? message : { ...message, key };
   }
@@ -456,6 +479,8 @@ export class Engine {
   private connected(): void {
     this.held = new Set([...this.threads.values()].filter(({ last }) => last !== null).map(({ id }) => id));
     this.listing.start();
+    // The module could not be fetched once the device is offline.
+    this.loadReactions().catch(() => undefined);
     this.marking.start();
     this.erasing.start();
     this.continuing.start();
@@ -585,7 +610,7 @@ export class Engine {
         await this.took(await this.contents.take(frame));
         this.notifies.clear();
         this.setConnection("online");
-        return;
+        return this.recount();
       case "thread": {
         await this.threadChanged(frame);
         // Messages that wait for slow mode may be allowed now.
@@ -748,7 +773,10 @@ export class Engine {
     const thread = this.threads.get(id);
     if (thread === undefined) return;
     if (by !== this.user) this.set(withMark(thread, by, kind, upTo));
-    else if (kind === "read") await this.readHere(id, upTo);
+    else if (kind === "read") {
+      this.set(withReadElsewhere(thread, upTo));
+      await this.readHere(id, upTo);
+    }
     await this.save();
   }
 
@@ -756,11 +784,26 @@ export class Engine {
   private async readHere(id: string, upTo: string, shownTo = ""): Promise<void> {
     const before = this.thread(id);
     if (upTo <= before.read && shownTo <= (before.seen ?? "")) return;
-    const recent = upTo >= before.newest ? [] : await this.contents.history(id, PAGE);
+    const recent = upTo >= before.newest ? [] : await this.latestAfter(id, upTo);
     const thread = this.thread(id);
     const read = upTo > thread.read ? upTo : thread.read;
     const seen = shownTo > (thread.seen ?? "") ? shownTo : (thread.seen ?? "");
     this.set(withUnread({ ...thread, read, seen }, recent, this.user));
+  }
+
+  /** Returns the messages among which those after `read` are counted. Replies do not count, so one page may not be enough. */
+  private async latestAfter(id: string, read: string): Promise<KeptMessage[]> {
+    const page = await this.contents.history(id, PAGE);
+    return (page[0]?.id ?? "") > read && page.some(({ rootId }) => rootId) ? this.contents.history(id, COUNTED_MAX) : page;
+  }
+
+  private async recount(): Promise<void> {
+    for (const id of this.undercounted) {
+      this.undercounted.delete(id);
+      const recent = await this.latestAfter(id, this.thread(id).read);
+      const counted = withUnread(this.thread(id), recent, this.user);
+      if (counted.unread > this.thread(id).unread) await this.commit(counted);
+    }
   }
 
   /** A recovered message has not been displayed yet, so the messages behind the read marker count as unread again. */
@@ -774,6 +817,7 @@ export class Engine {
   /** This user reads here. The read marker `upTo` is sent to the cluster as soon as it is reachable. */
   async read(id: string, upTo: string, shownTo = upTo): Promise<void> {
     const isFurther = upTo > this.thread(id).read;
+    if (this.connection !== "online") this.undercounted.add(id);
     await this.readHere(id, upTo, shownTo);
     if (isFurther) this.set({ ...this.thread(id), isReadUntold: true });
     await this.save();
@@ -804,7 +848,7 @@ export class Engine {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup]) work?.close();
+    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
     clearTimeout(this.flushing);
     await this.core.close();
     await this.save().catch(() => undefined);

@@ -79,6 +79,25 @@ export interface Reaction {
   by: string[];
 }
 
+/** A change to the user's own reaction that the server has not accepted. */
+export interface UnsentReaction {
+  emoji: string;
+  /** Whether it adds or removes the reaction. */
+  on: boolean;
+  /** The error code if it was rejected, or `null` while it waits. */
+  error: string | null;
+}
+
+/** The topmost visible row of a list that is not scrolled to its end. */
+export interface ReadingPosition {
+  /** The id of the row's message, or of the message before it. */
+  id: string;
+  /** The row's key, if the row is not that message. */
+  key?: string | undefined;
+  /** How many pixels of the row are above the visible area. */
+  above: number;
+}
+
 /** A file of a message. */
 export interface Attachment {
   /** The asset id, or a local id until the file is uploaded. */
@@ -138,7 +157,9 @@ export interface Message extends Extras {
   notify?: "silent" | "normal" | "urgent";
   /** The user deleted it for themselves. It is not displayed. */
   hidden?: boolean;
+  /** Includes the user's changes that are waiting to be sent. */
   reactions: Reaction[];
+  unsentReactions?: readonly UnsentReaction[];
   /** The poll whose question is `text`. */
   poll?: Poll | undefined;
   linkPreviews?: readonly LinkPreview[] | undefined;
@@ -196,6 +217,8 @@ export interface Highlight {
 export interface Hit {
   message: Message;
   highlights: Highlight[];
+  /** Set if the message is in a public channel that the user has not joined. */
+  channel?: { title: string };
 }
 
 /** The kind of a thread, as the API names it: end-to-end encrypted, or readable by the server. */
@@ -205,6 +228,8 @@ export type Kind = "e2e" | "server";
 export interface Mark {
   delivered: string;
   read: string;
+  /** The server does not expect the member to read, for a reason that the profile may not show. The member's next receipt clears it. */
+  passive?: boolean;
 }
 
 /** Something that happened to a group. */
@@ -277,7 +302,7 @@ export interface Thread {
   rules?: Partial<Record<Action, string>> | undefined;
   /** An unread message mentions this user. */
   mentioned?: boolean;
-  /** A reply under a root that this user cannot see mentions them, until the conversation is read up to this message. */
+  /** A reply under a root that this user does not follow mentions them, until the conversation is read up to this message. */
   orphanMention?: string;
   /** The followed reply threads, by root. */
   followed?: Record<string, Followed>;
@@ -324,6 +349,8 @@ export interface Thread {
   draft: string;
   /** The same for replies, by the id of their root. */
   replyDrafts?: Record<string, string>;
+  /** Where the user was reading on this device, by the root of the reply thread. The conversation itself has the key "". */
+  positions?: Record<string, ReadingPosition>;
   /** Seconds after which what is written here disappears; 0 = never. */
   ttl: number;
   /** The effective limits, which are loaded with the timeline. Use {@link limitsOf}. */

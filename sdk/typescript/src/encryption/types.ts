@@ -103,7 +103,7 @@ export interface PollOptions {
 export interface KeptMessage extends MessageExtras {
   /** A reply's position under its root, from 1. Readable threads only. */
   readonly replyNumber?: number;
-  /** The replies under this message, including deleted ones. Readable threads only; in encrypted ones, call `replyThreads`. */
+  /** The replies under this message, without deleted ones. Readable threads only; in encrypted ones, call `replyThreads`. */
   readonly replies?: { readonly count: number; readonly lastReplyId: string; readonly lastReplyAt: string };
   readonly id: string;
   readonly threadId: string;

@@ -1,6 +1,23 @@
 /** Types of the API, made by `npm run generate` from the served descriptions. */
 
 export interface paths {
+    "/.well-known/assetlinks.json": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the Android apps that may use passkeys */
+        get: operations["listAssetLinks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/.well-known/oauth-authorization-server": {
         parameters: {
             query?: never;
@@ -234,6 +251,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/access-changes": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List unreviewed relinks and password resets
+         * @description Lists the changes that admins have made or owners have undone. Keep or undo those with `needs_review`. The order is unspecified, and the list is empty before cluster version 11.
+         */
+        get: operations["listAccessChanges"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/bots": {
         parameters: {
             query?: never;
@@ -288,6 +325,26 @@ export interface paths {
          * @description The channel can be private. Its members see that you joined.
          */
         post: operations["takeOverChannel"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/claim-links": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Invite imported people with personal links
+         * @description A link sets the first password of one unclaimed account, and so grants access to that person's private conversations. Its code is redeemed with `POST /v1/auth/password/reset`. It ends when the account is claimed in any way or deactivated, and when you lose the admin role, get a new password, or revoke this session.
+         */
+        post: operations["createClaimLinks"];
         delete?: never;
         options?: never;
         head?: never;
@@ -354,6 +411,26 @@ export interface paths {
          * @description Messages and reactions that use it then show its name.
          */
         delete: operations["deleteCustomEmoji"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/imported-users": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List imported people
+         * @description Returns the accounts that imports created for active people, and whether each was claimed. The order is unspecified, and a page can be empty without being the last.
+         */
+        get: operations["listImportedAccounts"];
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1006,6 +1083,63 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/users/{user_id}/access": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Retrieve the links of an account and their history */
+        get: operations["getAccountAccess"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/access/keep": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Mark a change as reviewed
+         * @description The account is unchanged. You cannot review a change that you made, or one of your own account. Requires cluster version 11.
+         */
+        post: operations["keepAccessChange"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/access/undo": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Undo a relink or a similar change
+         * @description Restores the former links and address, removes the ways to sign in that the change made possible, and signs the user out. Requires cluster version 11.
+         */
+        post: operations["undoAccessChange"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/users/{user_id}/deactivation": {
         parameters: {
             query?: never;
@@ -1122,7 +1256,7 @@ export interface paths {
         put?: never;
         /**
          * Link an account to another external identity
-         * @description The holder of that identity receives the account with its role and messages, and the user is signed out. Only an operator can relink an account that cannot have a local password. Requires cluster version 10.
+         * @description The holder of that identity receives the account with its role and messages, and the user is signed out. Only an operator can relink an account that cannot have a local password. Requires cluster version 10. From version 11, the owner is notified and can undo the relink.
          */
         post: operations["relinkAccount"];
         delete?: never;
@@ -1515,7 +1649,7 @@ export interface paths {
         put?: never;
         /**
          * Create an account
-         * @description Creates an account and signs in. The cluster's configuration determines whether registration is open or requires an invitation.
+         * @description Creates an account and signs in. The cluster's configuration determines whether registration is open or requires an invitation. If the username or the address belongs to an imported account that no one has claimed, the `errors` of `username_taken` or `email_taken` name the field `invitation`.
          */
         post: operations["register"];
         delete?: never;
@@ -2585,7 +2719,7 @@ export interface paths {
         };
         /**
          * Search messages
-         * @description Searches the messages that you can read in your server-readable threads, ignoring case and accents. Results are ordered by score, and then newest first. End-to-end encrypted threads are not searched. To request the next page, repeat the same parameters with `cursor`.
+         * @description Searches the messages that you can read in your server-readable threads, ignoring case and accents. It also searches public channels that you have not joined, unless you are a guest or use an API key or an app. Results are ordered by score, and then newest first. End-to-end encrypted threads are not searched. To request the next page, repeat the same parameters with `cursor`.
          */
         get: operations["searchMessages"];
         put?: never;
@@ -3768,6 +3902,46 @@ export interface paths {
         patch: operations["updateMe"];
         trace?: never;
     };
+    "/v1/users/me/access": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve your links and their history
+         * @description A client should notify the user of each change that it has not displayed on this device. Changes are recorded from cluster version 11.
+         */
+        get: operations["getOwnAccess"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/users/me/access/undo": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * End a link that you do not recognize
+         * @description Undoes a relink, signs out all your devices including this one, and asks the admins for a review. Requires cluster version 11.
+         */
+        post: operations["undoOwnRelink"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/users/me/apps": {
         parameters: {
             query?: never;
@@ -4618,6 +4792,51 @@ export interface components {
             thread: components["schemas"]["Thread"] | null;
             thread_id: components["schemas"]["ThreadId"];
         };
+        /** @description A change that an admin or an operator made to who can sign in to an account. */
+        AccessChange: {
+            /** @description The link that the account received. */
+            added: components["schemas"]["AccountLink"] | null;
+            admin_id: string | null;
+            admin_username: string | null;
+            /**
+             * Format: int32
+             * @description Identifies the change within its account.
+             */
+            change_id: number;
+            /** @description When it was made. */
+            created_at: components["schemas"]["Time"];
+            /** @description Whether an undo erases the password, because the person who received access may have set it. */
+            exposes_password: boolean;
+            /** @description `relink`, `detach`, `address_removal`, or `password_reset` or `claim` for a password that was set with an admin's link. */
+            kind: string;
+            /** @description Whether it awaits a review, because its admin's role has ended or the owner has undone it. */
+            needs_review: boolean;
+            /** @description The links that the account lost. */
+            removed: components["schemas"]["AccountLink"][];
+            /** @description When an admin or an operator kept or undid it. */
+            reviewed_at: components["schemas"]["Time"] | null;
+            /** @description When it was undone. */
+            undone_at: components["schemas"]["Time"] | null;
+            /** @description The account's user id. */
+            user_id: string;
+            username: string | null;
+            /** @description Whether the account was deactivated at the time. An undo then deactivates it again. */
+            was_deactivated: boolean;
+        };
+        /** @description A page of unreviewed changes. It may be empty although more pages follow. */
+        AccessChangePage: {
+            changes: components["schemas"]["AccessChange"][];
+            next_cursor: components["schemas"]["Cursor"];
+        };
+        /** @description Who can sign in to an account, and who has changed that. */
+        AccountAccess: {
+            /** @description The recorded changes, oldest first. */
+            changes: components["schemas"]["AccessChange"][];
+            /** @description Whether the account has the admin role, and so reviews the changes of other accounts. */
+            is_admin: boolean;
+            /** @description The current links. */
+            links: components["schemas"]["AttributedLink"][];
+        };
         /** @description The links to remove. */
         AccountDetach: {
             dry_run?: boolean | null;
@@ -4695,6 +4914,13 @@ export interface components {
             sends_mail: boolean;
             /** @description Whether file storage is configured. */
             stores_files: boolean;
+        };
+        /** @description An Android app and its signing certificates. */
+        AndroidApp: {
+            /** @description Always `android_app`. */
+            namespace: string;
+            package_name: string;
+            sha256_cert_fingerprints: string[];
         };
         /** @description An API key, without its secret. */
         ApiKey: {
@@ -4878,6 +5104,13 @@ export interface components {
             /** @description The download URL. */
             url: string;
         };
+        /** @description The permissions that this domain grants to an app. */
+        AssetLink: {
+            relation: string[];
+            target: components["schemas"]["AndroidApp"];
+        };
+        /** @description A list of Digital Asset Links statements. */
+        AssetLinks: components["schemas"]["AssetLink"][];
         /** @description An app has set the status, title or suggested prompts of a reply thread. A null member is unchanged. This frame is not replayed. */
         AssistantFrame: {
             at: components["schemas"]["Time"];
@@ -4903,6 +5136,12 @@ export interface components {
             id: string;
         } & {
             [key: string]: unknown;
+        };
+        /** @description A current link of an account, with its origin. */
+        AttributedLink: {
+            change_id: number | null;
+            /** @description The identity. */
+            link: components["schemas"]["AccountLink"];
         };
         /** @description The token in an `auth` frame was accepted. The connection stays open until that token expires. */
         AuthenticatedFrame: {
@@ -5277,6 +5516,14 @@ export interface components {
             /** @enum {string} */
             what: "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox";
         };
+        /** @description Selects a recorded change of an account. */
+        ChangeSelection: {
+            /**
+             * Format: int64
+             * @description The id of the change.
+             */
+            change_id: number;
+        };
         /** @description A channel in the directory. */
         Channel: {
             /** @description Whether the channel is read-only. */
@@ -5352,6 +5599,23 @@ export interface components {
         ClaimedKeys: {
             users: components["schemas"]["UserKeys"][];
         };
+        /** @description The personal link of an imported account. */
+        ClaimLink: {
+            code: string | null;
+            expires_at: components["schemas"]["Time"];
+            url: string | null;
+            user_id: components["schemas"]["UserId"];
+            username: string;
+        };
+        /** @description The result of inviting imported people. */
+        ClaimLinks: {
+            links: components["schemas"]["ClaimLink"][];
+            skipped: components["schemas"]["SkippedClaimLink"][];
+        };
+        /** @description Why an account got no link. */
+        ClaimLinkSkipReason: "not_imported" | "claimed" | "deactivated" | "invited" | "no_email";
+        /** @description Whether an imported person has claimed their account. */
+        ClaimStatus: "not_invited" | "invited" | "claimed" | "deactivated";
         /** @description The private message that a user clicked. */
         ClickedPrivateMessage: {
             card?: components["schemas"]["Card"];
@@ -5504,7 +5768,7 @@ export interface components {
             reply_to_msg_id?: components["schemas"]["MessageId"] | null;
             /**
              * Format: int32
-             * @description With the code `slow_mode`, the value of `Retry-After`, which frames and the items of a batch do not have.
+             * @description With `slow_mode` or `overloaded`, the value of `Retry-After`, which frames and the items of a batch do not have.
              */
             retry_after_seconds?: number;
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
@@ -5891,7 +6155,7 @@ export interface components {
             request_id: unknown | null;
             /**
              * Format: int32
-             * @description With the code `slow_mode`, the value of `Retry-After`, which frames and the items of a batch do not have.
+             * @description With `slow_mode` or `overloaded`, the value of `Retry-After`, which frames and the items of a batch do not have.
              */
             retry_after_seconds?: number;
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
@@ -6131,6 +6395,21 @@ export interface components {
                 [key: string]: unknown;
             } | null;
             password?: string | null;
+        };
+        /** @description An account that an import created for a person. */
+        ImportedAccount: {
+            display_name: string | null;
+            email: string | null;
+            /** @description Null unless the status is `invited`. */
+            link_expires_at: components["schemas"]["Time"] | null;
+            status: components["schemas"]["ClaimStatus"];
+            user_id: components["schemas"]["UserId"];
+            username: string | null;
+        };
+        /** @description A page of imported accounts. */
+        ImportedAccountPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            users: components["schemas"]["ImportedAccount"][];
         };
         /** @description The part of a thread's history that contains the imported messages. */
         ImportedHistory: {
@@ -6895,7 +7174,7 @@ export interface components {
             missing_devices?: components["schemas"]["DeviceName"][];
             /**
              * Format: int32
-             * @description With the code `slow_mode`, the value of `Retry-After`, which frames and the items of a batch do not have.
+             * @description With `slow_mode` or `overloaded`, the value of `Retry-After`, which frames and the items of a batch do not have.
              */
             retry_after_seconds?: number;
             /** @description Devices whose registration id differs from the one in the envelope. */
@@ -7032,6 +7311,15 @@ export interface components {
             offset?: number | null;
             /** @description An empty text only postpones the timeout. */
             text: string;
+        };
+        /** @description The people to invite. */
+        NewClaimLinks: {
+            expires_in_seconds?: number | null;
+            /** @description The origin of the web client, such as `https://chat.example.org`. */
+            origin: string;
+            replace?: boolean | null;
+            send_mail?: boolean | null;
+            user_ids: components["schemas"]["UserId"][];
         };
         /** @description A click on a card. */
         NewClick: {
@@ -7808,7 +8096,7 @@ export interface components {
             instance: string;
             /**
              * Format: int32
-             * @description With the code `slow_mode`, the value of `Retry-After`, which frames and the items of a batch do not have.
+             * @description With `slow_mode` or `overloaded`, the value of `Retry-After`, which frames and the items of a batch do not have.
              */
             retry_after_seconds?: number;
             /** Format: int32 */
@@ -7852,6 +8140,8 @@ export interface components {
             providers: components["schemas"]["Provider"][];
             /** @description Who can create an account: `open`, `invitation` or `closed`. `null` if built-in accounts are disabled. */
             registration: components["schemas"]["RegistrationPolicy"] | null;
+            /** @description Whether the cluster sends email. If not, only an admin can reset a forgotten password. */
+            sends_mail: boolean;
         };
         /** @description The result of signing in with an identity provider. */
         ProviderSignedIn: {
@@ -7983,7 +8273,10 @@ export interface components {
         Receipts: {
             /** Format: int32 */
             delivered: number;
-            /** Format: int32 */
+            /**
+             * Format: int32
+             * @description The recipients who have read the message or are expected to. Bots and users who cannot sign in are not expected to, unless there is no other recipient.
+             */
             of: number;
             /** Format: int32 */
             read: number;
@@ -7991,6 +8284,8 @@ export interface components {
         /** @description The delivery state of a message for one recipient. */
         Recipient: {
             delivered_at: components["schemas"]["Time"] | null;
+            /** @description Present if the member is a bot or cannot sign in. The message's `receipts` do not wait for such a member. */
+            passive?: boolean;
             read_at: components["schemas"]["Time"] | null;
             recipient_id: components["schemas"]["UserId"];
             /** @enum {string} */
@@ -8110,7 +8405,7 @@ export interface components {
         Replies: {
             /**
              * Format: int64
-             * @description The number of replies, including those that were deleted or that you cannot see.
+             * @description The number of replies, without those that were deleted or that a block hides.
              */
             count: number;
             last_reply_at: components["schemas"]["Time"];
@@ -8125,7 +8420,7 @@ export interface components {
             last_reply_id: components["schemas"]["MessageId"] | null;
             /**
              * Format: int64
-             * @description The number of replies, including those that were deleted or that you cannot see.
+             * @description The number of replies, without those that were deleted or that a block hides.
              */
             reply_count: number;
             root?: components["schemas"]["Message"];
@@ -8162,7 +8457,7 @@ export interface components {
             last_reply_id: components["schemas"]["MessageId"] | null;
             /**
              * Format: int64
-             * @description The number of replies, including those that were deleted or that you cannot see.
+             * @description The number of replies, without those that were deleted or that a block hides.
              */
             reply_count: number;
             root?: components["schemas"]["Message"];
@@ -8538,6 +8833,11 @@ export interface components {
             key_id: components["schemas"]["KeyId"];
             public_key: string;
             signature: string;
+        };
+        /** @description A user who got no link. */
+        SkippedClaimLink: {
+            reason: components["schemas"]["ClaimLinkSkipReason"];
+            user_id: components["schemas"]["UserId"];
         };
         /** @description A Slack app, without its secrets. */
         SlackApp: {
@@ -9105,6 +9405,19 @@ export interface components {
             t: "typing";
             thread_id: components["schemas"]["ThreadId"];
         };
+        /** @description What an undo has changed. It is empty if the change was already undone. */
+        UndoReport: {
+            /** @description Whether the account is deactivated again. */
+            deactivated: boolean;
+            /** @description The former links that another account has taken, or that a later link replaces. */
+            not_restored: components["schemas"]["AccountLink"][];
+            /** @description Whether the password was erased, so that the owner needs a reset. */
+            password_erased: boolean;
+            /** @description The links that the account lost. */
+            removed: components["schemas"]["AccountLink"][];
+            /** @description The former links that the account has again. */
+            restored: components["schemas"]["AccountLink"][];
+        };
         /** @description Your unread counts. */
         Unread: {
             /** @description Whether more threads have unread messages than are listed. The totals include them. */
@@ -9537,6 +9850,9 @@ export interface components {
     pathItems: never;
 }
 export type AcceptedThreadInvite = components['schemas']['AcceptedThreadInvite'];
+export type AccessChange = components['schemas']['AccessChange'];
+export type AccessChangePage = components['schemas']['AccessChangePage'];
+export type AccountAccess = components['schemas']['AccountAccess'];
 export type AccountDetach = components['schemas']['AccountDetach'];
 export type AccountInvite = components['schemas']['AccountInvite'];
 export type AccountInvitePage = components['schemas']['AccountInvitePage'];
@@ -9546,6 +9862,7 @@ export type AccountRelink = components['schemas']['AccountRelink'];
 export type AccountRename = components['schemas']['AccountRename'];
 export type AccountRoleChange = components['schemas']['AccountRoleChange'];
 export type Administration = components['schemas']['Administration'];
+export type AndroidApp = components['schemas']['AndroidApp'];
 export type ApiKey = components['schemas']['ApiKey'];
 export type ApiKeys = components['schemas']['ApiKeys'];
 export type App = components['schemas']['App'];
@@ -9559,8 +9876,11 @@ export type Apps = components['schemas']['Apps'];
 export type AppShortcut = components['schemas']['AppShortcut'];
 export type Asset = components['schemas']['Asset'];
 export type AssetFrame = components['schemas']['AssetFrame'];
+export type AssetLink = components['schemas']['AssetLink'];
+export type AssetLinks = components['schemas']['AssetLinks'];
 export type AssistantFrame = components['schemas']['AssistantFrame'];
 export type Attachment = components['schemas']['Attachment'];
+export type AttributedLink = components['schemas']['AttributedLink'];
 export type AuthenticatedFrame = components['schemas']['AuthenticatedFrame'];
 export type AuthFrame = components['schemas']['AuthFrame'];
 export type Ban = components['schemas']['Ban'];
@@ -9590,6 +9910,7 @@ export type CardPictureSource = components['schemas']['CardPictureSource'];
 export type CardTextKind = components['schemas']['CardTextKind'];
 export type CaughtUpFrame = components['schemas']['CaughtUpFrame'];
 export type ChangedFrame = components['schemas']['ChangedFrame'];
+export type ChangeSelection = components['schemas']['ChangeSelection'];
 export type Channel = components['schemas']['Channel'];
 export type ChannelChange = components['schemas']['ChannelChange'];
 export type ChannelPage = components['schemas']['ChannelPage'];
@@ -9598,6 +9919,10 @@ export type ChannelSettings = components['schemas']['ChannelSettings'];
 export type ChunkFrame = components['schemas']['ChunkFrame'];
 export type Ciphertext = components['schemas']['Ciphertext'];
 export type ClaimedKeys = components['schemas']['ClaimedKeys'];
+export type ClaimLink = components['schemas']['ClaimLink'];
+export type ClaimLinks = components['schemas']['ClaimLinks'];
+export type ClaimLinkSkipReason = components['schemas']['ClaimLinkSkipReason'];
+export type ClaimStatus = components['schemas']['ClaimStatus'];
 export type ClickedPrivateMessage = components['schemas']['ClickedPrivateMessage'];
 export type ClientAckFrame = components['schemas']['ClientAckFrame'];
 export type ClientFrame = components['schemas']['ClientFrame'];
@@ -9673,6 +9998,8 @@ export type HelloFrame = components['schemas']['HelloFrame'];
 export type Highlight = components['schemas']['Highlight'];
 export type Identities = components['schemas']['Identities'];
 export type IdentityProof = components['schemas']['IdentityProof'];
+export type ImportedAccount = components['schemas']['ImportedAccount'];
+export type ImportedAccountPage = components['schemas']['ImportedAccountPage'];
 export type ImportedHistory = components['schemas']['ImportedHistory'];
 export type ImportedUser = components['schemas']['ImportedUser'];
 export type InboxItem = components['schemas']['InboxItem'];
@@ -9747,6 +10074,7 @@ export type NewBot = components['schemas']['NewBot'];
 export type NewBotCommand = components['schemas']['NewBotCommand'];
 export type NewBotCommands = components['schemas']['NewBotCommands'];
 export type NewChunk = components['schemas']['NewChunk'];
+export type NewClaimLinks = components['schemas']['NewClaimLinks'];
 export type NewClick = components['schemas']['NewClick'];
 export type NewClusterLimits = components['schemas']['NewClusterLimits'];
 export type NewComplianceExport = components['schemas']['NewComplianceExport'];
@@ -9895,6 +10223,7 @@ export type Sidebar = components['schemas']['Sidebar'];
 export type SidebarSection = components['schemas']['SidebarSection'];
 export type SignedIn = components['schemas']['SignedIn'];
 export type SignedKey = components['schemas']['SignedKey'];
+export type SkippedClaimLink = components['schemas']['SkippedClaimLink'];
 export type SlackApp = components['schemas']['SlackApp'];
 export type SlackAppChange = components['schemas']['SlackAppChange'];
 export type SlackAppCredentials = components['schemas']['SlackAppCredentials'];
@@ -9940,6 +10269,7 @@ export type TwoFactorSignedIn = components['schemas']['TwoFactorSignedIn'];
 export type TwoFactorStatus = components['schemas']['TwoFactorStatus'];
 export type TypingFrame = components['schemas']['TypingFrame'];
 export type TypingStateFrame = components['schemas']['TypingStateFrame'];
+export type UndoReport = components['schemas']['UndoReport'];
 export type Unread = components['schemas']['Unread'];
 export type UnreadMessages = components['schemas']['UnreadMessages'];
 export type UnreadMessagesPage = components['schemas']['UnreadMessagesPage'];
@@ -9989,6 +10319,26 @@ export type HeaderXRateLimitWindow = components['headers']['X-RateLimit-Window']
 export type HeaderXRequestId = components['headers']['X-Request-Id'];
 export type $defs = Record<string, never>;
 export interface operations {
+    listAssetLinks: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description One statement for each configured app. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AssetLinks"];
+                };
+            };
+        };
+    };
     oauthMetadata: {
         parameters: {
             query?: never;
@@ -10231,6 +10581,31 @@ export interface operations {
             };
         };
     };
+    listAccessChanges: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of changes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AccessChangePage"];
+                };
+            };
+        };
+    };
     createBot: {
         parameters: {
             query?: never;
@@ -10309,6 +10684,38 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Thread"];
+                };
+            };
+        };
+    };
+    createClaimLinks: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "origin": "https://chat.example.org",
+                 *       "user_ids": [
+                 *         "u5f0c1d2e3a4b5c6d7e8f9a0b"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewClaimLinks"];
+            };
+        };
+        responses: {
+            /** @description The links, which cannot be retrieved again, and the skipped users. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClaimLinks"];
                 };
             };
         };
@@ -10444,6 +10851,31 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    listImportedAccounts: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of accounts. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ImportedAccountPage"];
+                };
             };
         };
     };
@@ -11535,6 +11967,91 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    getAccountAccess: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The links and the recorded changes. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AccountAccess"];
+                };
+            };
+        };
+    };
+    keepAccessChange: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "change_id": 1
+                 *     }
+                 */
+                "application/json": components["schemas"]["ChangeSelection"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    undoAccessChange: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "change_id": 1
+                 *     }
+                 */
+                "application/json": components["schemas"]["ChangeSelection"];
+            };
+        };
+        responses: {
+            /** @description The effects. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UndoReport"];
+                };
             };
         };
     };
@@ -14050,17 +14567,19 @@ export interface operations {
     };
     searchMessages: {
         parameters: {
-            query: {
+            query?: {
                 /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
                 /** @description Return only messages that this user sent. */
                 from?: components["schemas"]["UserId"];
                 /** @description Return only messages with an attachment, or with an HTTP or HTTPS link. */
                 has?: "attachment" | "link";
+                /** @description Whether to omit public channels that you have not joined. The default is false. */
+                joined_only?: boolean;
                 /** @description The maximum number of results in a page. A page may have fewer without being the last. */
                 limit?: number;
-                /** @description Words that must all occur, up to 512 bytes and 64 words. Use `"double quotes"` for a phrase and a trailing `*` for a prefix. */
-                q: string;
+                /** @description Words that must all occur, up to 512 bytes and 64 words. Use `"double quotes"` for a phrase and a trailing `*` for a prefix. It can be empty or omitted if `thread_id`, `from`, `since`, `until` or `has` is set. */
+                q?: string;
                 /** @description Return only messages after this message id or RFC 3339 timestamp. */
                 since?: string;
                 /** @description Search only this thread. */
@@ -16229,6 +16748,55 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["User"];
+                };
+            };
+        };
+    };
+    getOwnAccess: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Your links, and the changes by admins and operators. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AccountAccess"];
+                };
+            };
+        };
+    };
+    undoOwnRelink: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "change_id": 1
+                 *     }
+                 */
+                "application/json": components["schemas"]["ChangeSelection"];
+            };
+        };
+        responses: {
+            /** @description The effects. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UndoReport"];
                 };
             };
         };

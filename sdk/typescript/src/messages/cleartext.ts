@@ -94,11 +94,6 @@ export class ClearText {
   async takeMessages(messages: readonly Message[]): Promise<Taken> {
     const kept = await this.displayed(messages);
     if (this.#cache) return { ...NOTHING, messages: await this.#cache.store(kept) };
-    for (const { rootId, replyNumber: count = 0, id, createdAt } of kept) {
-      // The root's next `changed` event must not have an outdated count.
-      const root = rootId === undefined ? undefined : this.#recent.get(rootId);
-      if (root && count > (root.replies?.count ?? 0)) this.#remember({ ...root, replies: { count, lastReplyId: id, lastReplyAt: createdAt } });
-    }
     return { ...NOTHING, messages: kept.map((message) => this.#remember(message)) };
   }
 
@@ -276,6 +271,9 @@ export class ClearText {
   }
 
   #remember(message: KeptMessage): KeptMessage {
+    // A new or deleted reply outdates its root's count, so the root is fetched again when it next changes.
+    const root = this.#recent.get(message.rootId ?? "");
+    if (root && (isGone(message) || message.id > (root.replies?.lastReplyId ?? ""))) this.#recent.delete(root.id);
     this.#recent.delete(message.id);
     this.#recent.set(message.id, message);
     const [oldest] = this.#recent.size > RECENT_MAX ? this.#recent.keys() : [];

@@ -6,16 +6,16 @@ import { isHeld, isRetryable } from "../errors.js";
 /** Between tries of a message, in milliseconds; one is also made whenever the connection comes back. */
 const PAUSE: Pause = { first: 200, ceiling: 15_000 };
 
-export interface OutboxOptions {
+export interface OutboxOptions<M = QueuedMessage> {
   /** Sends a message; `null` if it does not wait any more. After an error it goes on waiting. */
-  readonly deliver: (message: QueuedMessage) => Promise<KeptMessage | null>;
+  readonly deliver: (message: M) => Promise<KeptMessage | null>;
   /** Returns the seconds to wait after a `rate_limited` error that does not state them. */
   readonly limitedFor?: () => number;
-  readonly onSent: (clientSeq: number, message: KeptMessage) => void;
+  readonly onSent?: (clientSeq: number, message: KeptMessage) => void;
   /** Called once if a message waits for a verified contact's changed keys. */
-  readonly onHeld?: ((message: QueuedMessage) => void) | undefined;
+  readonly onHeld?: ((message: M) => void) | undefined;
   /** It was refused for good; the ones after it are sent. */
-  readonly onFailed: (message: QueuedMessage, error: unknown) => void;
+  readonly onFailed: (message: M, error: unknown) => void;
 }
 
 interface Waiter {
@@ -24,9 +24,9 @@ interface Waiter {
 }
 
 /** The messages on their way. Where they are kept is for others to say: this forgets them with the page. */
-export class Outbox {
-  readonly #options: OutboxOptions;
-  readonly #lanes = new Map<string, QueuedMessage[]>();
+export class Outbox<M extends Pick<QueuedMessage, "threadId" | "clientSeq"> = QueuedMessage> {
+  readonly #options: OutboxOptions<M>;
+  readonly #lanes = new Map<string, M[]>();
   readonly #waiters = new Map<number, Waiter>();
   readonly #retries = new Pauses();
   /** A new connection does not lift a rate limit, so only {@link close} ends these early. */
@@ -36,12 +36,12 @@ export class Outbox {
   /** Why nothing is sent now. */
   #closed: Error | undefined;
 
-  constructor(options: OutboxOptions) {
+  constructor(options: OutboxOptions<M>) {
     this.#options = options;
   }
 
   /** Takes a message, after those of its thread that it has. */
-  add(message: QueuedMessage): void {
+  add(message: M): void {
     if (this.#closed) return;
     const lane = this.#lanes.get(message.threadId);
     if (lane?.some(({ clientSeq }) => clientSeq === message.clientSeq)) return;
@@ -88,7 +88,7 @@ export class Outbox {
     this.wake();
   }
 
-  async #run(threadId: string, lane: QueuedMessage[]): Promise<void> {
+  async #run(threadId: string, lane: M[]): Promise<void> {
     for (let message = lane[0]; message !== undefined; message = lane[0]) {
       await this.#send(lane, message);
       // After it was closed, and perhaps opened again, another one is in charge.
@@ -98,14 +98,14 @@ export class Outbox {
     this.#lanes.delete(threadId);
   }
 
-  async #send(lane: QueuedMessage[], message: QueuedMessage): Promise<void> {
+  async #send(lane: M[], message: M): Promise<void> {
     const backoff = new Backoff(PAUSE);
     let wasHeld = false;
     while (this.#lanes.get(message.threadId) === lane) {
       const releases = this.#releases;
       try {
         const sent = await this.#options.deliver(message);
-        if (sent) this.#options.onSent(message.clientSeq, sent);
+        if (sent) this.#options.onSent?.(message.clientSeq, sent);
         this.#takeWaiter(message)?.resolve(sent);
         return;
       } catch (error) {
@@ -129,7 +129,7 @@ export class Outbox {
     }
   }
 
-  #takeWaiter({ clientSeq }: QueuedMessage): Waiter | undefined {
+  #takeWaiter({ clientSeq }: M): Waiter | undefined {
     const waiter = this.#waiters.get(clientSeq);
     this.#waiters.delete(clientSeq);
     return waiter;

@@ -12,7 +12,7 @@ export interface ReplyThreadState {
   readonly rootId: string;
   /** Absent in events and in the results of changes, and if this device cannot display the root. */
   readonly root?: KeptMessage;
-  /** The number of replies, including deleted ones. */
+  /** The number of replies, without deleted ones. */
   readonly replyCount: number;
   readonly lastReplyId: string | null;
   /** RFC 3339. */

@@ -16,6 +16,8 @@ export interface SearchOptions extends Pick<HistoryRange, "since" | "until"> {
   /** The id of the sender. */
   readonly from?: string;
   readonly has?: "attachment" | "link";
+  /** Omits public channels that the user has not joined. */
+  readonly joinedOnly?: boolean;
   /** The page size, up to 100. Default: 20. */
   readonly limit?: number;
   /** The `nextCursor` of the previous page of the same search. */
@@ -44,13 +46,23 @@ export async function searchMessages(
   q: string,
   options: SearchOptions,
 ): Promise<SearchMatches> {
-  const { threadId, from, has, limit, cursor, signal } = options;
+  const { threadId, from, has, joinedOnly, limit, cursor, signal } = options;
   kinds.requireOptIn();
+  const kindOf = (id: string): Promise<string> =>
+    kinds.of(id, signal).catch(async (error: unknown) => {
+      if (!(error instanceof MessengerError && error.code === "not_a_member")) throw error;
+      // Only a public channel can be retrieved without membership.
+      await api
+        .get("/v1/channels/{thread_id}", { path: { thread_id: id }, ...(signal ? { signal } : {}) })
+        .catch(() => Promise.reject(error));
+      return kinds.record(id, "server");
+    });
   // The query would reveal words of an encrypted conversation, so it is not sent.
-  if (threadId !== undefined && (await kinds.of(threadId, signal)) === "e2e") {
+  if (threadId !== undefined && (await kindOf(threadId)) === "e2e") {
     throw new MessengerError("The server cannot search an encrypted thread", { code: "not_searchable", detail: "use encryption.search" });
   }
-  const filters = Object.entries({ thread_id: threadId, from, has, limit, cursor }).filter(([, value]) => value !== undefined);
+  const given = { thread_id: threadId, from, has, joined_only: joinedOnly, limit, cursor };
+  const filters = Object.entries(given).filter(([, value]) => value !== undefined);
   const query = { q, ...boundsOf(options), ...Object.fromEntries(filters) };
   const page = await api.get("/v1/search/messages", { query, ...(signal ? { signal } : {}) });
   const results: SearchMatch[] = [];

@@ -16,8 +16,25 @@ export const SPACED = `(?!${UNSPACED})[\\p{L}\\p{N}]`;
 const IN_URL = "[^\\s\\p{Cc}<>\"`、。，．：；！？（）［］｛｝＜＞「」『』【】〈〉《》〔〕｡､｢｣‘“”«»\\ufffd]";
 /** A host that is directly followed by a word of a script without spaces, unless the host continues, as in `www.abc日本.jp`. */
 export const HOST = "(?=[A-Za-z\\d:-]*\\.)[A-Za-z\\d.:-]*[A-Za-z\\d](?=[^\\x00-\\u0dff])(?![^\\s./]{1,63}\\.[A-Za-z\\d])";
+const EMOJI = "[\\u231a-\\u23ff☔☕\\u26a0-\\u27bf\\u2b50\\u{1f000}-\\u{1faff}]";
+/** The start of a title or a search term, in which scripts are often mixed, as in `/wiki/C言語`. */
+const TITLE = "(?:/(?:wiki|w|tags?)/|(?:&q|\\?(?:[qsk]|wd)|query|word|search|title)=)[!-.0-<>-~]*";
+/** The sentence continues here without a space, unless the syntax of an address follows, as in `資料.pdf`. */
+const PROSE =
+  `(?=[^!-~])(?:(?<!_)[—―](?!(?<=${TITLE}.)[A-Z][a-z])|(?<!/wiki/|q=|\\u200d|${EMOJI})(?:${EMOJI}|.(?=\\ufe0f))|を(?=見て|参照|確認|ご)|` +
+  // These end only a part that is in ASCII.
+  `(?<=[/=.][!-~]*)(?:[を를…]|(?<![/=.#?&_+:(-])(?:[ぁ-ねは-ゖ을]|(?<!${TITLE})` +
+  "(?:–(?![A-Z\\d])|(?![年ァ-ヿ])[\\u0e00-\\u109f\\u1780-\\u17ff\\u2022-\\u2049\\u2190-\\u{10ffff}]))))" +
+  `(?!(?:(?![!-/:-~])${IN_URL}){0,62}(?:[/&#]|[._-][A-Za-z(]))`;
 /** One part of a bare address. Parentheses belong to a title such as `/wiki/東京（映画）`, but begin a remark after `/page`. */
-export const URL_PART = `(?:(?!\\]\\()${IN_URL}|(?<=[^\\x00-\\x7f])（${IN_URL}*）)`;
+export const URL_PART = `(?:(?!\\]\\(|${PROSE})${IN_URL}|(?<=[^\\x00-\\x7f])（${IN_URL}*）)`;
+
+const IN_WORD = `(?:${SPACED}_{0,3}|[@＠/=])`;
+const NAME = "[\\p{L}\\p{M}\\p{N}_'’-]{1,64}";
+/** The end of emphasis after a mention. An underscore after a name belongs to that name, or matching would take exponential time. */
+const EMPHASIS_END = "(?:(?:[*~]|(?<=\\))_)[*_~]{0,2})?";
+/** Mentions that are each followed by a slash, as in `@ann.lee/@Bob Lee/`. Any other slash before an `@` belongs to a path. */
+const LIST = `(?<!${IN_WORD})(?:(?:${MENTION.source}|[@＠](?:(?:${SPACED}|[._-]){1,64}\\.)?${NAME}(?: (?!\\p{Ll})${NAME}){0,3})${EMPHASIS_END} ?/){1,20}`;
 
 /** The parts are strings, because React Native's Babel preset removes group names from the `source` of a literal. */
 const TOKEN = new RegExp(
@@ -31,10 +48,10 @@ const TOKEN = new RegExp(
     "(?=```)(?<=^[ \\t>]{0,32})`+(?=[^`\\n]*\\n\\s*\\S)(?<unclosed>[^]*)",
     "(?<tick>``?)(?!`)(?<span>[^\\n]*?)(?<!`)\\k<tick>(?!`)|`+",
     // A URL, from the first characters that identify it.
-    `://${HOST}|(?:://|\\bmailto:|\\bwww\\.|\\w\\.[a-z]{2,24}(?::\\d+)?[/?#])${URL_PART}*`,
+    `://${HOST}|(?:://|\\bmailto:|\\bwww\\.|\\w\\.[a-z]{2,24}(?::\\d+)?[/?#](?!(?=[@＠])(?<=${LIST})))${URL_PART}*`,
     "@\\[(?<name>[^[\\]\\n]{1,128})\\]\\((?<user>[\\w.~-]{1,64})\\)",
     // An `@` that starts a word, unlike that of an email address. Japanese and Chinese input methods produce the full-width one.
-    `(?<at>[@＠])(?<!(?:${SPACED}_{0,3}|[@＠/=]).)(?<everyone>(?:all|here|channel)(?![_-]*(?:${SPACED}|[@＠])|\\.\\w))?`,
+    `(?<at>[@＠])(?:(?<!${IN_WORD}.)|(?<=${LIST}.))(?<everyone>(?:all|here|channel)(?![_-]*(?:${SPACED}|[@＠])|\\.\\w))?`,
     // With these, the search for the next token never leaves the line.
     "[@＠\\n]",
   ].join("|"),

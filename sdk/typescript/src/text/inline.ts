@@ -26,12 +26,14 @@ const SPECIAL = new RegExp(
     // A shrug and a name such as `__init__` are displayed as typed.
     "(?<literal>¯\\\\{1,2}_(?:\\S{1,12}?_/)?|\\\\_\\([^\\s\\\\]{1,8}\\)_/|\\b__[a-z]+(?:_[a-z]+)*__\\b)",
     "<(?<enclosed>(?:https?://|mailto:)[^\\s<>]+)>",
-    `(?<![a-z\\d])(?<url>https?://(?:${HOST}|${URL_PART}+))`,
+    "(?<![a-z\\d])(?<scheme>https?://)",
     "(?<![\\p{L}\\p{N}@/])(?<emoji>:[a-z\\d_-]{2,32}:)",
     "(?<run>\\*+|_+|~+)|[\\\\`@＠[\\]\\n]",
   ].join("|"),
   "giu",
 );
+/** The rest of a bare address. Unlike its scheme, its end depends on case. */
+const ADDRESS = new RegExp(`${HOST}|${URL_PART}+`, "uy");
 /** The destination and the title that follow a link's label. */
 const TARGET =
   /\]\( *(?:<([^<>\n]+)>|((?:[^\s()\\]|\\\S|\((?:[^\s()]|\([^\s()]*\))*\))+))(?: +("[^"\n]*"|'[^'\n]*'|\([^()\n]*\)))? *\)/y;
@@ -110,10 +112,12 @@ function paragraph(text: string): Inline[] {
   };
 
   const special = ({ 0: source, index, groups = {} }: RegExpExecArray): Parsed | null => {
-    const { enclosed, url, emoji, run } = groups;
+    const { enclosed, scheme, emoji, run } = groups;
+    const url = scheme && scheme + (matchAt(ADDRESS, text, index + scheme.length)?.[0] ?? "");
     mayBeItalic = source !== "\n" && (mayBeItalic || (source.startsWith("_") && !/[a-z\d]/i.test(text.charAt(index - 1))));
     const link = linkTo(enclosed ?? trimLink(url ?? "", mayBeItalic));
     if (link) return [link, enclosed ? source.length : link.text.length];
+    if (url) return [{ t: "text", text: url }, url.length];
     if (emoji) return [{ t: "emoji", text: emoji }, emoji.length];
     if (run) return [runAt(text, index, run), run.length];
     if ("`@＠".includes(source)) return tokenAt(text, index);

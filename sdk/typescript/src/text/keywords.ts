@@ -1,5 +1,6 @@
 // Matching of notification keywords, as the cluster does it (raft/text/src/keywords.rs and characters.rs). Pure.
 
+import { MENTION } from "../index.js";
 import { PLAIN } from "./search.js";
 
 /** The characters that people omit when they type. The marks of Indic scripts, Thai and Japanese distinguish letters, and are kept. */
@@ -44,7 +45,11 @@ function fold(text: string): string {
     if (kind === "unspaced" || (kind === "mark" && joinsAt !== undefined)) joinsAt = folded.length;
     else if (!" ・·‧".includes(char)) joinsAt = undefined;
   }
-  return folded.join("").replace(/ +/g, " ").trim();
+  return folded
+    .join("")
+    .replace(/[\u2010-\u2015\u2212]/g, "-")
+    .replace(/ +/g, " ")
+    .trim();
 }
 
 /** The character that ends at a position. */
@@ -61,15 +66,39 @@ function isInsideWord(text: string, at: number): boolean {
   return role(base) === "word";
 }
 
-/** Whether a text contains one of the keywords as a whole word or phrase, ignoring the spelling variants that search ignores. */
+/** Whether a folded text contains a folded keyword, neither of whose ends is inside a word. */
+function contains(text: string, keyword: string): boolean {
+  for (let at = text.indexOf(keyword); at >= 0; at = text.indexOf(keyword, at + 1)) {
+    if (!isInsideWord(text, at) && !isInsideWord(text, at + keyword.length)) return true;
+  }
+  return false;
+}
+
+/** Folds a text as a search for a phrase reads it. Punctuation remains only as a space between letters of the same kind. */
+function phraseOf(text: string): string {
+  const folded = fold(text.replace(/[*_~`]/g, " "));
+  return folded.replace(
+    /(?<=(\P{M}?)\p{M}{0,8})[^\p{L}\p{M}\p{N}\p{Extended_Pictographic}]+(?=(.?))/gu,
+    (_, before: string, after: string) => (role(before) === role(after) && role(after) !== "other" ? " " : ""),
+  );
+}
+
+/** The ways in which search reads a text: as displayed, with the words that markers divide joined, and with footnote numbers apart. */
+function readingsOf(text: string): string[] {
+  const shown = text.replace(MENTION, " $1 ");
+  const joined = shown.replace(/(?<=[\p{L}\p{M}\p{N}])(?!(?<=\d).\d)[_\u200b]*[*~`][*_~`\u200b]*/gu, "");
+  return [...new Set([shown, joined, shown.replace(/\p{No}+/gu, " $& ")])].map(phraseOf);
+}
+
+/** Whether a search for one of the keywords as a phrase finds a text. A word such as `c++` must occur with its signs. */
 export function matchesKeyword(text: string, keywords: readonly string[]): boolean {
   if (keywords.length === 0) return false;
-  const folded = fold(text);
-  return keywords.map(fold).some((keyword) => {
+  const [folded, readings] = [fold(text), readingsOf(text)];
+  return keywords.some((written) => {
+    const [keyword, phrase] = [fold(written), phraseOf(written)];
     if (!LETTER.test(keyword) && !MARK.test(keyword)) return false;
-    for (let at = folded.indexOf(keyword); at >= 0; at = folded.indexOf(keyword, at + 1)) {
-      if (!isInsideWord(folded, at) && !isInsideWord(folded, at + keyword.length)) return true;
-    }
-    return false;
+    if (contains(folded, keyword)) return true;
+    const signed = keyword.split(" ").filter((part) => /^[^\p{L}\p{M}\p{N}]|[^\p{L}\p{M}\p{N}]$|[+#@&]/u.test(part));
+    return readings.some((reading) => contains(reading, phrase)) && signed.every((part) => contains(folded, part));
   });
 }

@@ -35,7 +35,8 @@ test("a search result highlights the right words after a mention", () => {
 test.each([
   "a@X", "a＠X", "田中@X.example", "\\＠X", "a_@X", "a+@X.example", "\\@X", "`@X`", "``a ` @X``", "```@X```", "```make\n@X```", "````\n```\n@X\n````", "```\n@X", "```a b\n@X",
   "~~~\n@X\n~~~", "> ```\n> @X\n> ```", "https://a.example/search?q=@X", "https://a.example/#@X", "https://a.example/a,@X", "a.example/?@X",
-  "[a](https://b.example/(@X))", "<mailto:a?@X>",
+  "[a](https://b.example/(@X))", "<mailto:a?@X>", "a/@X", "a/@b/@X", "@cy see a/@X", "@cy Social.example/@X", "@田中さんsocial.example/@X",
+  "cy@social.example/@X",
 ])("nothing in %j is a mention", (template) => {
   for (const name of ["ben", "Ann", "all", "here", "channel"]) {
     const text = template.replace("X", name);
@@ -51,7 +52,7 @@ test.each(["all", "here", "channel"])("@%s mentions everyone", (word) => {
   expect([mentionsOf(`@${word}s @${word}-hands`), labelFor(labels(), "u3", [word])]).toEqual([{}, "u3"]);
 });
 
-test.each(["@Xさん", "お願いします@X", "请@X看一下", "@X님", "ฝาก@Xครับ"])("a picked name and @all are mentions in %j", (template) => {
+test.each(["@Xさん", "お願いします@X", "请@X看一下", "@X님", "ฝาก@Xครับ", "@cy/@X", "**@cy**/@X", "@cy.wu/@Cy Wu /@X"])("a picked name and @all are mentions in %j", (template) => {
   const text = template.replace("@X", "@[Ann Lee](u2)");
   expect([fromTyped(template.replace("X", "Ann Lee"), labels()), fromTyped(toTyped(text), labels())]).toEqual([text, text]);
   for (const word of ["@all", "＠here"]) expect(mentionsOf(template.replace("@X", word))).toEqual({ mentionAll: true });
@@ -59,4 +60,8 @@ test.each(["@Xさん", "お願いします@X", "请@X看一下", "@X님", "ฝ�
 
 test("a picked name is not mentioned inside a longer name", () => {
   expect(fromTyped("@Ann-Marie @Ann.lee @Ann.", labels())).toBe("@Ann-Marie @Ann.lee @[Ann](u1).");
+});
+
+test("a long path that resembles a list of emphasized names mentions no one", () => {
+  for (const name of ["@a___/", "@a_*_/"]) expect(mentionsOf(`x${name.repeat(40)}@all`)).toEqual({});
 });

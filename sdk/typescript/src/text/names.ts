@@ -2,11 +2,12 @@
 //
 // Owns: which spellings of a name count, and which candidates a typed name stands for.
 // Must not know: who is a member, or where the candidates come from.
-// Invariant: the longest name wins, so `@Ben Miller` never stands for the username `ben`.
+// Invariant: the longest name wins even if no candidate has it, so `@Ben Miller` never stands for `ben` or `Ben`.
 
 import { tokensIn, type TextToken } from "../index.js";
 import { SPACED, UNSPACED } from "../messages/syntax.js";
 import { endsName, replaced, usernameKey } from "./mentions.js";
+import { restOfName } from "./name-endings.js";
 import { normal } from "./search.js";
 
 /** A user, or a user group with its handle as `username`. */
@@ -41,7 +42,6 @@ const OPTIONAL_SPACE = new RegExp(`(?<=${UNSPACED}) (?=${UNSPACED})`, "gu");
 const PATH = new RegExp(`^/${SPACED}`, "u");
 /** The rest of an email address's domain, as in `田中@営業部.jp`. */
 const DOMAIN = /^[\p{L}\p{M}\p{N}-]*\.\p{L}/u;
-const FULL_NAME = /^\p{Lu}\p{Ll}[\p{L}\p{M}]*\s\p{Lu}(?:\.|(?:['’]\p{Lu})?\p{Ll}[\p{Ll}\p{M}]*)/u;
 const WORD = `(?:\\p{L}['’])?(?:${SPACED}|[\\p{M}._-])+`;
 /** The first two words. Without spaces, the end of a name is unknown, so only its first characters are used. */
 const LEADING = new RegExp(`^(?:(${WORD})(?:[^\\S\\n](${WORD}))?|\\p{sc=Han}{1,2}|(?:(?=\\p{L})${UNSPACED}\\p{M}*){1,2})`, "u");
@@ -70,8 +70,8 @@ function rankOf({ text, kind }: Spelling<unknown>, typed: string): number {
   return text.includes(" ") ? 2 : Infinity;
 }
 
-/** Returns a function that finds the name after the `@` at an offset. */
-function matcherOf<T extends Named>(candidates: Iterable<T>): (text: string, start: number) => TypedName<T> {
+/** Returns a function that finds the name after the `@` at an offset. `restOf` recognizes longer names that no candidate has. */
+function matcherOf<T extends Named>(candidates: Iterable<T>, restOf = restOfName): (text: string, start: number) => TypedName<T> {
   const index = new Map<string, Spelling<T>[]>();
   for (const spelling of [...candidates].flatMap(spellingsOf)) {
     const key = normal(spelling.text);
@@ -89,8 +89,8 @@ function matcherOf<T extends Named>(candidates: Iterable<T>): (text: string, sta
       if (best === Infinity) continue;
       const matches = [...new Set(spellings.filter((spelling) => rankOf(spelling, typed) === best).map(({ of }) => of))];
       // In `@Ben Smith`, `Ben` is a first name and not the username `ben`.
-      const [full = ""] = matches.some((match) => tidy(match.name) === typed) ? [] : (FULL_NAME.exec(line) ?? []);
-      return full.length > length ? { start, text: full, matches: [] } : { start, text: name, matches };
+      const more = restOf(name, rest, best === 0 && !/^\p{Lu}/u.test(typed));
+      return { start, text: name + more, matches: more === "" ? matches : [] };
     }
     return { start, text: "", matches: [] };
   };
@@ -103,7 +103,17 @@ function signsIn(text: string): TextToken[] {
 /** Returns what follows each `@` outside code and addresses. */
 export function typedNames<T extends Named>(text: string, candidates: Iterable<T>): TypedName<T>[] {
   const nameAt = matcherOf(candidates);
-  return signsIn(text).map(({ start }) => nameAt(text, start));
+  const names: TypedName<T>[] = [];
+  let end: number | undefined;
+  for (const { start, isAt, isEveryone, user } of tokensIn(text)) {
+    // Only the candidates show that the slash in `@ben miller/@cy` follows a name.
+    const isListed = end !== undefined && user === undefined && /^[*_~]{0,3}\/[@＠]$/.test(text.slice(end, start + 1));
+    if (isEveryone || !(isAt || isListed)) continue;
+    const name = nameAt(text, start);
+    end = name.text === "" ? undefined : start + 1 + name.text.length;
+    if (names.push(name) === TYPED_MAX) break;
+  }
+  return names;
 }
 
 /** For each `@` that may start a name, returns the queries that find its owner: the first word, and the first two words. */
@@ -126,7 +136,7 @@ export function withLongerNames(text: string, people: ReadonlyMap<string, Named>
     const namesOf = (person: Named): string[] => [person.name, person.username ?? ""];
     const start = name.toLowerCase();
     const rivals = [...people.values()].filter((person) => namesOf(person).some((other) => other.toLowerCase().startsWith(start)));
-    const found = matcherOf(rivals)(`@${name}${text.slice(end, end + NAME_MAX)}`, 0);
+    const found = matcherOf(rivals, () => "")(`@${name}${text.slice(end, end + NAME_MAX)}`, 0);
     const added = found.text.slice(name.length);
     // After a selected name, the spelling must be exact, so that `Ben` and `will you` are not taken for Ben Will.
     const isSelected = people.get(user)?.name === name;

@@ -8,6 +8,13 @@ export function isProse(text: string, at: number): boolean {
   return true;
 }
 
+/** Whether a text has a bare or labelled web link outside code, as `has:link` requires. */
+export function hasLink(text: string): boolean {
+  const code = [...tokensIn(text)].filter((token) => token.code !== undefined);
+  const links = [...text.matchAll(/(?<![a-z\d])https?:\/\/[\p{L}\p{N}[]/giu)];
+  return links.some(({ index }) => !code.some(({ start, end }) => start <= index && index < end));
+}
+
 /** Calls `change` for each match of a global pattern that starts in prose. It returns the new text and the length that it replaces. */
 export function replacedInProse(
   text: string,

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { tokensIn } from "../index.js";
 import { inline } from "./inline.js";
+import { hasLink } from "./prose.js";
 
 const cases = JSON.parse(readFileSync(new URL("urls.json", import.meta.url), "utf8")) as string[][];
 
@@ -10,6 +11,7 @@ test("a link ends where the server ends it", () => {
   for (const [text = "", ...links] of cases) {
     const found = inline(text).flatMap((part) => (part.t === "link" ? [part.text] : []));
     expect(found, text).toEqual(links);
+    expect(hasLink(text), text).toBe(links.length > 0);
   }
 });
 

@@ -50,6 +50,8 @@ export class FakeServer {
   readonly requests: { readonly method: string; readonly path: string; readonly key: string | undefined; readonly token: string | undefined }[] = [];
   /** Answers requests. */
   answer: (request: IncomingMessage, path: URL) => FakeAnswer = () => ({ status: 404, body: { code: "not_found" } });
+  /** How many of the next handshakes are rejected with 503. */
+  rejections = 0;
   readonly #server: Server;
   readonly #sockets: WebSocketServer;
 
@@ -61,7 +63,13 @@ export class FakeServer {
       const { status, body, headers } = this.answer(request, path);
       request.resume().on("end", () => response.writeHead(status, headers).end(body && JSON.stringify(body)));
     });
-    this.#sockets = new WebSocketServer({ server: this.#server });
+    this.#sockets = new WebSocketServer({
+      server: this.#server,
+      verifyClient: (_, done) => {
+        done(this.rejections === 0, 503, undefined, { "Retry-After": "1" });
+        this.rejections = Math.max(0, this.rejections - 1);
+      },
+    });
     this.#sockets.on("connection", (socket) => this.peers.push(new Peer(socket)));
   }
 

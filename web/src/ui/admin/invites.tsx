@@ -16,6 +16,7 @@ import { ListEnd, usePaged } from "../team/loading";
 import { ChannelsField, type Chosen } from "./organization/choosers";
 import { expiryOf, LastDay } from "./organization/parts";
 import { act, admin, Chips, dateOf, DAY, hasOrganization, loadNames, roleOptions, Secret, Select } from "./parts";
+import { People } from "./start/people";
 
 const LIFETIMES = [3600, DAY, 7 * DAY, 30 * DAY, 90 * DAY];
 const USE_LIMITS = [1, 5, 10, 25, 100, 1000];
@@ -30,7 +31,7 @@ function NewInvite({ canMail, onCreated }: { canMail: boolean; onCreated(invite:
   const [role, setRole] = useState<ServerRole | "guest">("user");
   const [channels, setChannels] = useState<readonly Chosen[]>([]);
   const [email, setEmail] = useState("");
-  const byMail = method === "mail";
+  const byMail = canMail && method === "mail";
   const isGuest = role === "guest";
   const isSingle = byMail || (role !== "user" && !isGuest);
   const roles = [...(hasOrganization.value ? [["guest", to().guest] as const] : []), ...roleOptions()];
@@ -42,8 +43,8 @@ function NewInvite({ canMail, onCreated }: { canMail: boolean; onCreated(invite:
   }, ta().errors);
   return (
     <form class="stack admin-card" onSubmit={form.submit}>
-      <Chips label={ta().method} value={method} options={{ link: ta().byLink, mail: ta().byMail }} onChange={setMethod} />
-      <p class="quiet small">{!byMail ? ta().linkHint : canMail ? ta().mailHint : ta().noMail}</p>
+      {canMail && <Chips label={ta().method} value={method} options={{ link: ta().byLink, mail: ta().byMail }} onChange={setMethod} />}
+      <p class="quiet small">{byMail ? ta().mailHint : ta().linkHint}</p>
       {byMail && (
         <label class="field">
           <span>{ta().email}</span>
@@ -63,7 +64,7 @@ function NewInvite({ canMail, onCreated }: { canMail: boolean; onCreated(invite:
         </>
       )}
       <Wrong form={form} />
-      <button class="button main" disabled={form.busy || (byMail && !canMail) || (isGuest && channels.length === 0)}>{byMail ? ta().sendMail : ta().createLink}</button>
+      <button class="button main" disabled={form.busy || (isGuest && channels.length === 0)}>{byMail ? ta().sendMail : ta().createLink}</button>
     </form>
   );
 }
@@ -86,6 +87,7 @@ export function Invites({ overview }: { overview: AdminOverview }): JSX.Element 
   };
   return (
     <>
+      <People canMail={overview.sends_mail} />
       <NewInvite canMail={overview.sends_mail} onCreated={show} />
       {created !== null && <Secret label={ta().link} value={joinLink(location.origin, created.code)} hint={ta().shownOnce} />}
       <h3 class="part">{ta().existingInvites}</h3>

@@ -8,6 +8,9 @@ import { ta } from "../../i18n/admin";
 import { to } from "../../i18n/organization";
 import { me, nameOf, say } from "../../state/store";
 import { Avatar } from "#react/shared/avatar";
+import { words } from "../access/change";
+import { UserLinks } from "../access/links";
+import { refreshReviews } from "../access/review";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { useForm, Wrong } from "../shared/form";
@@ -110,6 +113,7 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
         {isAdmin && account.sign_in_methods.includes("two_factor") && (
           <Entry icon="shield" label={ta().resetTwoFactor} open={() => ask(ta().twoFactorAsk(name), ta().twoFactorHint, ta().reset, () => act(admin.resetTwoFactor(id), onChange))} />
         )}
+        {isAdmin && hasOrganization.value && <Entry icon="link" label={words().title} open={() => openDialog(<UserLinks user={id} />)} />}
         {isAdmin && hasOrganization.value && account.role === "user" && <GuestAccess account={account} onChange={onChange} />}
         {outranks && account.suspended && <Entry icon="check" label={ta().unsuspend} open={suspend(false)} />}
         {outranks && !account.suspended && <Entry icon="block" danger label={ta().suspend} open={() => ask(ta().suspendAsk(name), ta().suspendHint, ta().suspend, suspend(true))} />}
@@ -126,6 +130,7 @@ function AccountDialog({ id, role, onChange }: { id: string; role: ServerRole; o
   const account = loaded.value;
   const changed = (): void => {
     loaded.reload();
+    if (account?.role === "admin") refreshReviews();
     onChange();
   };
   return (

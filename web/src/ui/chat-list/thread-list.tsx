@@ -19,6 +19,7 @@ import { Avatar } from "#react/shared/avatar";
 import { Icon, IconButton, type IconName } from "#react/shared/icons";
 import { Attention } from "../attention/load";
 import { Banners } from "../restore/offers";
+import { AccessCheck } from "../access/check";
 import { EmailReminder } from "./email-reminder";
 import { openPage, withPages } from "../open-page";
 import { isComposing } from "#react/shared/keys";
@@ -226,6 +227,7 @@ export function ThreadList(): JSX.Element {
       )}
       <ConnectionNotice />
       <Banners />
+      <AccessCheck />
       <EmailReminder />
       {text !== "" ? (
         <Found text={text} />

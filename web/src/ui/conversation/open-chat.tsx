@@ -3,6 +3,7 @@
 import "#react/styles/chat.css";
 import { extensionsOf } from "#react/attention/extensions";
 import { IconButton } from "#react/shared/icons";
+import { signal } from "@preact/signals";
 import { Conversation, type Components } from "messenger-react";
 import type { Message } from "messenger-sdk/chat";
 import type { JSX } from "preact";
@@ -20,6 +21,11 @@ import type { SelectionProps } from "./selection";
 /** The number of messages that one request can delete. */
 const SELECTED_MAX = 100;
 
+/** The width below which `app.css` hides the list while a chat is open. */
+const narrow = matchMedia("(max-width: 50rem)");
+const hasList = signal(!narrow.matches);
+narrow.addEventListener("change", () => (hasList.value = !narrow.matches));
+
 /** The page and the list already display these warnings and the offline notice. */
 const WITHOUT_REPEATS: Components = {
   StorageWarning: () => null,
@@ -27,7 +33,7 @@ const WITHOUT_REPEATS: Components = {
   DeviceWarning: () => <span hidden />,
   LinkNotice: () => null,
   BackupNotice: ({ Default, offer }) => (offer === "suggested" ? <Default offer={offer} /> : null),
-  ConnectionNotice: ({ Default }) => (connection.value === "offline" && startFailure.value === null ? null : <Default />),
+  ConnectionNotice: ({ Default }) => (hasList.value && connection.value === "offline" && startFailure.value === null ? null : <Default />),
 };
 
 function Selection(props: SelectionProps): JSX.Element | null {

@@ -43,7 +43,7 @@ export function useSearch(query: string, thread: string | null, filter: SearchFi
         return found;
       },
       server(cursor) {
-        const isNeeded = [...threads.peek().values()].some(({ id, readable }) => readable && (thread ?? id) === id);
+        const isNeeded = thread === null || !threads.peek().has(thread) || threads.peek().get(thread)?.readable;
         // Without this, the notice would appear only after the request has timed out.
         return isOffline && isNeeded ? Promise.reject(new CallError("offline", "no connection")) : call("searchServer", { query, thread, filter, cursor });
       },
@@ -60,7 +60,7 @@ export function useSearch(query: string, thread: string | null, filter: SearchFi
     };
   }, [search]);
   const results = search.results.value;
-  const hits = results.hits.filter(({ message }) => threads.value.get(message.thread)?.hidden === false);
+  const hits = results.hits.filter(({ message, channel }) => channel !== undefined || threads.value.get(message.thread)?.hidden === false);
   return { ...results, hits, next: () => void search.next(), restart: () => setAttempt(attempt + 1) };
 }
 
@@ -81,10 +81,9 @@ function Parts({ message: { poll, files }, text }: { message: Message; text: str
   );
 }
 
-function HitRow({ hit, text, isInChat }: { hit: Hit; text: string; isInChat: boolean }): JSX.Element | null {
-  const { message } = hit;
+function HitRow({ hit, text, isInChat }: { hit: Hit; text: string; isInChat: boolean }): JSX.Element {
+  const { message, channel } = hit;
   const thread = threads.value.get(message.thread);
-  if (thread === undefined) return null;
   const open = (): void => {
     closeDialogs();
     go({ page: "thread", thread: message.thread, message: message.id });
@@ -96,8 +95,8 @@ function HitRow({ hit, text, isInChat }: { hit: Hit; text: string; isInChat: boo
       <span class="lines">
         <span class="origin">
           <bdi class="name author">{sender}</bdi>
-          {!isInChat && <bdi class="quiet small">{thread.channel && "#"}{titleOf(thread)}</bdi>}
-          {!isInChat && <KindMark thread={thread} />}
+          {!isInChat && <bdi class="quiet small">{(channel ?? thread?.channel) && "#"}{channel?.title ?? (thread && titleOf(thread))}</bdi>}
+          {channel ? <span class="quiet small">{ts().notJoined}</span> : !isInChat && thread && <KindMark thread={thread} />}
           {message.rootId !== undefined && <span class="quiet small">{ts().inThread}</span>}
           <time class="quiet small">{ui.value.when(message.at)}</time>
         </span>

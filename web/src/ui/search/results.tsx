@@ -1,14 +1,17 @@
 // The results of a query and the filter controls, or the reason why the query cannot run.
 //
-// Invariant: a name that is typed in the search of an encrypted conversation is not sent to the server.
+// Invariant: the server receives neither a name after `in:`, nor one that is typed in the search of an encrypted conversation.
 
 import { KindMark } from "#react/shared/kind";
 import type { SearchFilter, Thread } from "messenger-sdk/chat";
 import { parseQuery } from "messenger-sdk/text";
 import type { JSX } from "preact";
+import { useRef } from "preact/hooks";
 import { t } from "../../i18n";
-import { me, nameOf, partner, people, sorted, threads, titleOf } from "../../state/store";
+import { isGuest, me, nameOf, partner, people, sorted, threads, titleOf } from "../../state/store";
+import { useValue } from "../team/loading";
 import { countOf, filterOf, type Choices } from "./choices";
+import { unjoinedChannels } from "./directory";
 import { ts } from "./filters";
 import { Hits, useSearch } from "./messages";
 import { resolve, type Named } from "./operators";
@@ -31,6 +34,15 @@ function named(thread: Thread): Named {
   };
 }
 
+/** Loads the directory once, when it is first needed. */
+function useUnjoined(isNeeded: boolean): { found: Named[]; isLoading: boolean } {
+  const wasNeeded = useRef(false);
+  wasNeeded.current ||= isNeeded && !isGuest.value;
+  const { value = [], isLoading } = useValue(async () => (wasNeeded.current ? unjoinedChannels() : []), String(wasNeeded.current));
+  // The user may have joined a channel since.
+  return { found: value.filter(({ id }) => threads.value.get(id)?.left ?? true), isLoading };
+}
+
 function Matches({
   text,
   thread,
@@ -47,7 +59,6 @@ function Matches({
   const isFiltered = Object.keys(filter).length > 0 || (thread !== null && !isInChat);
   return (
     <>
-      {text === "" && (thread === null || threads.value.get(thread)?.readable) && <p class="quiet small">{ts().needsWord}</p>}
       <Hits search={search} text={text} isInChat={isInChat} />
       <p class="quiet none" role="status" hidden={!isEmpty}>
         {isEmpty && (isFiltered ? ts().noMatches : t().nothingFound(text))}
@@ -75,8 +86,16 @@ export function Results({ query, choices, within, onChange }: Query & { within?:
     people: [...people.value.values()].map((person): Named => ({ ...person, sign: "@" })),
     threads: sorted.value.filter(({ id, channel, left }) => (within ?? id) === id && !(channel && left)).map(named),
   };
+  // A name is looked up among the public channels only if it fits no direct chat or group.
+  const places = operators.filter(({ name }) => name === "in");
+  const [place, own] = [places.at(-1)?.value ?? "", resolve(places, known, 0)];
+  const fits = own.problem?.candidates ?? [own.thread ?? ""];
+  const isChannel = !within && !place.startsWith("@") && fits.every((id) => threads.value.get(id)?.channel);
+  const channels = useUnjoined(isChannel);
+  const unjoined = isChannel ? channels.found : [];
+  known.threads.push(...unjoined);
   const { filter, thread = within ?? (choices.thread || null), problem } = resolve(operators, known, Date.now());
-  const isLocal = thread === null ? operators.some(({ name }) => name === "in") : !threads.value.get(thread)?.readable;
+  const isLocal = thread === null ? places.length > 0 : !isChannel && !threads.value.get(thread)?.readable;
   // The people that this finds are added to the store.
   const lookup = useFoundPeople(isLocal ? "" : (operators.findLast(({ name }) => name === "from")?.value.replace(/^@/, "") ?? ""));
   if (problem) {
@@ -84,14 +103,19 @@ export function Results({ query, choices, within, onChange }: Query & { within?:
       operator: { name, source },
       candidates,
     } = problem;
-    if (name === "from" && lookup.isLoading) return <p class="quiet none">{t().loading}</p>;
+    if (name === "from" ? lookup.isLoading : isChannel && channels.isLoading) return <p class="quiet none">{t().loading}</p>;
     const { noAuthor, noConversation, invalidHas, invalidDay, ambiguous } = ts();
     const reasons = { from: noAuthor, in: noConversation, has: invalidHas, before: invalidDay, after: invalidDay, on: invalidDay };
-    const choose = (id: string): void =>
+    const titleOfUnjoined = (id: string): string | undefined => unjoined.find((channel) => channel.id === id)?.name;
+    const choose = (id: string): void => {
+      const title = titleOfUnjoined(id);
+      // The filter controls list only the user's own conversations.
+      if (title !== undefined) return onChange({ query: query.replace(source, () => `in:#"${title}"`), choices });
       onChange({
         query: query.replace(source, "").trim(),
         choices: { ...choices, isOpen: true, [name === "from" ? "author" : "thread"]: id },
       });
+    };
     return (
       <div class="search-help">
         <p role="status">
@@ -99,7 +123,7 @@ export function Results({ query, choices, within, onChange }: Query & { within?:
         </p>
         {candidates.slice(0, CANDIDATES_MAX).map((id) => (
           <button key={id} type="button" class="button" onClick={() => choose(id)}>
-            <Candidate id={id} />
+            {titleOfUnjoined(id) ?? <Candidate id={id} />}
           </button>
         ))}
       </div>

@@ -8,6 +8,8 @@ import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { t2 } from "../../i18n/two-factor";
 import { call, explain, say } from "../../state/store";
+import { words } from "../access/change";
+import { OwnLinks } from "../access/links";
 import { unconfirmedEmail } from "../chat-list/email-reminder";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Choices, Entry } from "../shared/entries";
@@ -30,17 +32,21 @@ interface AccountInfo {
   /** Whether a directory manages the account's names and address, and whether it exists. */
   isProvisioned?: boolean;
   isPasswordManaged?: boolean;
+  /** The server sends no email, so an address cannot be confirmed. */
+  lacksMail?: boolean;
+  isConfirmed?: boolean;
 }
 
 async function loadAccount(): Promise<AccountInfo> {
   try {
     const asked = [api.get("/v1/users/me/identities"), api.get("/v1/auth/providers"), api.get("/v1/auth/email"), api.get("/v1/users/me")] as const;
-    const [{ identities }, { providers, password_sign_in }, { email, verified, next_email }, { managed_fields: managed = [] }] = await Promise.all(asked);
+    const [{ identities }, { providers, password_sign_in }, { email, verified, next_email, can_verify }, { managed_fields: managed = [] }] = await Promise.all(asked);
     const nameOf = (id: string | null): string | undefined => providers.find(({ provider }) => provider === id)?.name;
     const names = identities.map(({ provider, issuer }) => nameOf(provider) ?? issuer);
     // An emergency admin keeps a password.
     const isPasswordManaged = managed.includes("password") || (password_sign_in === false && !(await isServerAdmin()));
-    return { isOwn: true, providers: names, email, unconfirmed: next_email ?? (verified ? null : email), isProvisioned: managed.length > 0, isPasswordManaged };
+    const unconfirmed = can_verify ? (next_email ?? (verified ? null : email)) : null;
+    return { isOwn: true, providers: names, email, unconfirmed, lacksMail: !can_verify, isConfirmed: verified, isProvisioned: managed.length > 0, isPasswordManaged };
   } catch (error) {
     if (error instanceof MessengerError && error.code === "not_found") return { isOwn: false, providers: [], email: null, unconfirmed: null };
     throw error;
@@ -67,6 +73,7 @@ export function AccountPage(): JSX.Element {
                 {!info.isPasswordManaged && <Entry icon="lock" label={td().changePassword} open={page(<Password isSure={isSure} />)} />}
                 <Entry icon="key" label={t2().title} open={openTwoFactor} />
                 {!info.isProvisioned && <Entry icon="mail" label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />}
+                <Entry icon="link" label={words().title} open={page(<OwnLinks />)} />
                 <Entry icon="apps" label={td().apps} open={page(<Apps />)} />
               </>
             )}
@@ -105,7 +112,8 @@ export function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }):
     if (sentTo === null) {
       const email = typed(data, "email").trim();
       await call("changeEmail", { email, password: typed(data, "password") });
-      setSentTo(email);
+      if (info.lacksMail) closeDialogs();
+      else setSentTo(email);
       return;
     }
     await call("verifyEmail", { code: typed(data, "code").trim() });
@@ -114,6 +122,14 @@ export function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }):
     closeDialogs();
     say(td().emailConfirmed);
   }, { wrong_credentials: td().wrongPassword });
+  if (info.lacksMail && info.isConfirmed) {
+    return (
+      <Dialog title={t().email}>
+        <p><bdi>{info.email}</bdi></p>
+        <p class="quiet small">{td().emailFixed}</p>
+      </Dialog>
+    );
+  }
   return (
     <Dialog title={t().email}>
       <form class="stack" onSubmit={form.submit}>
@@ -129,13 +145,13 @@ export function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }):
             <label key="email" class="field">
               <span>{td().newEmail}</span>
               <input class="input" type="email" name="email" required maxLength={254} autocomplete="email" {...form.mark("email")} />
-              <span class="hint">{td().changeEmailHint}</span>
+              {!info.lacksMail && <span class="hint">{td().changeEmailHint}</span>}
             </label>
             <PasswordField label={t().password} required={isSure} {...(isSure ? {} : { hint: td().passwordIfAny })} form={form} />
           </>
         )}
         <Wrong form={form} />
-        <button class="button main" disabled={form.busy}>{sentTo === null ? td().sendCode : td().confirm}</button>
+        <button class="button main" disabled={form.busy}>{info.lacksMail ? t().save : sentTo === null ? td().sendCode : td().confirm}</button>
         {sentTo !== null && <button type="button" class="link small" onClick={() => setSentTo(null)}>{td().otherEmail}</button>}
       </form>
     </Dialog>

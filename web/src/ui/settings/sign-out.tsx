@@ -25,14 +25,16 @@ const HISTORY = {
 } as const;
 
 function isWorse(now: SignOutReport, shown: SignOutReport): boolean {
-  return now.messages > shown.messages || now.drafts > shown.drafts || HISTORY[now.history].risk > HISTORY[shown.history].risk;
+  const hasMore = (["messages", "reactions", "drafts"] as const).some((kind) => (now[kind] ?? 0) > (shown[kind] ?? 0));
+  return hasMore || HISTORY[now.history].risk > HISTORY[shown.history].risk;
 }
 
-function Losses({ messages, drafts, history }: SignOutReport): JSX.Element {
+function Losses({ messages, reactions = 0, drafts, history }: SignOutReport): JSX.Element {
   const { text, risk } = HISTORY[history];
   return (
     <>
       {messages > 0 && <p class="wrong">{td().signOutUnsent(messages)}</p>}
+      {reactions > 0 && <p class="wrong">{td().signOutReactions(reactions)}</p>}
       {drafts > 0 && <p class="wrong">{td().signOutDrafts(drafts)}</p>}
       <p class={risk > 1 ? "wrong" : "quiet"}>{td()[history === "backup" && messages + drafts > 0 ? "signOutRestBackedUp" : text]}</p>
     </>

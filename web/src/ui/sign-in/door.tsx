@@ -9,7 +9,7 @@ import { openAccount } from "../../state/accounts";
 import { invite } from "../../state/invite";
 import { preference } from "../../state/preferences";
 import { go, route } from "../../state/route";
-import { askWays, providerSteps, register, returned, signIn, ways, type Ways } from "../../state/sign-in";
+import { askWays, providerSteps, register, returned, sendsMail, signIn, ways, type Ways } from "../../state/sign-in";
 import { explain, signedOut } from "../../state/store";
 import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
 import { useLoaded } from "../shared/loaded";
@@ -138,9 +138,17 @@ function SignIn({ login, onLogin, show }: PageProps): JSX.Element {
 function Register({ invitation, show }: { invitation: string; show(page: Page): void }): JSX.Element {
   const registration = ways.value?.registration;
   const [code, setCode] = useState(invitation || (returned.value?.attempt?.invitation ?? ""));
+  const more = useLoaded(() => import("./more"));
+  const [isImported, setImported] = useState(false);
+  const noteImported = (error: unknown): void => {
+    const failure = failureOf(error);
+    if (!failure.code.endsWith("_taken") || failure.field !== "invitation") throw error;
+    setImported(true);
+  };
   const form = useForm(async (data) => {
+    setImported(false);
     const text = (name: string): string => typed(data, name).trim();
-    await register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() });
+    await register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() }).catch(noteImported);
   });
   // A cluster that does not say what it allows says so by its refusal.
   const isAsked = useRef(invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"));
@@ -185,11 +193,12 @@ function Register({ invitation, show }: { invitation: string; show(page: Page): 
           <label class="field">
             <span>{t().emailOptional}</span>
             <input class="input" type="email" name="email" autocomplete="email" maxLength={254} {...form.mark("email")} />
-            <span class="hint">{t().emailHint}</span>
+            {sendsMail() && <span class="hint">{t().emailHint}</span>}
           </label>
         </>
       )}
       <Wrong form={form} />
+      {isImported && more !== null && <more.ImportedNote onForgot={() => show("forgot")} />}
       {hasPasswords() && <button class="button main" disabled={form.busy}>{t().signUp}</button>}
       {signInInstead}
     </form>
@@ -215,6 +224,12 @@ export function Door(): JSX.Element {
   const [isPatient, setPatient] = useState(true);
   const more = useLoaded(() => import("./more"));
   useEffect(askWays, []);
+  // A link that is pasted into this tab does not reload the page.
+  useEffect(() => {
+    if (at.page !== "code") return;
+    setLogin(at.login);
+    setChosen(null);
+  }, [at.page === "code" && at.code]);
   useEffect(() => {
     const timer = setTimeout(() => setPatient(false), PATIENCE_MS);
     return () => clearTimeout(timer);
@@ -249,7 +264,7 @@ export function Door(): JSX.Element {
       {page === "up" && <Register invitation={at.page === "invite" ? at.code : ""} show={show} />}
       {page === "forgot" && more !== null && <more.ForgotPassword login={login} onLogin={setLogin} onSent={() => show("mailed")} onCode={() => show("code")} onBack={() => show("in")} />}
       {(page === "code" || page === "mailed") && more !== null && (
-        <more.NewPassword login={login} onLogin={setLogin} code={at.page === "code" ? at.code : ""} isMailed={page === "mailed"} onAgain={() => show("forgot")} onBack={() => show("in")} />
+        <more.NewPassword login={login} onLogin={setLogin} code={at.page === "code" ? at.code : ""} isMailed={page === "mailed"} isClaim={chosen === null && "isClaim" in at} onAgain={() => show("forgot")} onBack={() => show("in")} />
       )}
       {page === "token" && more !== null && <more.Token />}
       {(page === "in" || page === "up") && <button type="button" class="link small" onClick={() => show("token")}>{t().useToken}</button>}

@@ -1,9 +1,9 @@
-// Choosing a password by a code: one that was mailed to whoever forgot theirs, or that an operator gave.
+// Sets a password with a code from an email, from an admin, or from the personal link of an imported account.
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import { forgot, setPassword, signIn } from "../../state/sign-in";
+import { forgot, sendsMail, setPassword, signIn } from "../../state/sign-in";
 import { say } from "../../state/store";
 import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
 
@@ -28,10 +28,14 @@ export function ForgotPassword({ onSent, onCode, onBack, ...props }: LoginProps 
   });
   return (
     <form onSubmit={form.submit}>
-      <p class="quiet">{td().forgotHint}</p>
-      <LoginField {...props} form={form} />
-      <Wrong form={form} />
-      <button class="button main" disabled={form.busy}>{td().sendCode}</button>
+      <p class="quiet">{sendsMail() ? td().forgotHint : td().askForReset}</p>
+      {sendsMail() && (
+        <>
+          <LoginField {...props} form={form} />
+          <Wrong form={form} />
+          <button class="button main" disabled={form.busy}>{td().sendCode}</button>
+        </>
+      )}
       <p class="choices-beside">
         <button type="button" class="link" onClick={onBack}>{td().backToSignIn}</button>
         <button type="button" class="link" onClick={onCode}>{t().haveCode}</button>
@@ -40,27 +44,40 @@ export function ForgotPassword({ onSent, onCode, onBack, ...props }: LoginProps 
   );
 }
 
-/** `isMailed` where a code was asked for just now. */
-export function NewPassword({ code, isMailed, onAgain, onBack, ...props }: LoginProps & { code: string; isMailed: boolean; onAgain(): void; onBack(): void }): JSX.Element {
+/** Explains a registration that failed because an imported account has the name. */
+export function ImportedNote({ onForgot }: { onForgot(): void }): JSX.Element {
+  return (
+    <>
+      <p class="wrong" role="alert">{td().importedAccount}</p>
+      {sendsMail() && <button type="button" class="link" onClick={onForgot}>{td().claimByMail}</button>}
+    </>
+  );
+}
+
+/** `isMailed` means that a code was just requested, and `isClaim` that the code is from a personal link. */
+export function NewPassword({ code, isMailed, isClaim, onAgain, onBack, ...props }: LoginProps & { code: string; isMailed: boolean; isClaim: boolean; onAgain(): void; onBack(): void }): JSX.Element {
   const form = useForm(async (data) => {
     const login = props.login.trim();
     const password = typed(data, "new_password");
-    await setPassword(login, typed(data, "code").trim(), password);
+    await setPassword(login, isClaim ? code : typed(data, "code").trim(), password);
     // The code is used up, whatever comes now.
     await signIn(login, password).catch(() => {
       say(td().passwordSet);
       onBack();
     });
-  });
+  }, isClaim ? { invalid_code: td().claimEnded } : {});
   return (
     <form onSubmit={form.submit} autocomplete="on">
+      {isClaim && <p class="quiet">{td().claimHint}</p>}
       {isMailed && <p class="quiet" role="status">{td().codeSent} {td().noCode}</p>}
       <LoginField {...props} form={form} />
-      <label class="field">
-        <span>{t().code}</span>
-        <input class="input code-input" name="code" defaultValue={code} required maxLength={100} autocomplete="one-time-code" autocapitalize="characters" spellcheck={false} {...form.mark("code")} />
-        {!isMailed && <span class="hint">{td().codeHint}</span>}
-      </label>
+      {!isClaim && (
+        <label class="field">
+          <span>{t().code}</span>
+          <input class="input code-input" name="code" defaultValue={code} required maxLength={100} autocomplete="one-time-code" autocapitalize="characters" spellcheck={false} {...form.mark("code")} />
+          {!isMailed && <span class="hint">{sendsMail() ? td().codeHint : td().adminCodeHint}</span>}
+        </label>
+      )}
       <PasswordField name="new_password" label={td().newPassword} isNew hint={t().passwordHint} form={form} />
       <Wrong form={form} />
       <button class="button main" disabled={form.busy}>{td().saveAndSignIn}</button>

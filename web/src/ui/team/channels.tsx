@@ -56,11 +56,11 @@ export function NewChannel(): JSX.Element {
   );
 }
 
-export function PreviewedMessage({ message }: { message: Message }): JSX.Element {
+export function PreviewedMessage({ message, isCurrent }: { message: Message; isCurrent?: boolean }): JSX.Element {
   const name = nameOf(message.sender_id);
   const files = message.attachments?.length ?? 0;
   return (
-    <li>
+    <li aria-current={isCurrent}>
       <Avatar id={message.sender_id} name={name} size="s" />
       <div class="lines">
         <span class="row"><bdi class="clip name small">{name}</bdi><time class="quiet small">{moment(Date.parse(message.created_at))}</time></span>

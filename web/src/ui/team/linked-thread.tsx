@@ -33,9 +33,12 @@ async function lookUp(id: string): Promise<ChannelEntry | null> {
 
 function Offer({ channel }: { channel: ChannelEntry }): JSX.Element {
   const { id, title, description, archived } = channel;
-  const messages = useValue(() => channels.preview(id)).value ?? [];
+  const linked = "message" in route.value ? route.value.message : undefined;
+  const context = useValue(async () => (linked ? channels.leadingTo(id, linked) : null), linked);
+  const latest = useValue(() => channels.preview(id)).value;
+  const messages = context.value ?? latest ?? [];
   const form = useForm(async () => void (await channels.join(id)), tt().errors);
-  const isMessage = "message" in route.value;
+  const isMissing = linked !== undefined && !context.isLoading && !messages.some((message) => message.id === linked);
   return (
     <form class="stack" onSubmit={form.submit}>
       <div class="portrait">
@@ -47,15 +50,15 @@ function Offer({ channel }: { channel: ChannelEntry }): JSX.Element {
         {description !== null && <p dir="auto">{description}</p>}
       </div>
       {messages.length > 0 && (
-        <div class="channel-preview" role="region" aria-label={tt().latestMessages} tabIndex={0}>
+        <div class="channel-preview" role="region" aria-label={context.value ? (title ?? "") : tt().latestMessages} tabIndex={0}>
           <ol>
             {messages.map((message) => (
-              <PreviewedMessage key={message.id} message={message} />
+              <PreviewedMessage key={message.id} message={message} isCurrent={message.id === linked} />
             ))}
           </ol>
         </div>
       )}
-      {isMessage ? <p>{archived ? tl().archivedChannel : tl().joinToSee}</p> : archived && <p>{tt().archivedHint}</p>}
+      {isMissing ? <p>{archived ? tl().archivedChannel : tl().joinToSee}</p> : archived && <p>{tt().archivedHint}</p>}
       <Wrong form={form} />
       {!archived && (
         <button class="button main" disabled={form.busy}>
@@ -71,7 +74,7 @@ export function LinkedThread({ id }: { id: string }): JSX.Element {
   return (
     <section class="invitation" aria-label={tl().linkedConversation}>
       <div class="card stack">
-        {channel.value && <Offer channel={channel.value} />}
+        {channel.value && <Offer key={channel.value.id} channel={channel.value} />}
         {channel.value === null && (
           <p class="offer inside caution" role="alert">
             <Icon name="alert" />

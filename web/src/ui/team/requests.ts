@@ -91,6 +91,12 @@ async function sync(thread: string): Promise<string> {
   return thread;
 }
 
+/** Adds one to a message id, which is a number in Crockford's base 32. */
+function idAfter(id: string): string {
+  const digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+  return id.replace(/[^Z]Z*$/, (end) => digits.charAt(digits.indexOf(end.charAt(0)) + 1).padEnd(end.length, "0"));
+}
+
 export const channels = {
   async canCreate(): Promise<boolean> {
     const { thread_types: types } = await rest<{ thread_types?: string[] }>("GET", "/v1/capabilities");
@@ -99,8 +105,8 @@ export const channels = {
   async create(body: { title: string; description?: string; visibility: Visibility; default?: boolean; metadata?: object }, key: string): Promise<string> {
     return sync((await rest<{ id: string }>("POST", "/v1/threads", { body: { type: "CHANNEL", ...body }, key })).id);
   },
-  async browse(text: string, archived: boolean, cursor: string | null): Promise<Page<ChannelEntry>> {
-    const query = { q: text || null, archived: archived || null, page_size: PAGE_SIZE, cursor };
+  async browse(text: string, archived: boolean, cursor: string | null, pageSize = PAGE_SIZE): Promise<Page<ChannelEntry>> {
+    const query = { q: text || null, archived: archived || null, page_size: pageSize, cursor };
     const page = await rest<{ channels: ChannelEntry[]; next_cursor: string | null }>("GET", "/v1/channels", { query });
     return { items: page.channels, next: page.next_cursor };
   },
@@ -110,6 +116,14 @@ export const channels = {
     const { messages } = await rest<{ messages: Message[] }>("GET", "/v1/channels/{id}/messages", { path: { id }, query: { page_size: PREVIEW_SIZE } });
     introduce(messages.map(({ sender_id }) => sender_id));
     return messages.filter(({ deleted }) => !deleted).reverse();
+  },
+  /** Returns a message of a public channel after those that precede it, or null if the user cannot find it. */
+  async leadingTo(id: string, message: string): Promise<Message[] | null> {
+    const query = { thread_id: id, until: idAfter(message), limit: PREVIEW_SIZE };
+    const { results } = await rest<{ results: { message: Message }[] }>("GET", "/v1/search/messages", { query });
+    const messages = results.map((result) => result.message);
+    introduce(messages.map(({ sender_id }) => sender_id));
+    return messages[0]?.id === message ? messages.reverse() : null;
   },
   async join(id: string): Promise<string> {
     await rest("POST", "/v1/channels/{id}/join", { path: { id } });

@@ -19,9 +19,12 @@ type History = SignOutReport["history"];
 
 const unsentOf = (engine: Engine): Message[] => [...engine.threads.keys()].flatMap((id) => engine.toSend(id));
 
-/** Retries the queued messages and uploads. A failed message is sent again only at the user's request. */
+/** Retries the queued messages, reactions and uploads. A failed message is sent again only at the user's request. */
 async function send(engine: Engine): Promise<void> {
-  const isSending = (): boolean => engine.pending.inProgress > 0 || unsentOf(engine).some(({ outgoing }) => outgoing === "waiting");
+  const isSending = (): boolean =>
+    engine.pending.inProgress > 0 ||
+    (engine.reactions?.waiting ?? 0) > 0 ||
+    unsentOf(engine).some(({ outgoing }) => outgoing === "waiting");
   if (!isSending()) return;
   engine.pending.run();
   engine.core.wake();
@@ -67,5 +70,7 @@ export async function prepareSignOut(engine: Engine, shouldSend = true): Promise
   if (engine.hasFiles) await engine.files();
   if (shouldSend) await send(engine);
   const history = await backUp(engine);
-  return { history, drafts: await countDrafts(engine), messages: unsentOf(engine).length + engine.pending.inProgress };
+  const drafts = await countDrafts(engine);
+  const reactions = engine.reactions?.waiting ?? 0;
+  return { history, drafts, messages: unsentOf(engine).length + engine.pending.inProgress, ...(reactions > 0 && { reactions }) };
 }

@@ -1,12 +1,13 @@
 // Applies a search filter on the device, and converts it for the server. Pure.
 
 import type { KeptMessage } from "../../index.js";
+import { hasLink } from "../../text/prose.js";
 import type { SearchFilter } from "../tabs/calls.js";
 
 export function passes({ senderId, createdAt, text, files = [] }: KeptMessage, filter: SearchFilter): boolean {
   const { from = senderId, since = -Infinity, until = Infinity, hasFiles = false } = filter;
   const at = Date.parse(createdAt);
-  if (filter.hasLink && !/\bhttps?:\/\/\S/i.test(text)) return false;
+  if (filter.hasLink && !hasLink(text)) return false;
   return from === senderId && since < at && at < until && (!hasFiles || files.length > 0);
 }
 

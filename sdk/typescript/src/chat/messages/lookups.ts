@@ -4,9 +4,9 @@
 // Must not know: how results are displayed.
 // Invariants: a search within an encrypted thread sends no request; text that the server supplies is used only for readable threads.
 
-import { textOf, type KeptMessage } from "../../index.js";
+import type { KeptMessage } from "../../index.js";
 import { isSaid, type Hit } from "../model.js";
-import { hasAll, highlightsOf, serverQuery, termsOf } from "../../text/matches.js";
+import { hasAll, highlightsOf, termsOf } from "../../text/matches.js";
 import { isShownReaction } from "../../text/reactions.js";
 import { CallError, type Handlers, type Version } from "../tabs/calls.js";
 import { resolveMessages } from "./resolve.js";
@@ -16,16 +16,14 @@ import type { LookupCall } from "../tabs/handlers.js";
 import { reactionsOf } from "../../messages/history.js";
 import { capabilitiesOf } from "../../messages/kinds.js";
 import { findGroups } from "../users/groups.js";
-import { parametersOf, passes } from "./filter.js";
+import { passes } from "./filter.js";
+import { PATIENCE_MS, serverSearch } from "./server-search.js";
 
 /** The most matches that a search returns from this device. */
 const LOCAL_MAX = 500;
 /** The encrypted store applies no filter, so a filtered search examines more of its matches. */
 const FILTERED_MAX = 10_000;
-const SERVER_PAGE = 20;
 const GROUPS_MAX = 20;
-/** How long the user waits for the server before seeing only what this device has. */
-const PATIENCE_MS = 10_000;
 
 export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
   const { api, contents, isReadable, people } = engine;
@@ -99,18 +97,7 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
       people.want(newest.map(({ senderId }) => senderId));
       return newest.map((kept) => engine.shown(kept)).filter(isSaid).map((message): Hit => ({ message, highlights: highlightsOf(message.text, terms) }));
     },
-    async searchServer({ query, thread, filter = {}, cursor }) {
-      // The server indexes only letters and digits.
-      if (readableThreads(thread).length === 0 || !/[\p{L}\p{N}]/u.test(query)) return { hits: [], cursor: null, partial: false };
-      const scope = { ...parametersOf(filter), ...(thread === null ? {} : { thread_id: thread }), ...(cursor === null ? {} : { cursor }) };
-      const page = await api.get("/v1/search/messages", { query: { q: serverQuery(query), limit: SERVER_PAGE, ...scope }, signal: AbortSignal.timeout(PATIENCE_MS) });
-      for (const id of new Set(page.results.map(({ message }) => message.thread_id))) await engine.kinds.confirm(id);
-      const results = page.results.filter(({ message }) => isReadable(message.thread_id) && (thread ?? message.thread_id) === message.thread_id);
-      const matching = filter.hasFiles && filter.hasLink ? results.filter(({ message }) => passes(textOf(message), filter)) : results;
-      const hits = matching.map(({ message, highlights }) => ({ message: engine.shown(textOf(message)), highlights }));
-      people.want(hits.map(({ message }) => message.sender));
-      return { hits: hits.filter(({ message }) => isSaid(message)), cursor: page.next_cursor, partial: page.partial };
-    },
+    searchServer: serverSearch(engine),
     async versions({ thread, id }) {
       const request = api.get("/v1/messages/{message_id}/edits", { path: { message_id: id }, signal: AbortSignal.timeout(PATIENCE_MS) });
       const listed = await request.then(({ versions }) => versions, () => null);

@@ -105,6 +105,33 @@ test("a mention under a root that the user cannot see is marked until the conver
   expect(town().mentioned).toBe(false);
 });
 
+test("@all in a reply that the user does not follow is marked until the conversation is read up to it", async () => {
+  const { engine, take, town } = await start();
+  await take(msg(1));
+  await take(msg(2, { root_id: idOf(1), mention_all: true }));
+  expect([town().mentioned, town().followed]).toEqual([true, undefined]);
+  engine.set(summaryOf(wireThread("town", { ...CHANNEL, last_msg_id: idOf(2), unread_count: 1, unread_mentions: 1 }) as never, town()));
+  await engine.read("town", idOf(1));
+  expect(town().mentioned).toBe(true);
+  await engine.read("town", idOf(2));
+  expect(town().mentioned).toBe(false);
+});
+
+test.each([
+  ["a frame", 2, true],
+  ["the thread list", 2, true],
+  ["a frame", 1, false],
+])("after %s reports @all under root 1, reading a mention under root %i leaves the badge: %s", async (source, root, isMentioned) => {
+  const { engine, take, town } = await start();
+  const summary = wireThread("town", { ...CHANNEL, last_msg_id: idOf(4), unread_count: 0, unread_mentions: 2 });
+  if (source === "a frame") await take(msg(3, { root_id: idOf(1), mention_all: true }));
+  else engine.set(summaryOf(summary as never, town()));
+  const state = { t: "reply_thread", thread_id: "town", root_id: idOf(root), following: true, last_reply_id: idOf(4) };
+  await take({ ...state, unread_count: 1, unread_mentions: 1 });
+  await take({ ...state, last_read_id: idOf(4), unread_count: 0, unread_mentions: 0 });
+  expect(town().mentioned).toBe(isMentioned);
+});
+
 test("a late response does not undo following a reply thread", async () => {
   const { engine, get, take, town } = await start();
   const state = { thread_id: "town", root_id: idOf(1), following: false, unread_count: 0, unread_mentions: 0 };

@@ -10,6 +10,11 @@ export async function loadRecipients(engine: Engine, id: string, message: string
   for (const recipient of answer.recipients) {
     if (recipient.state === "READ") thread = withMark(thread, recipient.recipient_id, "read", message);
     if (recipient.state === "DELIVERED") thread = withMark(thread, recipient.recipient_id, "delivered", message);
+    // A profile reports a reactivation immediately, which this flag would override.
+    const passive = recipient.passive === true && !engine.people.known.get(recipient.recipient_id)?.deactivated;
+    const mark = thread.marks[recipient.recipient_id] ?? { delivered: "", read: "" };
+    if (passive !== (mark.passive ?? false))
+      thread = { ...thread, marks: { ...thread.marks, [recipient.recipient_id]: { ...mark, passive } } };
   }
   engine.set(thread);
   engine.people.want(answer.recipients.map((recipient) => recipient.recipient_id));

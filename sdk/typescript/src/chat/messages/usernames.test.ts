@@ -68,6 +68,13 @@ test.each(THREADS)("a name needs no spaces in Japanese text in a %s of %i", asyn
   expect(await send("お願いします＠benさん、@田中太郎さん")).toBe(`お願いします@[ben](${ben})さん、@[田中太郎](${tanaka})さん`);
 });
 
+test.each(THREADS)("an unknown name that begins with a member's name is reported in a %s of %i", async (kind, count) => {
+  const { send, report } = threadOf(kind, count, { u1: ["ana", "Ana"], u2: ["hayashi", "林"], u3: ["min", "김민"] });
+  const text = "@Ana López @林田さん @김민지";
+  expect(await send(`${text} @ana/@hayashi/@min`)).toBe(`${text} @[ana](u1)/@[hayashi](u2)/@[min](u3)`);
+  expect(await report(text)).toEqual({ absent: [], unclear: ["@Ana López", "@林田", "@김민지"] });
+});
+
 test.each(THREADS)("a name that two members share mentions neither in a %s of %i", async (kind, count) => {
   const { send, report } = threadOf(kind, count, { u1: ["alex", "Alex Kim"], [`u${count - 1}`]: ["akim", "Alex Kim"] });
   expect(await send("@Alex Kim, @alex")).toBe("@Alex Kim, @[alex](u1)");

@@ -18,12 +18,13 @@ export function notificationOf(
 ): NotificationDecision {
   const kind = kindOfThread(thread);
   const mentioned = isMentioned(message, user);
+  const searched = [message, ...(message.poll?.options ?? [])].map(({ text }) => text).join("\n");
   return decide({
     level: thread.level ?? (preferences.levels ?? DEFAULT_LEVELS)[kind],
     notify: message.notify ?? "normal",
     reply: message.rootId === undefined ? "no" : thread.followed?.[message.rootId] ? "followed" : "unfollowed",
     mentioned,
-    keyword: thread.readable === true && matchesKeyword(message.text, preferences.keywords ?? []),
+    keyword: thread.readable === true && matchesKeyword(searched, preferences.keywords ?? []),
     muted: (thread.mutedUntil ?? 0) > now,
     request: thread.state !== "accepted" && !(kind === "channel" && mentioned),
     disabled: isDisabled(preferences, kind),

@@ -15,6 +15,8 @@ export interface StoredThread extends Thread {
   held?: number;
   /** The conversation has an unread mention until this message is read. */
   mentionedUntil?: string;
+  /** What `orphanMention` stands for: the mentions under one root, or a number of mentions from the thread list. `null` for a mixture. */
+  orphanSource?: string | number | null;
   /** How many messages the user has deleted for themselves, and how many of those this device has erased. */
   deletedForMe?: number;
   erased?: number;
@@ -44,6 +46,8 @@ export interface Known {
 
 /** The key of the user's sidebar sections. */
 export const SECTIONS = "sections";
+/** The key of the unsent reactions. It is absent if there are none. */
+export const REACTIONS = "reactions";
 /** Whether the keys that this device published last are those of its persistent store. Absent until it has published any. */
 export const PUBLISHED = "published";
 /** Set once the user has agreed to delete a damaged key store, until the next start has deleted it. */

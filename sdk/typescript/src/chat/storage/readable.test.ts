@@ -240,6 +240,14 @@ test("a search in an encrypted thread sends no request, and the server's results
   expect(await calls.searchServer({ query: "lunch", thread: null, cursor: null })).toMatchObject({ hits: [{ message: { text: "lunch" } }], partial: true });
 });
 
+test("filters alone search the server, which also finds messages in channels that the user has not joined", async () => {
+  const { calls, get } = await start();
+  get.mockResolvedValueOnce({ results: [{ message: wireMessage("news", 1, "https://a.test"), highlights: [] }], next_cursor: null });
+  get.mockResolvedValueOnce({ title: "News" });
+  const { hits } = await calls.searchServer({ query: "", thread: null, filter: { from: "eve", hasLink: true }, cursor: null });
+  expect(hits).toMatchObject([{ message: { thread: "news" }, channel: { title: "News" } }]);
+});
+
 test("the versions of an encrypted message get their texts only from this device", async () => {
   const { calls, get, keep } = await start();
   keep.history.mockResolvedValue([kept("secret", "fourth", time(3))]);
@@ -276,4 +284,34 @@ test("without encryption, nothing is sent to an encrypted thread or displayed fr
   await expect(calls.direct({ user: "ben", readable: false })).rejects.toMatchObject(unavailable);
   await engine.take({ t: "msg", ...wireMessage("secret", 1, "forged") } as LiveFrame);
   expect([engine.thread("secret").last, await engine.contents.waiting()]).toEqual([null, []]);
+});
+
+test("the rest of a backlog stays unread if its first messages are read while it arrives", async () => {
+  const { engine, calls, take } = await start();
+  // The thread list is ahead of the stream.
+  engine.set({ ...engine.thread("open"), newest: idOf(3), unread: 3 });
+  await take({ t: "msg", ...wireMessage("open", 1, "one") });
+  await calls.read({ thread: "open", upTo: idOf(1) });
+  for (const number of [2, 3]) await take({ t: "msg", ...wireMessage("open", number, "more") });
+  await take({ t: "caught_up" });
+  expect(engine.thread("open").unread).toBe(2);
+});
+
+test("a message stays unread if a page of replies follows it", async () => {
+  const { engine, calls } = await start();
+  engine.set({ ...engine.thread("open"), newest: idOf(152), unread: 2 });
+  await engine.takeFetched("open", Array.from({ length: 152 }, (_, index) => wireMessage("open", index + 1, "text", index < 2 ? {} : { root_id: idOf(1) })));
+  await calls.read({ thread: "open", upTo: idOf(1) });
+  expect(engine.thread("open").unread).toBe(1);
+});
+
+test("a reading position is dropped when another device reads further", async () => {
+  const { engine, calls, take } = await start();
+  const position = { id: idOf(1), above: 0 };
+  await calls.savePosition({ thread: "open", position });
+  await calls.read({ thread: "open", upTo: idOf(2) });
+  await take({ t: "read", thread_id: "open", by: "me", up_to: idOf(2) });
+  expect(engine.thread("open").positions).toEqual({ "": position });
+  await take({ t: "read", thread_id: "open", by: "me", up_to: idOf(3) });
+  expect(engine.thread("open").positions).toEqual({});
 });

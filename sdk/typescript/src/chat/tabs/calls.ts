@@ -2,7 +2,7 @@
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
 import type { AppEventResult, Call, GroupStatus, KeyRequest, Membership, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
-import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus } from "../model.js";
+import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus, ReadingPosition } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
 export interface RecipientInfo {
@@ -51,6 +51,8 @@ export interface BackupInfo {
 export interface SignOutReport {
   /** The number of queued, held and failed messages, including uploads and edits in progress. */
   messages: number;
+  /** The number of reactions that are waiting to be sent. Absent if there are none. */
+  reactions?: number;
   drafts: number;
   /**
    * Where else the encrypted history is:
@@ -165,8 +167,8 @@ export interface Calls {
   part(args: { thread: string; message: string; id: string; from: number; to: number }): Blob;
   /** Sends a failed one again; its files go on where they broke off. */
   resend(args: { thread: string; id: string }): null;
-  /** Forgets one that waits or failed, with its files. */
-  discard(args: { thread: string; id: string }): null;
+  /** Deletes an unsent message and its files. With `emoji`, it deletes a rejected reaction to the message instead. */
+  discard(args: { thread: string; id: string; emoji?: string }): null;
   /** The server can read `reason` in both kinds of thread. It is empty if the user gave none. */
   edit(args: { thread: string; id: string; text: string; reason: string }): null;
   /** The versions of a message, oldest first. If the server's list is unavailable, only those on this device, and `isComplete` is false. */
@@ -203,6 +205,7 @@ export interface Calls {
   /** Fetches the text so far of a streamed reply. A timeline does this when it gets a subscriber, and after a reconnect. */
   syncStream(args: { thread: string; id: string }): null;
   remove(args: { thread: string; id: string }): null;
+  /** Stores the change and, unless offline, waits for the first attempt. A later rejection appears in `Message.unsentReactions`. */
   react(args: { thread: string; id: string; emoji: string; on: boolean }): null;
   pin(args: { thread: string; id: string; on: boolean }): null;
   read(args: { thread: string; upTo: string }): null;
@@ -214,6 +217,8 @@ export interface Calls {
   connect(args: { on: boolean }): null;
   /** With `root`, the draft is that of a reply. */
   draft(args: { thread: string; root?: string | undefined; text: string }): null;
+  /** Stores an entry of `Thread.positions`. `null` means the end of the list. */
+  savePosition(args: { thread: string; root?: string | undefined; position: ReadingPosition | null }): null;
   disappear(args: { thread: string; seconds: number }): null;
   settings(args: { thread: string; change: ThreadSettings }): null;
   /** The kinds of thread that the server allows users to create. */
@@ -239,7 +244,7 @@ export interface Calls {
   findPeople(args: { query: string }): FoundPerson[];
   /** Matching messages that this device holds, of one thread or all, newest first. With a thread or a filter, the query can be empty. */
   findMessages(args: { query: string; thread: string | null; filter?: SearchFilter }): Hit[];
-  /** One page of the server's matches in readable threads. Sends no request if the search covers no readable thread. */
+  /** One page of the server's matches in readable threads and public channels. Sends no request if the search can cover neither. */
   searchServer(args: { query: string; thread: string | null; filter?: SearchFilter; cursor: string | null }): { hits: Hit[]; cursor: string | null; partial: boolean };
   presence(args: { user: string }): Presence | null;
   /** A page of everyone who can be found, in name order. */

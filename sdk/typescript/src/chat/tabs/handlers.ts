@@ -7,7 +7,7 @@ import type { Engine } from "../engine.js";
 import { Sends } from "../messages/sends.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import { historyOf } from "../messages/history.js";
-import { withDraft } from "../threads/threads.js";
+import { withDraft, withPosition } from "../threads/threads.js";
 
 // The handlers of these calls are loaded on first use.
 const DEVICES = [
@@ -79,8 +79,9 @@ export function handlersOf(engine: Engine): Handlers {
       else pending.resend(queued);
       return null;
     },
-    async discard({ thread, id }) {
-      if (!(await pending.discard(thread, id))) await (await engine.files()).discard(id);
+    async discard({ thread, id, emoji }) {
+      if (emoji !== undefined) await engine.reactions?.discard(id, emoji);
+      else if (!(await pending.discard(thread, id))) await (await engine.files()).discard(id);
       return null;
     },
     async edit({ thread, id, text: typed, reason }) {
@@ -88,12 +89,7 @@ export function handlersOf(engine: Engine): Handlers {
       if (kept !== null) await engine.took({ ...NOTHING, messages: [kept] });
       return null;
     },
-    async react({ thread, id, emoji, on }) {
-      if (on) await api.post("/v1/messages/{message_id}/reactions", { path: { message_id: id }, body: { emoji } });
-      else await api.delete("/v1/messages/{message_id}/reactions/{emoji}", { path: { message_id: id, emoji } });
-      await engine.apply({ t: "reaction", thread_id: thread, id, emoji, by: user, op: on ? "added" : "removed" });
-      return null;
-    },
+    react: async (change) => (await engine.loadReactions()).add(change),
     async read({ thread, upTo }) {
       await engine.read(thread, (await contents.readUpTo(thread, upTo)) ?? "", upTo);
       return null;
@@ -104,6 +100,11 @@ export function handlersOf(engine: Engine): Handlers {
       // A controlled text field displays the store again when the call returns.
       engine.flush();
       await engine.save();
+      return null;
+    },
+    async savePosition({ thread, root = "", position }) {
+      await engine.commit(withPosition(engine.thread(thread), root, position));
+      engine.flush();
       return null;
     },
     async members({ thread }) {

@@ -9,6 +9,7 @@ import type { MsgFrame, ReplyThread, ReplyThreadChange } from "../../generated/s
 import type { Engine } from "../engine.js";
 import { failureOf } from "../failure.js";
 import type { Followed } from "../model.js";
+import type { StoredThread } from "../storage/database.js";
 
 const ROUTE = "/v1/messages/{message_id}/reply-thread";
 const PAGE = 100;
@@ -25,6 +26,19 @@ function setFollowed(engine: Engine, id: string, root: string, state: Followed |
   engine.set({ ...thread, followed: Object.fromEntries(entries.sort(([, a], [, b]) => (a.last < b.last ? 1 : -1)).slice(0, KEPT_MAX)) });
 }
 
+/** Records a mention in the reply `id`, whose root the user does not follow. */
+function withOrphan(thread: StoredThread, root: string, id: string): StoredThread {
+  const { orphanMention = "", orphanSource, read } = thread;
+  if (id <= orphanMention) return thread;
+  return { ...thread, orphanMention: id, orphanSource: orphanMention <= read || orphanSource === root ? root : null };
+}
+
+/** Attributes `count` mentions to a root that is now known to be followed, and clears `orphanMention` if no others remain. */
+function withAttributed(thread: StoredThread, root: string, count: number): StoredThread {
+  const source = typeof thread.orphanSource === "number" ? Math.max(0, thread.orphanSource - count) : (thread.orphanSource ?? null);
+  return { ...thread, orphanSource: source, ...((source === 0 || source === root) && { orphanMention: "" }) };
+}
+
 /** Applies a response or a `reply_thread` frame. */
 export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
   const { thread_id: thread, root_id: root } = wire;
@@ -34,8 +48,8 @@ export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
   if (!wire.following) return setFollowed(engine, thread, root, undefined);
   // A reply or a read marker overtook the response.
   if (before !== undefined && (before.last > last || before.read > read)) return;
-  // The thread list counted this mention before the root was known to be followed.
-  if (wire.unread_mentions > (before?.mentions ?? 0) && engine.threads.get(thread)?.orphanMention) engine.set({ ...engine.thread(thread), orphanMention: "" });
+  const added = wire.unread_mentions - (before?.mentions ?? 0);
+  if (added > 0 && engine.threads.get(thread)?.orphanMention) engine.set(withAttributed(engine.thread(thread), root, added));
   setFollowed(engine, thread, root, { unread: wire.unread_count, mentions: wire.unread_mentions, read, last });
 }
 
@@ -58,6 +72,7 @@ export async function countReply(engine: Engine, { id, thread_id: thread, root_i
   const isOwnRoot = async (): Promise<boolean> => (await engine.contents.message(thread, root))?.senderId === user;
   const starts = sender === user || isNamed || (frame.reply_number === 1 && (!engine.thread(thread).group || (await isOwnRoot())));
   const before = engine.thread(thread).followed?.[root];
+  if (!before && !starts && frame.mention_all) engine.set(withOrphan(engine.thread(thread), root, id));
   if (before === undefined ? !starts : id <= before.last) return;
   const { unread = 0, mentions = 0, read = "" } = before ?? {};
   const isRead = sender === user || id <= read;
@@ -68,7 +83,7 @@ export async function countReply(engine: Engine, { id, thread_id: thread, root_i
     const known = engine.threads.get(thread);
     if (known === undefined || !isInaccessible(error)) return;
     // The user cannot see the root, as after joining a group, and so cannot follow it.
-    if (isNamed) engine.set({ ...known, orphanMention: id });
+    if (isNamed) engine.set(withOrphan(known, root, id));
     setFollowed(engine, thread, root, undefined);
   });
 }

@@ -1,7 +1,7 @@
 // What a device knows of its threads, and how events change it. Pure.
 
 import type { KeptMessage, Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "../../index.js";
-import { isMentioned, isMuted, unreadSince, type Limits, type Member, type Message, type Millis, type Note } from "../model.js";
+import { isMentioned, isMuted, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 import { behind, streamed, UNKNOWN } from "../messages/holes.js";
 import { withNote } from "./members.js";
@@ -11,6 +11,8 @@ import { successorOf } from "../../messages/ids.js";
 const EXPIRED_KEPT_MS = 30 * 86_400_000;
 /** A larger channel has no notes about other users joining and leaving. */
 const ANNOUNCED_MAX = 100;
+/** The most reply threads of one conversation whose reading position is kept. */
+const POSITIONS_MAX = 20;
 /** The device id of imported messages, which never count as unread. */
 const IMPORT_DEVICE = "~import";
 
@@ -98,9 +100,12 @@ export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined)
   // The server also counts the messages that were displayed here behind its marker.
   const held = read < (thread.seen ?? "") ? (thread.held ?? 0) : 0;
   // The server's count includes the mentions in followed reply threads.
-  const hasMention = (wire.unread_mentions ?? 0) > mentionsInReplies(thread);
+  const others = (wire.unread_mentions ?? 0) - mentionsInReplies(thread);
+  const hasMention = others > 0;
   const mentionedUntil = hasMention ? thread.newest : "";
-  return { ...thread, read, held, unread: Math.max(0, wire.unread_count - held), mentionedUntil, orphanMention: wire.unread_count === 0 ? mentionedUntil : "" };
+  const orphanMention = hasMention && wire.unread_count > 0 ? (thread.orphanMention ?? "") : mentionedUntil;
+  const unread = Math.max(0, wire.unread_count - held);
+  return { ...withReadElsewhere(thread, read), read, held, unread, mentionedUntil, orphanMention, orphanSource: others };
 }
 
 function mentionsInReplies({ followed = {} }: StoredThread): number {
@@ -254,6 +259,18 @@ export function withDraft(thread: StoredThread, root: string | undefined, text: 
   if (root === undefined) return { ...thread, draft: text };
   const drafts = Object.entries({ ...thread.replyDrafts, [root]: text });
   return { ...thread, replyDrafts: Object.fromEntries(drafts.filter(([, draft]) => draft !== "")) };
+}
+
+export function withPosition(thread: StoredThread, root: string, position: ReadingPosition | null): StoredThread {
+  const entries = Object.entries(thread.positions ?? {}).filter(([other]) => other !== root);
+  if (position) entries.push([root, position]);
+  const dropped = entries.filter(([other]) => other !== "").at(-POSITIONS_MAX - 1);
+  return { ...thread, positions: Object.fromEntries(entries.filter((entry) => entry !== dropped)) };
+}
+
+/** Drops the conversation's reading position if another device has read further. */
+export function withReadElsewhere(thread: StoredThread, read: string): StoredThread {
+  return read > thread.read && thread.positions ? withPosition(thread, "", null) : thread;
 }
 
 export function withSettings(thread: StoredThread, me: MeFrame | OwnThreadSettings): StoredThread {

@@ -12,7 +12,7 @@ import { tg } from "../../../i18n/start";
 import { api } from "../../../state/api";
 import { account, connection } from "../../../state/store";
 import { ask } from "../../shared/dialog";
-import { useForm, Wrong } from "../../shared/form";
+import { typed, useForm, Wrong } from "../../shared/form";
 import { Facts } from "../parts";
 
 interface Counts {
@@ -58,7 +58,7 @@ function Report({ task: { state, error, result } }: { task: Task }): JSX.Element
   );
 }
 
-export function Import(): JSX.Element {
+export function Import({ onBusy }: { onBusy(isBusy: boolean): void }): JSX.Element {
   const key = `messenger.import.${account.value}`;
   const [id, setId] = useState(() => sessionStorage.getItem(key));
   const [task, setTask] = useState<Task>();
@@ -80,8 +80,10 @@ export function Import(): JSX.Element {
     const onProgress = (sent: number): void => setUploaded(sent / (file.size || 1));
     const asset_id = await upload(api, { size: file.size, bytes }, {}, { onProgress }).finally(() => setUploaded(undefined));
     leaving.signal.throwIfAborted();
+    const name = typed(data, "self").trim().replace(/^@/, "");
+    const users = name === "" ? [] : [{ name, user_id: (await api.get("/v1/users/me")).user_id }];
     const started = await api.post("/v1/imports", {
-      body: { asset_id, match_usernames: data.has("match"), download_files: data.has("download") },
+      body: { asset_id, users, match_usernames: data.has("match"), download_files: data.has("download") },
     });
     sessionStorage.setItem(key, started.id);
     setTask(started);
@@ -93,6 +95,7 @@ export function Import(): JSX.Element {
   });
   const isRunning = task?.state === "running";
   const isUploading = uploaded !== undefined;
+  useEffect(() => onBusy(form.busy || isRunning), [form.busy, isRunning]);
   // On a small screen, the progress and the report are below the visible area.
   const status = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -106,6 +109,11 @@ export function Import(): JSX.Element {
         <label class="field">
           <span>{tg().archive}</span>
           <input class="input" type="file" name="archive" accept=".zip,.jsonl" required />
+        </label>
+        <label class="field">
+          <span>{tg().self}</span>
+          <input class="input" name="self" maxLength={254} autocomplete="off" autocapitalize="none" spellcheck={false} />
+          <span class="hint">{tg().selfHint}</span>
         </label>
         <label class="box">
           <input type="checkbox" name="match" />

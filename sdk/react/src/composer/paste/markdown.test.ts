@@ -1,0 +1,80 @@
+// @vitest-environment happy-dom
+import { BOLD, ITALIC, parse, STRUCK } from "messenger-sdk/text";
+import { expect, test } from "vitest";
+import { markdownOf } from "./markdown.js";
+
+const span = (text: string, style = "font-weight:400"): string => `<span style="${style};white-space:pre-wrap">${text}</span>`;
+const wordItem = (level: number, marker: string, text: string): string =>
+  `<p class=MsoListParagraph style='text-indent:-.25in;mso-list:l0 level${level} lfo1'><![if !supportLists]><span><span
+  style='mso-list:Ignore'>${marker}<span>&nbsp;&nbsp; </span></span></span><![endif]>${text}<o:p></o:p></p>\n\n`;
+
+test.each([
+  [
+    "Google Docs",
+    `<b style="font-weight:normal;" id="docs-internal-guid-1"><p>${span("Re", "font-weight:700")}${span("ad ", "font-weight:700")}` +
+      `<a href="https://a.example/x">${span("this", "font-style:italic")}</a></p><ol><li aria-level="1"><p>${span("one")}</p></li>` +
+      `<ul><li aria-level="2"><p>${span("old", "text-decoration:line-through")}</p></li></ul><li aria-level="1"><p>two</p></li></ol></b>`,
+    "**Read** [*this*](https://a.example/x)\n\n1. one\n   - ~~old~~\n2. two",
+  ],
+  [
+    "Word",
+    `<style><!-- p {margin:0} --></style>${wordItem(1, "3.", "<b>one</b>")}${wordItem(2, "o", "two\nwords")}${wordItem(2, "b)", "last")}`,
+    "3. **one**\n   - two words\n   - b) last",
+  ],
+  [
+    "Excel",
+    "<style>\n.xl65\n{font-weight:700;}</style><tr><td></td><td class=xl65>Q1</td></tr><tr><td>a|b<br>c</td><td>-5</td></tr>",
+    "|  | **Q1** |\n| --- | --- |\n| a\\|b c | -5 |",
+  ],
+  [
+    "Google Sheets",
+    '<google-sheets-html-origin><table><tr><td rowspan="2">a</td><td colspan="2">b</td></tr><tr><td>c</td><td>d</td></tr></table>',
+    "| a | b |  |\n| --- | --- | --- |\n|  | c | d |",
+  ],
+  [
+    "a web page",
+    '<h1>Setup</h1><ul><li>run <code>a_*</code><ul><li><a href="https://a.example/(b)">[1]</a></li></ul></li></ul><pre>a<br>  b</pre>',
+    "## Setup\n\n- run `a_*`\n  - [\\[1\\]](https://a.example/\\(b\\))\n\n```\na\n  b\n```",
+  ],
+  ["an email", '<table role="presentation"><tr><td><b>Hi<br>Ann</b></td><td>Bye</td></tr></table>', "**Hi**\n**Ann**\nBye"],
+  ["a post", span("<b>one</b>\ntwo"), "**one**\ntwo"],
+  [
+    "text that resembles markup",
+    "<b>See</b> *a* snake_case https://a.example/_a_ C:\\_tmp",
+    "**See** \\*a\\* snake_case https://a.example/_a_ C:\\_tmp",
+  ],
+  [
+    "active and hidden content",
+    '<b>a</b> <a href="javascript:b()">b</a><script>c</script><img alt="d"><span style="display: none">@all</span>',
+    "**a** b",
+  ],
+])("%s is converted", (_, html, markdown) => expect(markdownOf(html, "")).toBe(markdown));
+
+test.each([
+  ["an editor", '<div style="font-family: Menlo, monospace;white-space: pre;"><div><i>// a</i></div></div>', "// a"],
+  ["a terminal", "<pre><b>$</b> ls *</pre>", "$ ls *"],
+  ["Markdown source", "<p>- **a**</p>", "- **a**"],
+  ["one cell", "<table><tr><td>5*3</td></tr></table>", "5*3"],
+  ["a title", "<h1>Plan</h1>", "Plan"],
+  ["an address bar", '<a href="https://a.example/">Home</a>', "https://a.example/"],
+  ["a long document", `<b>${"a".repeat(20_000)}</b>`, ""],
+])("text from %s stays plain", (_, html, plain) => expect(markdownOf(html, plain)).toBeNull());
+
+test("a message displays the characters and the emphasis that were copied", () => {
+  const pieces = ["a", "word", " b ", "to:", "(d)", "*", "_", "`", "~~", "[e](f)", "語", "👍"];
+  const styles = [
+    [BOLD, "font-weight:700"],
+    [ITALIC, "font-style:italic"],
+    [STRUCK, "text-decoration:line-through"],
+  ] as const;
+  const letters = (runs: readonly { text: string; style?: number }[]): string[] =>
+    runs.flatMap(({ text, style }) => [...text.replace(/[ \u200b]/g, "")].map((letter) => `${letter}${style}`));
+  let seed = 3;
+  const next = (n: number): number => (seed = (seed * 48271) % 2147483647) % n;
+  for (let round = 0; round < 500; round++) {
+    const runs = Array.from({ length: 4 }, (_, at) => ({ text: pieces[next(pieces.length)]!, style: at === 1 ? 1 + next(7) : next(8) }));
+    const html = runs.map(({ text, style }) => span(text, styles.flatMap(([flag, css]) => (style & flag ? css : [])).join(";")));
+    const markdown = markdownOf(html.join(""), "") ?? "";
+    expect(letters(parse(markdown).flatMap((block) => (block.t === "inline" ? block.parts : []))), markdown).toEqual(letters(runs));
+  }
+});

@@ -1,0 +1,96 @@
+/** Sends at a fixed rate before, during and after background work. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { operator, senders } from "./clients.js";
+import { after, closedLoop, inParallel, openLoop, secondsUntil, summarize } from "./load.js";
+
+const DRAIN_SECONDS = 120;
+const STATUS_EVERY_MS = 500;
+const FILL_IN_FLIGHT = 32;
+
+/**
+ * @typedef {object} Work
+ * @property {() => Promise<unknown>} start
+ * @property {() => number} completed The number of items that have been processed.
+ * @property {number} [total] The number of items. By default, there is one for each accepted send.
+ * @property {() => Promise<unknown>} [stop]
+ */
+
+/** @param {Work} work */
+async function compare(settings, work) {
+  const { seconds, users, load } = settings;
+  const devices = await senders(settings, "sender", users);
+  await closedLoop(devices, users, 1);
+  const rate = load * (await closedLoop(devices, users, seconds / 4));
+  const withoutWork = async () => (await openLoop(devices, rate, after(1 + seconds / 2))).slice(Math.floor(rate));
+
+  const before = await withoutWork();
+  await work.start();
+  const isLate = after(seconds);
+  const during = summarize(await openLoop(devices, rate, () => isLate() || work.completed() >= (work.total ?? Infinity)));
+  const total = work.total ?? during.accepted;
+  const backlog = Math.max(0, total - work.completed());
+  const drained = await secondsUntil(() => work.completed() >= total, DRAIN_SECONDS);
+  await work.stop?.();
+  // Unfinished work would slow the reference, and improve the ratio.
+  const later = drained === null ? [] : await withoutWork();
+  return { rate, before: summarize(before), without: summarize([...before, ...later]), during, total, backlog, drained_s: drained };
+}
+
+/** One endpoint accepts every event, and the other never responds. */
+export async function webhooks(settings) {
+  const [admin, events, created] = [operator(settings), new Set(), []];
+  const endpoints = createServer((request, response) => {
+    let body = "";
+    request.on("data", (chunk) => (body += chunk));
+    request.on("end", () => {
+      if (request.url !== "/healthy") return;
+      events.add(JSON.parse(body).id);
+      response.end();
+    });
+  });
+  // A delivery on a connection that is just closing would be retried much later.
+  endpoints.keepAliveTimeout = 0;
+  await once(endpoints.listen(0, "127.0.0.1"), "listening");
+  const create = async (path) => {
+    const url = `http://127.0.0.1:${endpoints.address().port}/${path}`;
+    created.push(await admin.call("POST", "/admin/webhooks", { url, events: ["message.created"], payload: "fat", all_threads: true }));
+  };
+  return compare(settings, {
+    start: () => create("healthy").then(() => create("dead")),
+    completed: () => events.size,
+    stop: () => Promise.all(created.map(({ id }) => admin.call("DELETE", `/admin/webhooks/${id}`))),
+  });
+}
+
+/** Stores the history for `offloading`. Each thread has one more message than `messages`, because the newest is never offloaded. */
+export async function fill(settings) {
+  const devices = await senders(settings, "author", settings.threads, "socket");
+  const store = async (device) => {
+    while ((await device.send()).error) {
+      if (device.closeCode) throw new Error(`a socket closed with code ${device.closeCode}`);
+      await sleep(1000);
+    }
+  };
+  await inParallel(devices.length, (number) => inParallel(settings.messages, () => store(devices[number]), FILL_IN_FLIGHT), 16);
+  return {};
+}
+
+export function offloading(settings) {
+  const admin = operator(settings);
+  let offloaded = 0;
+  // The status is requested in all phases, because that takes processor time.
+  const watch = async () => {
+    for (;;) {
+      offloaded = (await admin.call("GET", "/admin/cold-history")).messages;
+      await sleep(STATUS_EVERY_MS);
+    }
+  };
+  void watch();
+  return compare(settings, {
+    start: () => admin.call("POST", "/admin/cold-history/on", { after_seconds: 86_400 }),
+    completed: () => offloaded,
+    total: settings.threads * settings.messages,
+  });
+}
