@@ -54,7 +54,15 @@ impl Queueing {
     pub(super) fn of(operation: &Operation) -> Self {
         match operation.id {
             "acknowledgeEvents" => Self::None,
-            "listEvents" | "uploadAsset" | "createUpload" | "continueUpload" | "clickCard" | "createInteraction"
+            "listEvents"
+            | "pollWebhookRequests"
+            | "uploadAsset"
+            | "createUpload"
+            | "continueUpload"
+            | "clickCard"
+            | "createInteraction"
+            | "reportAppEvent"
+            | "runCommand"
             | "runShortcut" => Self::Start,
             _ => Self::Whole,
         }
@@ -245,4 +253,19 @@ async fn admit(
 #[must_use]
 pub fn peer_of(request: &Request) -> Option<IpAddr> {
     request.extensions().get::<PeerAddress>().map(|peer| peer.ip)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Admission control would mistake the wait for load, and limit the requests of an idle node.
+    #[test]
+    fn an_operation_that_waits_for_a_bot_or_an_event_holds_no_turn() {
+        let waiting: Vec<_> = crate::routes::all().filter(|operation| operation.about.contains(" waits ")).collect();
+        assert!(!waiting.is_empty());
+        for operation in waiting {
+            assert_eq!(Queueing::of(operation), Queueing::Start, "{}", operation.id);
+        }
+    }
 }
