@@ -231,10 +231,13 @@ async fn admit(
     if let Some(gathered) = gathered {
         gathered.identified(&identity);
     }
-    rates.pace(class, Some(&identity), None).await;
+    let is_crowded = state.admission().is_crowded();
     let mut turn = match endpoint.queueing {
-        Queueing::None => None,
-        Queueing::Start | Queueing::Whole => match enter(state, class, &identity).await {
+        Queueing::None => {
+            rates.pace(class, Some(&identity), None).await;
+            None
+        }
+        Queueing::Start | Queueing::Whole => match rates.enter_paced(class, &identity, is_crowded).await {
             Ok(turn) => Some(turn),
             Err(overloaded) => {
                 super::shed::remember(state, headers, identity, &overloaded);

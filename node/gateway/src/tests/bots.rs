@@ -206,6 +206,23 @@ async fn each_webhook_has_the_send_limit_of_a_device() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_post_that_is_rejected_under_overload_is_not_charged() {
+    let sends = ClassLimits { window_s: 60, per_user: 0, per_device: 100, per_address: 0 };
+    let world = world_limited(&RateLimitsConfig { sends, ..RateLimitsConfig::never_met() });
+    let ann = world.client("ann");
+    let webhook = create(&ann, &readable(&ann, &["ben"]).await).await;
+    for _ in 0..5 {
+        assert_ok(&post(&world, &webhook, &[], "x").await);
+    }
+    // One more request fits, but not that of a heavy user.
+    let mut in_flight: Vec<_> = std::iter::from_fn(|| world.state.admission().admit().ok()).collect();
+    drop(in_flight.pop());
+    post(&world, &webhook, &[], "x").await.problem(503, "overloaded");
+    drop(in_flight);
+    assert_eq!(post(&world, &webhook, &[], "x").await.header("x-ratelimit-remaining"), Some("94"));
+}
+
+#[tokio::test(start_paused = true)]
 async fn no_error_repeats_the_secret_of_a_url() {
     let world = world();
     let ann = world.client("ann");

@@ -303,17 +303,16 @@ async fn post(State(state): State<GatewayState>, request: Request) -> Result<Res
     if let Some(gathered) = request.extensions().get::<Gathered>() {
         gathered.authenticated_for(&identity, destination.thread);
     }
-    state.rates().pace(Class::Sends, Some(&identity), None).await;
+    let is_crowded = state.admission().is_crowded();
+    let turn = state.rates().enter_paced(Class::Sends, &identity, is_crowded).await?;
     let Charged { standing, outcome } = state.rates().charge_identity(Class::Sends, &identity);
-    let _turn = if outcome.is_ok() {
-        Some(crate::middleware::limited::enter(&state, Class::Sends, &identity).await?)
-    } else {
-        None
-    };
     service_level::admitted(arrived);
     let mut response = match outcome {
         Ok(()) => store(&state, &identity, destination, request).await.into_response(),
-        Err(error) => error.into_response(),
+        Err(error) => {
+            turn.release();
+            error.into_response()
+        }
     };
     if let Some(standing) = standing {
         response.extensions_mut().insert(standing);

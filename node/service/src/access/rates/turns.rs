@@ -78,6 +78,24 @@ impl Rates {
         self.enter_user(priority, &identity.user).await
     }
 
+    /// [Paces](Self::pace) a request and waits for its turn. Call it immediately before charging the identity, with no `await` in
+    /// between. For `is_crowded`, see [`Self::check_load`].
+    ///
+    /// # Errors
+    /// [`ErrorCode::Overloaded`].
+    pub async fn enter_paced(&self, class: Class, identity: &Identity, is_crowded: bool) -> Result<Turn, ApiError> {
+        self.pace(class, Some(identity), None).await;
+        if is_crowded {
+            self.check_load(class.priority(), identity, true)?;
+        }
+        let turn = self.enter(class.priority(), identity).await?;
+        // Queued requests are not charged yet, so a whole burst can have passed the first check.
+        if turn.has_waited {
+            self.pace(class, Some(identity), None).await;
+        }
+        Ok(turn)
+    }
+
     /// Like [`Self::enter`], for work that belongs to no device.
     ///
     /// # Errors

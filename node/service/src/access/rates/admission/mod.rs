@@ -62,6 +62,8 @@ pub struct Turn {
     admission: Admission,
     grant: Grant,
     is_measured: bool,
+    /// Whether the request was queued before it got this turn.
+    pub(super) has_waited: bool,
 }
 
 impl Turn {
@@ -155,7 +157,7 @@ impl Admission {
     }
 
     fn turn(&self, grant: Grant) -> Turn {
-        Turn { admission: self.clone(), grant, is_measured: true }
+        Turn { admission: self.clone(), grant, is_measured: true, has_waited: false }
     }
 
     fn arrive(&self, request: Request) -> (Arrival, Option<oneshot::Receiver<Turn>>) {
@@ -193,7 +195,9 @@ impl Admission {
             let (mut state, now) = self.lock();
             state.queue.time_out(ticket, now);
         }
-        outcome.ok()?.ok()
+        let mut turn = outcome.ok()?.ok()?;
+        turn.has_waited = true;
+        Some(turn)
     }
 
     /// Passes on the queue's decisions. The lock is released first, because a turn that has no receiver is dropped here.

@@ -170,6 +170,31 @@ async fn a_simultaneous_burst_on_all_nodes_gets_at_most_one_and_a_half_times_the
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_burst_that_waits_for_admission_is_still_paced() {
+    let (cluster, ann, bob) = (Cluster::start(3, &per_user(60, DAY_S), ONE_WAY).await, user("ann"), user("bob"));
+    let mut slow = Vec::new();
+    for rates in cluster.nodes.iter().cycle().take(3 * 100) {
+        slow.push(rates.enter(Class::Sends.priority(), &bob).await.unwrap());
+    }
+    // After two late measurements, each node limits the requests that run at once.
+    for _ in 0..2 {
+        sleep(Duration::from_secs(1)).await;
+        slow.truncate(slow.len() - 3 * 16);
+    }
+    let send = async |rates: &Rates| {
+        let turn = rates.enter_paced(Class::Sends, &ann, false).await.unwrap();
+        assert!(turn.has_waited);
+        u32::from(rates.charge_identity(Class::Sends, &ann).outcome.is_ok())
+    };
+    let (outcomes, ()) = tokio::join!(join_all(cluster.nodes.iter().cycle().take(3 * 60).map(send)), async {
+        sleep(ONE_WAY).await;
+        drop(slow);
+    });
+    let admitted: u32 = outcomes.into_iter().sum();
+    assert!((60..=90).contains(&admitted), "{admitted}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_very_small_limit_is_exceeded_by_at_most_one_request_per_other_node() {
     for limit in [1, 3, 10] {
         let cluster = Cluster::start(9, &per_user(limit, DAY_S), ONE_WAY).await;
