@@ -95,21 +95,29 @@ pub(super) fn password_set(
     }
     let reset = account.reset.as_ref().and(account.reset_issuer.as_deref());
     let claim = account.claim_link().filter(|link| link.mail_origin.is_none()).map(|link| &*link.issuer);
-    let kind = if reset.is_some() { AccessChangeKind::PasswordReset } else { AccessChangeKind::Claim };
-    let issuer = reset.or(claim);
+    // The command does not identify the code that was used, so the admins of both codes are recorded.
+    let claim = claim.filter(|claim| reset.is_none_or(|reset| reset.user != claim.user));
+    let issuers: Vec<_> = [(AccessChangeKind::PasswordReset, reset), (AccessChangeKind::Claim, claim)]
+        .into_iter()
+        .filter_map(|(kind, issuer)| Some((kind, issuer?)))
+        .collect();
+    let is_issuer = |admin: &ActingAdmin| issuers.iter().any(|(_, issuer)| issuer.user == admin.user);
     for (key, change) in all(&step.rows, user)? {
-        let exposes_password = match issuer {
-            Some(issuer) => change.action.admin.as_ref().is_some_and(|admin| admin.user == issuer.user),
-            None => account.reset_mailed_at.is_some() && account.email != change.former.email,
+        let exposes_password = if issuers.is_empty() {
+            account.reset_mailed_at.is_some() && account.email != change.former.email
+        } else {
+            change.action.admin.as_ref().is_some_and(is_issuer)
         };
         if exposes_password != change.exposes_password {
             step.put(&key, &AccessChange { exposes_password, ..change });
         }
     }
-    let Some(issuer) = issuer else { return Ok(()) };
-    let admin = Some(ActingAdmin { user: issuer.user.clone(), generation: issuer.generation });
-    let action = AccessAction { kind, admin, added: None, removed: Vec::new() };
-    record(step, (user, account), action, command)
+    for (kind, issuer) in issuers {
+        let admin = Some(ActingAdmin { user: issuer.user.clone(), generation: issuer.generation });
+        let action = AccessAction { kind, admin, added: None, removed: Vec::new() };
+        record(step, (user, account), action, command)?;
+    }
+    Ok(())
 }
 
 /// Marks a change as undone, and erases the credentials that its beneficiary may hold. The caller stores the account.

@@ -122,3 +122,16 @@ async fn a_claim_with_a_downloaded_link_is_reviewed_when_its_admin_leaves() {
     assert_eq!(repairs.pending_reviews().await.unwrap().changes[0].kind, "claim");
     assert!(repairs.undo(&team.ann, 1).await.unwrap().password_erased);
 }
+
+#[tokio::test]
+async fn another_admins_unused_reset_code_does_not_hide_a_claim_from_the_review() {
+    let team = Team::new(Some("ann@corp.example")).await;
+    let other = Identity { user: team.world.local("bob", None, ServerRole::Admin).await, ..team.admin.clone() };
+    team.world.context().issue_reset(&other, &team.ann).await.unwrap();
+    team.redeem(&team.issue(&team.ann, false).await.unwrap().code).await.unwrap();
+    team.world.set_deactivated(&team.admin.user, true).await;
+    let repairs = super::repair::operator(&team.world);
+    let changes = repairs.pending_reviews().await.unwrap().changes;
+    assert_eq!(changes.iter().map(|change| change.kind.as_str()).collect::<Vec<_>>(), ["claim"]);
+    assert!(repairs.undo(&team.ann, changes[0].change_id).await.unwrap().password_erased);
+}
