@@ -98,8 +98,8 @@ impl Reason {
                 "The members of these channels could not be compared with the export. Remove those who have left."
             }
             Self::AccountStillActive => {
-                "These users are deactivated in the export, but can still sign in here. Suspend each with \
-                 `messenger user suspend USER_ID`."
+                "These users are deactivated in the export, but can still sign in here. Deactivate each with \
+                 `messenger user deactivate USER_ID`."
             }
             Self::AdminNotPromoted => {
                 "These users are owners or admins in the export, but not here. Promote those who need the role with \

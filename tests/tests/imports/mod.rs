@@ -141,6 +141,8 @@ async fn a_newer_export_names_the_users_to_review(admin: &Device, [ann, bob, cy]
     ] {
         assert_eq!(examples(&result, reason), json!([example]), "{result}");
     }
+    // A suspended account can still be linked or reset through its address.
+    assert!(result.to_string().contains("`messenger user deactivate USER_ID`"), "{result}");
 }
 
 #[tokio::test]
