@@ -158,7 +158,7 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Row>, String> {
     let mut lines: Vec<String> =
         problems.iter().take(PROBLEMS_MAX).map(|(line, cause)| format!("line {line} {cause}")).collect();
     lines.extend((problems.len() > PROBLEMS_MAX).then(|| format!("and {} more", problems.len() - PROBLEMS_MAX)));
-    lines.extend(has_damage.then(|| "Write a value as =\"VALUE\" if it is correct as it stands.".to_owned()));
+    lines.extend(has_damage.then(|| "If a value is correct, write it as =\"VALUE\".".to_owned()));
     lines.push("No account was changed.".into());
     Err(lines.join("\n  "))
 }
