@@ -110,7 +110,7 @@ crate::wire_struct! {
         /// Also the source of the entropy in the ids it makes.
         1 => id: CommandId,
         2 => retention: Retention,
-        /// Hash of the request's canonical body: the same id with another hash is refused.
+        /// Hash of the request's canonical body: the same id with another hash is refused. See also [`Self::is_holdable`].
         3 => body_hash: u64,
         /// Under whose token it was asked for; `None` for what the cluster does by itself, and from nodes of before version 7.
         5 => bearer: Option<Bearer>,

@@ -70,12 +70,23 @@ pub struct CommandHeader {
 impl CommandHeader {
     /// Of a command that the cluster gives by itself, and that may be carried out twice.
     pub const INTERNAL: Self = Self { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer: None };
+    /// The header of acknowledgements that the leader may hold until it proposes another command. The marker is the body hash, which
+    /// they do not use otherwise, so a leader of an earlier release ignores it.
+    pub const HOLDABLE: Self = Self { body_hash: 1, ..Self::INTERNAL };
 
     /// The whole command.
     #[must_use]
     pub fn with(self, op: impl Into<Op>) -> Command {
         let Self { id, retention, body_hash, bearer } = self;
         Command { id, retention, body_hash, nonce: 0, bearer, op: op.into() }
+    }
+}
+
+impl Command {
+    /// Whether these are acknowledgements with the marker of [`CommandHeader::HOLDABLE`].
+    #[must_use]
+    pub fn is_holdable(&self) -> bool {
+        matches!(self.op, Op::Acknowledge(_)) && self.body_hash == CommandHeader::HOLDABLE.body_hash
     }
 }
 

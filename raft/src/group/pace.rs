@@ -9,11 +9,13 @@
 //! intervals instead, [`PIPELINED`] per round trip.
 //!
 //! Acknowledgements and read markers are *deferrable*. On a busy shard they share the log entry of the next other command. On a quiet
-//! shard there is little to save, so they leave immediately.
+//! shard there is little to save, so they leave immediately, unless they are *holdable*. No request waits for holdable
+//! acknowledgements, so they wait for the next other command even on a quiet shard.
 //!
 //! Owns: the rule.
 //! Must not know: what is batched, how time passes.
-//! Invariants: while no batch is in flight, a command waits up to [`PATIENCE`], and a deferrable one up to [`DEFER_MAX`].
+//! Invariants: while no batch is in flight, a command waits up to [`PATIENCE`], a deferrable one up to [`DEFER_MAX`], and a holdable one
+//! up to [`HOLD_MAX`].
 
 use std::time::{Duration, Instant};
 
@@ -26,6 +28,10 @@ const WORTH_A_BATCH: usize = 64 * 1024;
 const PATIENCE: Duration = Duration::from_millis(2);
 /// The maximum delay of deferrable commands, measured from the previous batch.
 const DEFER_MAX: Duration = Duration::from_millis(50);
+/// The maximum delay of holdable commands, measured from the arrival of the oldest. With the 50 ms for which a node collects
+/// acknowledgements, a sender sees "delivered" up to a quarter of a second after the device acknowledged, which still appears
+/// immediate. It must stay well below the 500 ms after which a caller suspects a silent node, and the two seconds before a push.
+pub(super) const HOLD_MAX: Duration = Duration::from_millis(200);
 /// Deferrable commands may form one batch per this interval without waiting.
 const PROMPT_EVERY: Duration = Duration::from_secs(1);
 /// The burst limit for such batches.
@@ -41,6 +47,8 @@ pub(crate) struct Gathering {
     pub(crate) commands: usize,
     pub(crate) deferrable: usize,
     pub(crate) bytes: usize,
+    /// When the oldest command arrived, if all commands are holdable.
+    pub(crate) held_since: Option<Instant>,
 }
 
 /// What to do with it.
@@ -114,6 +122,10 @@ impl Pace {
         if next.commands + next.deferrable == 0 {
             return Advice::Wait;
         }
+        let hold_ends = next.held_since.map(|since| since + HOLD_MAX);
+        if let Some(until) = hold_ends.filter(|until| next.bytes < WORTH_A_BATCH && now < *until) {
+            return Advice::WaitUntil(until);
+        }
         let may_defer = next.commands == 0 && next.bytes < WORTH_A_BATCH && !self.is_quiet(now);
         if let Some(until) = self.left_at.map(|at| at + DEFER_MAX).filter(|until| may_defer && now < *until) {
             return Advice::WaitUntil(until);
@@ -134,13 +146,13 @@ mod tests {
     use super::*;
 
     fn of(commands: usize, bytes: usize) -> Gathering {
-        Gathering { commands, deferrable: 0, bytes }
+        Gathering { commands, bytes, ..Gathering::default() }
     }
 
     #[test]
     fn receipts_wait_for_the_next_command_only_on_a_busy_shard() {
         let (mut pace, now) = (Pace::default(), Instant::now());
-        let receipt = Gathering { commands: 0, deferrable: 1, bytes: 1 };
+        let receipt = Gathering { deferrable: 1, ..of(0, 1) };
         for _ in 0..PROMPT_BURST {
             assert_eq!(pace.advise(receipt, now), Advice::Go);
             pace.left(0, now);
@@ -155,6 +167,14 @@ mod tests {
         pace.left(1, later);
         pace.answered(0, later);
         assert_eq!(pace.advise(receipt, later + PATIENCE), Advice::Go);
+    }
+
+    #[test]
+    fn a_large_batch_is_not_held() {
+        let (pace, now) = (Pace::default(), Instant::now());
+        let held = |bytes| Gathering { deferrable: 1, held_since: Some(now), ..of(0, bytes) };
+        assert_eq!(pace.advise(held(WORTH_A_BATCH - 1), now), Advice::WaitUntil(now + HOLD_MAX));
+        assert_eq!(pace.advise(held(WORTH_A_BATCH), now), Advice::Go);
     }
 
     #[test]

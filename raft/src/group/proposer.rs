@@ -5,7 +5,7 @@
 //! Invariants: a command is answered exactly once; one that was refused for want of leadership surely had no effect:
 //! the core says so only of what it did not append, and anything after that may have one; batches leave in the order their
 //! commands came, but for a device's sends that wait together, which are ordered by its numbers; the queue is bounded by
-//! count and by bytes; nothing lingers while the group is idle.
+//! count and by bytes; in an idle group, only holdable acknowledgements wait.
 
 use super::caller::{Answer, Caller, distribute, settle, stopped};
 use super::disk_pressure::Limit;
@@ -143,6 +143,7 @@ struct Waiting {
     /// How many of its commands send a message.
     sends: usize,
     is_deferrable: bool,
+    is_holdable: bool,
     queued: Instant,
 }
 
@@ -238,7 +239,8 @@ impl Proposer {
         let place = commands.first().and_then(Place::of);
         let sends = commands.iter().filter(|command| matches!(command.op, Op::SendMessage(_))).count();
         let is_deferrable = commands.iter().all(is_deferrable);
-        let waiting = Waiting { encoded, place, caller, admitted, span, sends, is_deferrable, queued: Instant::now() };
+        let (is_holdable, queued) = (commands.iter().all(Command::is_holdable), Instant::now());
+        let waiting = Waiting { encoded, place, caller, admitted, span, sends, is_deferrable, is_holdable, queued };
         self.queue.try_send(waiting).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => NotDone::Overloaded,
             mpsc::error::TrySendError::Closed(_) => NotDone::NotLeader(None),
@@ -285,7 +287,10 @@ impl Gathered {
     }
 
     fn size(&self) -> Gathering {
-        Gathering { commands: self.commands.len() - self.deferrable, deferrable: self.deferrable, bytes: self.bytes }
+        let Self { commands, deferrable, bytes } = self;
+        let is_held = commands.iter().all(|waiting| waiting.is_holdable);
+        let held_since = commands.first().filter(|_| is_held).map(|oldest| oldest.queued);
+        Gathering { commands: commands.len() - deferrable, deferrable: *deferrable, bytes: *bytes, held_since }
     }
 
     /// Records how long the sends have waited, and returns their number.
@@ -450,6 +455,9 @@ fn not_leader(leader: Option<u64>, this: u64) -> NotDone {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::group::pace::HOLD_MAX;
+    use messenger_proto::command::Acknowledge;
+    use messenger_proto::request::CommandHeader;
 
     fn waiting(admission: &Admission, bytes: usize) -> (Waiting, oneshot::Receiver<Result<Proposed, Lost>>) {
         let (answer, answered) = oneshot::channel();
@@ -458,6 +466,7 @@ mod tests {
                 encoded: Encoded::Local(vec![7; bytes]),
                 place: None,
                 is_deferrable: false,
+                is_holdable: false,
                 caller: Caller::One(answer),
                 admitted: admission.admit(bytes as u32).unwrap(),
                 span: None,
@@ -466,6 +475,51 @@ mod tests {
             },
             answered,
         )
+    }
+
+    /// Adds a command whose encoding is the byte `tag`. It stays until the result is dropped.
+    fn add(gathered: &mut Gathered, command: &Command, tag: u8, queued: Instant) -> impl Sized + use<> {
+        let (waiting, answered) = waiting(&Admission::new(1), 1);
+        let (is_deferrable, is_holdable) = (is_deferrable(command), command.is_holdable());
+        gathered.push(Waiting { encoded: Encoded::Local(vec![tag]), is_deferrable, is_holdable, queued, ..waiting });
+        answered
+    }
+
+    fn acknowledge(header: CommandHeader) -> Command {
+        header.with(Acknowledge { items: Vec::new() })
+    }
+
+    #[test]
+    fn held_acknowledgements_are_proposed_alone_at_the_bound_of_the_oldest() {
+        let (pace, mut gathered, start) = (Pace::default(), Gathered::default(), Instant::now());
+        let (held, later, bound) = (acknowledge(CommandHeader::HOLDABLE), start + HOLD_MAX / 2, start + HOLD_MAX);
+        let _callers = [add(&mut gathered, &held, 1, start), add(&mut gathered, &held, 2, later)];
+        gathered.tidy();
+        assert_eq!(pace.advise(gathered.size(), later), Advice::WaitUntil(bound));
+        assert_eq!(pace.advise(gathered.size(), bound), Advice::Go);
+    }
+
+    #[test]
+    fn held_acknowledgements_share_the_entry_of_the_next_command_without_delaying_it() {
+        use messenger_proto::cold::RecallBlocks;
+        let recall = || RecallBlocks { blocks: Vec::new(), is_awaited: false };
+        // An ordinary command, one whose body hash equals the marker, and acknowledgements that a request waits for.
+        let others = [
+            CommandHeader::INTERNAL.with(recall()),
+            CommandHeader::HOLDABLE.with(recall()),
+            acknowledge(CommandHeader::INTERNAL),
+        ];
+        for other in others {
+            let (pace, mut gathered, now) = (Pace::default(), Gathered::default(), Instant::now());
+            let _held = add(&mut gathered, &acknowledge(CommandHeader::HOLDABLE), 1, now);
+            assert_eq!(pace.advise(gathered.size(), now), Advice::WaitUntil(now + HOLD_MAX));
+            let _other = add(&mut gathered, &other, 2, now);
+            assert_eq!(pace.advise(gathered.size(), now), Advice::Go, "{other:?}");
+            let _behind = add(&mut gathered, &acknowledge(CommandHeader::HOLDABLE), 3, now);
+            assert_eq!(pace.advise(gathered.size(), now), Advice::Go, "{other:?}");
+            let (batch, ..) = gathered.batch(Millis(1), Version::FIRST);
+            assert_eq!(batch[gathered_batch_of_nothing().len()..], [1, 2, 3]);
+        }
     }
 
     #[test]
@@ -503,8 +557,7 @@ mod tests {
         use messenger_proto::cold::{CommitBlocks, RecallBlocks, SegmentId};
         let admission = Admission::new(100);
         admission.shed(Some(Limit::Disk));
-        let admits =
-            |op: Op| admission.admit_commands(&[messenger_proto::request::CommandHeader::INTERNAL.with(op)], 1).is_ok();
+        let admits = |op: Op| admission.admit_commands(&[CommandHeader::INTERNAL.with(op)], 1).is_ok();
         assert!(admits(CommitBlocks { segment: SegmentId(1), blocks: Vec::new(), is_last: true, part: None }.into()));
         assert!(!admits(RecallBlocks { blocks: Vec::new(), is_awaited: false }.into()));
     }

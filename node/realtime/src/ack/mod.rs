@@ -2,19 +2,19 @@
 //!
 //! Owns: one command per shard and moment for whatever the node's devices took, and its retries.
 //! Must not know: frames and windows; what an acknowledgement means was decided by the session.
-//! Invariants: at most one command per shard is under way; a failed one is joined with what came since and tried again,
-//! no faster than [`RETRY`]; the operation is idempotent, so its outcome need not be known. A batch that was collected
-//! before a split is written to both halves.
+//! Invariants: a failed command is merged with newer acknowledgements and retried after [`RETRY`]; the operation is idempotent,
+//! so its outcome need not be known. A batch that was collected before a split is written to both halves.
 
 mod pending;
+mod shard;
 
 use self::pending::{DELIVERY_LINGER, Key, PendingAcks};
+use self::shard::{Batch, ShardAcks};
 use super::session::Progress;
 use super::ticks::tick_start;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use messenger_base::metric_names as names;
-use messenger_proto::command::Acknowledgement;
 use messenger_proto::ids::{DeviceId, ShardId, ThreadId, UserId};
 use messenger_proto::slot::Slot;
 use messenger_router::{Group, Router};
@@ -44,12 +44,6 @@ struct Shared {
     emptied: Notify,
 }
 
-#[derive(Default)]
-struct ShardAcks {
-    pending: PendingAcks,
-    under_way: bool,
-}
-
 impl Acks {
     /// Starts writing; ends with the runtime or when the last handle is gone.
     #[must_use]
@@ -74,7 +68,7 @@ impl Acks {
             if !note(&mut acks.pending, key, *delivered, *position, now) {
                 metrics::counter!(names::ACKS_DROPPED).increment(1);
             }
-            sooner |= !acks.under_way && (before.is_none() || acks.pending.due() < before);
+            sooner |= acks.may_send() && (before.is_none() || acks.pending.due() < before);
         }
         drop(shards);
         if sooner {
@@ -82,13 +76,13 @@ impl Acks {
         }
     }
 
-    /// Writes soon what is noted of a device that leaves.
+    /// Writes the acknowledgements of a leaving device now, including those that a leader is holding.
     pub fn hasten(&self, user: &UserId, device: &DeviceId, threads: impl Iterator<Item = ThreadId>) {
         let now = Instant::now();
         let mut shards = self.shared.lock();
         for thread in threads {
             if let Some(acks) = shards.get_mut(&self.shared.shard_of(thread)) {
-                acks.pending.hasten(&Key { thread, user: user.clone(), device: device.clone() }, now);
+                acks.hasten(&Key { thread, user: user.clone(), device: device.clone() }, now);
             }
         }
         drop(shards);
@@ -124,20 +118,18 @@ impl Shared {
 
     fn hasten_all(&self) {
         let now = Instant::now();
-        self.lock().values_mut().for_each(|acks| acks.pending.hasten_all(now));
+        self.lock().values_mut().for_each(|acks| acks.hasten_all(now));
     }
 
     fn is_empty(&self) -> bool {
         self.lock().is_empty()
     }
 
-    /// Takes what is due at shards where nothing is under way, and says when more will be.
-    fn take(&self, now: Instant) -> (Vec<(ShardId, Vec<Acknowledgement>)>, Option<Instant>) {
+    /// Takes the batches that can be sent, and returns when the next one is due.
+    fn take(&self, now: Instant) -> (Vec<(ShardId, Batch)>, Option<Instant>) {
         let (mut batches, mut next) = (Vec::new(), None::<Instant>);
-        for (shard, acks) in self.lock().iter_mut().filter(|(_, acks)| !acks.under_way) {
-            let batch = acks.pending.take(now);
-            if !batch.is_empty() {
-                acks.under_way = true;
+        for (shard, acks) in self.lock().iter_mut().filter(|(_, acks)| acks.may_send()) {
+            if let Some(batch) = acks.take(now) {
                 batches.push((*shard, batch));
             } else if let Some(due) = acks.pending.due() {
                 next = Some(next.map_or(due, |next| next.min(due)));
@@ -147,12 +139,9 @@ impl Shared {
     }
 
     /// Writes a batch; what could not be written goes back to what is pending.
-    async fn write(&self, shard: ShardId, batch: Vec<Acknowledgement>) {
-        if batch.is_empty() {
-            return;
-        }
+    async fn write(&self, shard: ShardId, batch: Batch) {
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        let groups = sessions::acknowledge(&self.router, batch, deadline).await;
+        let groups = sessions::acknowledge(&self.router, batch.items, deadline).await;
         let mut shards = self.lock();
         for Group { shard, keys: items, result } in groups {
             match result {
@@ -164,8 +153,8 @@ impl Shared {
             }
         }
         let Some(acks) = shards.get_mut(&shard) else { return };
-        acks.under_way = false;
-        if acks.pending.is_empty() {
+        acks.finish();
+        if acks.is_idle() {
             shards.remove(&shard);
         }
         if shards.is_empty() {

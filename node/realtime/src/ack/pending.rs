@@ -91,12 +91,12 @@ impl PendingAcks {
         true
     }
 
-    /// Makes an entry due: its device is leaving.
-    pub(super) fn hasten(&mut self, key: &Key, now: Instant) {
-        if let Some(entry) = self.entries.get_mut(key) {
-            entry.due = entry.due.min(now);
-            self.next = Some(self.next.map_or(entry.due, |next| next.min(entry.due)));
-        }
+    /// Makes an entry due, because its device is leaving. Returns whether the entry exists.
+    pub(super) fn hasten(&mut self, key: &Key, now: Instant) -> bool {
+        let Some(entry) = self.entries.get_mut(key) else { return false };
+        entry.due = entry.due.min(now);
+        self.next = Some(self.next.map_or(entry.due, |next| next.min(entry.due)));
+        true
     }
 
     /// Makes every entry due.
