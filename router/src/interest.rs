@@ -7,7 +7,7 @@
 
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::rpc::InterestChange;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, VecDeque};
 use tokio::time::Instant;
 
 /// Topics in one change at most: about 100 KB.
@@ -30,8 +30,9 @@ pub(crate) type Stamp = u64;
 /// The set of topics.
 #[derive(Debug, Default)]
 pub(crate) struct Wanted {
-    /// With the stamp of its addition.
-    topics: BTreeMap<Topic, Stamp>,
+    /// Each topic has the stamp of its addition. Threads have a separate table, because their ids are half the size of a [`Topic`].
+    threads: HashMap<ThreadId, Stamp>,
+    users: HashMap<UserId, Stamp>,
     unsent: BTreeSet<Topic>,
     /// Something has to be said even if there is no topic: a new source answers once it heard all.
     greet: bool,
@@ -41,26 +42,34 @@ pub(crate) struct Wanted {
 impl Wanted {
     /// Adds a topic; the stamp that has to be covered for it to be in force.
     pub(crate) fn add(&mut self, topic: Topic) -> Stamp {
-        if let Some(&stamp) = self.topics.get(&topic) {
-            return stamp;
+        let next = self.now + 1;
+        let stamp = match &topic {
+            Topic::Thread(thread) => *self.threads.entry(*thread).or_insert(next),
+            Topic::User(user) => *self.users.entry(user.clone()).or_insert(next),
+        };
+        if stamp == next {
+            self.now = next;
+            self.unsent.insert(topic);
         }
-        self.now += 1;
-        self.topics.insert(topic.clone(), self.now);
-        self.unsent.insert(topic);
-        self.now
+        stamp
     }
 
-    /// Takes a topic away, if it is there.
+    /// Removes a topic, if it is present.
     pub(crate) fn remove(&mut self, topic: Topic) {
-        if self.topics.remove(&topic).is_some() {
+        let removed = match &topic {
+            Topic::Thread(thread) => self.threads.remove(thread),
+            Topic::User(user) => self.users.remove(user),
+        };
+        if removed.is_some() {
             self.now += 1;
             self.unsent.insert(topic);
         }
     }
 
-    /// A new source knows of nothing.
+    /// Queues every topic for a new source.
     pub(crate) fn start_over(&mut self) {
-        self.unsent = self.topics.keys().cloned().collect();
+        let threads = self.threads.keys().copied().map(Topic::Thread);
+        self.unsent = threads.chain(self.users.keys().cloned().map(Topic::User)).collect();
         self.greet = true;
     }
 
@@ -80,11 +89,11 @@ impl Wanted {
         };
         for _ in 0..CHANGE_MAX {
             let Some(topic) = self.unsent.pop_first() else { break };
-            match (self.topics.contains_key(&topic), topic) {
-                (true, Topic::Thread(thread)) => change.add_threads.push(thread),
-                (false, Topic::Thread(thread)) => change.remove_threads.push(thread),
-                (true, Topic::User(user)) => change.add_users.push(user),
-                (false, Topic::User(user)) => change.remove_users.push(user),
+            match topic {
+                Topic::Thread(thread) if self.threads.contains_key(&thread) => change.add_threads.push(thread),
+                Topic::Thread(thread) => change.remove_threads.push(thread),
+                Topic::User(user) if self.users.contains_key(&user) => change.add_users.push(user),
+                Topic::User(user) => change.remove_users.push(user),
             }
         }
         self.greet = false;
@@ -139,6 +148,7 @@ impl UnderWay {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use std::collections::BTreeMap;
 
     fn thread(id: u8) -> Topic {
         Topic::Thread(ThreadId([id; 16]))

@@ -56,16 +56,18 @@ impl SharedTopics {
 }
 
 impl Interest {
-    /// Adds a topic, and returns once it is in force at the source: every event of it that the source applies from then
-    /// on arrives, or a [`SubscriptionItem::Reset`] does. Returns at once when the subscription is gone, and waits for as
-    /// long as there is no source, or nobody waits for the subscription's next item.
+    /// Adds topics immediately, and returns a future that completes once the source has confirmed them all. Every event that the
+    /// source applies to them from then on arrives, or a [`SubscriptionItem::Reset`] does. The future also completes when the
+    /// subscription is dropped. It waits while there is no source, or no task polls the subscription.
     ///
-    /// A topic counts once however often it is added. Dropping the future leaves the topic added.
-    pub async fn add(&self, topic: Topic) {
-        let stamp = self.topics.wanted().add(topic);
-        self.topics.news.notify_one();
-        // An error says that the subscription is gone, and nobody listens any more.
-        let _ = self.in_force.clone().wait_for(|covered| *covered >= stamp).await;
+    /// A topic counts once, however often it is added. Dropping the future leaves the topics added.
+    pub fn add(&self, topics: Vec<Topic>) -> impl Future<Output = ()> + Send + use<> {
+        let stamp = self.change(|wanted| topics.into_iter().map(|topic| wanted.add(topic)).max().unwrap_or(0));
+        let mut in_force = self.in_force.clone();
+        async move {
+            // An error means that the subscription was dropped.
+            let _ = in_force.wait_for(|covered| *covered >= stamp).await;
+        }
     }
 
     /// Whether the subscription currently has an open stream from a replica.
@@ -74,10 +76,25 @@ impl Interest {
         self.topics.has_source.load(Ordering::Relaxed)
     }
 
-    /// Takes a topic away; a few more of its events may arrive.
-    pub fn remove(&self, topic: Topic) {
-        self.topics.wanted().remove(topic);
-        self.topics.news.notify_one();
+    /// Removes topics. A few more of their events may arrive.
+    pub fn remove(&self, topics: impl IntoIterator<Item = Topic>) {
+        self.change(|wanted| {
+            for topic in topics {
+                wanted.remove(topic);
+            }
+        });
+    }
+
+    /// Changes the set under one lock, and wakes the subscription if it has a change to send.
+    fn change<T>(&self, apply: impl FnOnce(&mut Wanted) -> T) -> T {
+        let mut wanted = self.topics.wanted();
+        let result = apply(&mut wanted);
+        let has_news = wanted.has_news();
+        drop(wanted);
+        if has_news {
+            self.topics.news.notify_one();
+        }
+        result
     }
 }
 

@@ -389,6 +389,18 @@ impl Mailbox {
         Some(mail)
     }
 
+    /// Releases the capacity that a burst has left in empty queues, except for `spare` pieces of mail.
+    pub fn trim(&self, spare: usize) {
+        let mut inner = self.lock();
+        if inner.mail.is_empty() {
+            inner.mail.shrink_to(spare);
+        }
+        if inner.ephemeral.is_empty() {
+            // An emptied map keeps its last node.
+            inner.ephemeral = BTreeMap::new();
+        }
+    }
+
     /// Returns when something came since the last return, once per waiting task. Cancel-safe.
     pub async fn woken(&self) {
         self.wake.notified().await;

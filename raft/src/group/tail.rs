@@ -178,12 +178,11 @@ impl Tail {
         let mut woken = self.shared.end.subscribe();
         // It may have been closed a moment ago.
         woken.mark_changed();
-        let (next, generation, audience) = {
-            let ring = self.ring();
-            (ring.end(), ring.generation, ring.audience)
+        let (next, generation, audience, interest) = {
+            let mut ring = self.ring();
+            (ring.end(), ring.generation, ring.audience, Interest::new(&mut ring.wanted))
         };
-        let (tail, interest) = (self.clone(), Interest::default());
-        let follower = Follower { tail, next, generation, audience, interest, changes, woken };
+        let follower = Follower { tail: self.clone(), next, generation, audience, interest, changes, woken };
         stream::unfold(follower, |mut follower| async move { Some((follower.next().await?, follower)) }).boxed()
     }
 }
@@ -201,7 +200,7 @@ struct Follower {
 
 impl Drop for Follower {
     fn drop(&mut self) {
-        std::mem::take(&mut self.interest).withdraw(|apply| apply(&mut self.tail.ring().wanted));
+        self.interest.withdraw(|apply| apply(&mut self.tail.ring().wanted));
     }
 }
 
@@ -243,7 +242,8 @@ impl Follower {
         // The difference is at most the ring's length.
         let ahead = ring.events.range((self.next - ring.first) as usize..);
         let mut looked = ahead.take(LOOK).map(|(event, _)| event).inspect(|_| self.next += 1);
-        let wanted = looked.find(|event| self.interest.wants(event)).map(|event| StreamItem::Event(Arc::clone(event)));
+        let wanted = looked.find(|event| self.interest.wants(event, &ring.wanted));
+        let wanted = wanted.map(|event| StreamItem::Event(Arc::clone(event)));
         if self.next < ring.end() {
             self.woken.mark_changed();
         }
@@ -313,6 +313,26 @@ mod tests {
         assert!(is_kept("a") && is_kept("b"), "a repeated removal does not affect the other subscriber");
         drop(second_items);
         assert!(!is_kept("a") && is_kept("b"));
+    }
+
+    #[tokio::test]
+    async fn subscribers_keep_their_topics_when_the_primary_one_is_replaced() {
+        let tail = Tail::new(1 << 20);
+        let subscribe = async |user: &str| {
+            let (changes, mut items) = tail.subscribe();
+            changes.send(interest(1, user)).await.unwrap();
+            items.next().await.unwrap();
+            (changes, items)
+        };
+        let (first, mut second) = (subscribe("a").await, subscribe("b").await);
+        drop(first);
+        let mut third = subscribe("c").await;
+        tail.publish(vec![event("a", 1), event("c", 2), event("b", 3), event("c", 4)]);
+        assert_eq!(tail.ring().events.len(), 3);
+        assert_eq!(second.1.next().await, Some(StreamItem::Event(event("b", 3).into())));
+        for seq in [2, 4] {
+            assert_eq!(third.1.next().await, Some(StreamItem::Event(event("c", seq).into())));
+        }
     }
 
     #[tokio::test]

@@ -78,7 +78,7 @@ async fn the_local_replica_is_the_source_and_interest_waits_to_be_in_force() {
     let (fake, interest, mut subscription) = subscribed();
     let mut source = fake.source().await;
     assert_eq!(source.node, NodeId(2));
-    let mut adding = tokio::spawn(async move { interest.add(thread(1)).await });
+    let mut adding = tokio::spawn(async move { interest.add(vec![thread(1)]).await });
     let change = loop {
         let change = source.changes.recv().await.unwrap();
         if !change.add_threads.is_empty() {
@@ -92,6 +92,24 @@ async fn the_local_replica_is_the_source_and_interest_waits_to_be_in_force() {
     source.event(7).await;
     assert_eq!(next(&mut subscription).await, heard(7));
     nothing(&mut subscription).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_batch_is_one_change_and_waits_only_for_its_new_topics() {
+    let (fake, interest, _subscription) = subscribed();
+    let mut source = fake.source().await;
+    source.greet().await;
+    let adding = tokio::spawn(interest.add(vec![thread(1), thread(2)]));
+    assert_eq!(source.settle().await.add_threads, [1, 2].map(|id| ThreadId([id; 16])));
+    done(adding).await;
+
+    let mut adding = tokio::spawn(interest.add(vec![thread(1), thread(3), thread(2)]));
+    let change = source.changes.recv().await.unwrap();
+    assert_eq!(change.add_threads, [ThreadId([3; 16])]);
+    timeout(Duration::from_secs(1), interest.add(vec![thread(1), thread(2)])).await.expect("already confirmed");
+    assert!(timeout(Duration::from_secs(1), &mut adding).await.is_err(), "one topic is not confirmed");
+    source.put_in_force(change.version).await;
+    done(adding).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -151,10 +169,10 @@ async fn a_lost_source_is_replaced_with_the_whole_interest_and_a_reset() {
     let (fake, interest, mut subscription) = subscribed();
     let mut source = fake.source().await;
     let wishes = tokio::spawn(async move {
-        interest.add(thread(1)).await;
-        interest.add(thread(2)).await;
-        interest.remove(thread(1));
-        interest.add(thread(3)).await;
+        interest.add(vec![thread(1)]).await;
+        interest.add(vec![thread(2)]).await;
+        interest.remove([thread(1)]);
+        interest.add(vec![thread(3)]).await;
         interest
     });
     let interest = tokio::select! {
@@ -175,7 +193,7 @@ async fn a_lost_source_is_replaced_with_the_whole_interest_and_a_reset() {
     assert_eq!(next(&mut subscription).await, SubscriptionItem::Reset, "once storage and stream meet");
     source.event(2).await;
     assert_eq!(next(&mut subscription).await, heard(2));
-    let adding = tokio::spawn(async move { interest.add(thread(4)).await });
+    let adding = tokio::spawn(async move { interest.add(vec![thread(4)]).await });
     assert_eq!(source.settle().await.add_threads, [ThreadId([4; 16])]);
     done(adding).await;
 }
@@ -184,7 +202,7 @@ async fn a_lost_source_is_replaced_with_the_whole_interest_and_a_reset() {
 async fn an_addition_that_lost_its_source_is_in_force_at_the_next() {
     let (fake, interest, _subscription) = subscribed();
     let mut source = fake.source().await;
-    let adding = tokio::spawn(async move { interest.add(thread(1)).await });
+    let adding = tokio::spawn(async move { interest.add(vec![thread(1)]).await });
     while source.changes.recv().await.unwrap().add_threads.is_empty() {}
     drop(source);
     let mut source = fake.source().await;
@@ -272,7 +290,7 @@ async fn sources_that_end_at_once_are_not_opened_in_a_loop() {
 async fn a_source_that_puts_nothing_in_force_is_given_up() {
     let (fake, interest, _subscription) = subscribed();
     let silent = fake.source().await;
-    let adding = tokio::spawn(async move { interest.add(thread(1)).await });
+    let adding = tokio::spawn(async move { interest.add(vec![thread(1)]).await });
     let mut second = fake.source().await;
     assert_ne!(second.node, silent.node);
     second.settle().await;
@@ -321,7 +339,7 @@ async fn a_shard_that_moves_is_heard_where_it_was_until_it_has_arrived() {
 async fn a_dropped_subscription_closes_its_stream_and_frees_who_waits() {
     let (fake, interest, subscription) = subscribed();
     let mut source = fake.source().await;
-    let adding = tokio::spawn(async move { interest.add(thread(1)).await });
+    let adding = tokio::spawn(async move { interest.add(vec![thread(1)]).await });
     while source.changes.recv().await.unwrap().add_threads.is_empty() {}
     drop(subscription);
     assert!(source.changes.recv().await.is_none());

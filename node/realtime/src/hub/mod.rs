@@ -19,8 +19,7 @@ use super::encode;
 use super::ephemeral::Relay;
 use super::event::SharedEvent;
 use super::mailbox::{Mail, Mailbox};
-use futures_util::StreamExt;
-use futures_util::{future, stream};
+use futures_util::{StreamExt, future};
 use messenger_proto::envelope::of_device;
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
@@ -36,8 +35,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Instant;
 use tokio::task::AbortHandle;
 
-/// Topics of one session that are put into force at a time.
-const ADDING: usize = 256;
 /// Listeners of a node whose part in a traced event has a span.
 const TRACED_LISTENERS: u32 = 8;
 
@@ -94,45 +91,43 @@ impl Hub {
         Self { shared }
     }
 
-    /// Adds topics for a session; once it returns, every event of them that is applied from then on reaches the mailbox, or
-    /// leaves a mark there.
+    /// Subscribes a session to topics. Once it returns, every event that is applied to them reaches the mailbox, or is recorded there
+    /// as lost.
     pub async fn listen(&self, topics: Vec<Topic>, mailbox: &Arc<Mailbox>) {
-        let mut added = Vec::with_capacity(topics.len());
+        let mut confirmations = Vec::new();
         {
             let mut subscriptions = lock(&self.shared.subscriptions);
             // Without any subscription there is nothing to move, so the newest table applies at once.
             if subscriptions.shards.is_empty() {
                 subscriptions.slots = self.shared.router.slot_table();
             }
-            for topic in topics {
-                let shard = subscriptions.shard_of(&topic);
+            for (shard, topics) in subscriptions.by_shard(topics) {
                 let subscribe = || self.shared.open(shard, self.shared.router.subscribe(shard), Routes::default());
                 let open = subscriptions.shards.entry(shard).or_insert_with(subscribe);
-                lock(&open.routes).add(topic.clone(), mailbox);
-                added.push((open.interest.clone(), topic));
+                lock(&open.routes).add(&topics, mailbox);
+                confirmations.push(open.interest.add(topics));
             }
         }
-        stream::iter(added)
-            .for_each_concurrent(ADDING, |(interest, topic)| async move { interest.add(topic).await })
-            .await;
+        // Every shard already has its request, so these waits overlap.
+        for confirmation in confirmations {
+            confirmation.await;
+        }
     }
 
-    /// Takes topics away from a session.
+    /// Unsubscribes a session from topics.
     pub fn forget(&self, topics: impl IntoIterator<Item = Topic>, mailbox: &Arc<Mailbox>) {
         let mut topics = topics.into_iter().peekable();
         if topics.peek().is_none() {
             return;
         }
         let mut subscriptions = lock(&self.shared.subscriptions);
-        for topic in topics {
-            let shard = subscriptions.shard_of(&topic);
+        for (shard, mut topics) in subscriptions.by_shard(topics) {
             let Some(open) = subscriptions.shards.get(&shard) else { continue };
             let mut routes = lock(&open.routes);
-            if routes.remove(&topic, mailbox) {
-                open.interest.remove(topic);
-            }
+            topics.retain(|topic| routes.remove(topic, mailbox));
             let is_empty = routes.is_empty();
             drop(routes);
+            open.interest.remove(topics);
             if is_empty {
                 subscriptions.shards.remove(&shard);
             }
@@ -176,6 +171,14 @@ impl Subscriptions {
         self.slots.as_ref().map_or(ShardId(0), |slots| slots.shard_of(slot_of(topic)))
     }
 
+    fn by_shard(&self, topics: impl IntoIterator<Item = Topic>) -> BTreeMap<ShardId, Vec<Topic>> {
+        let mut shards: BTreeMap<ShardId, Vec<Topic>> = BTreeMap::new();
+        for topic in topics {
+            shards.entry(self.shard_of(&topic)).or_default().push(topic);
+        }
+        shards
+    }
+
     fn routes_of(&self, topic: &Topic) -> Option<MutexGuard<'_, Routes>> {
         self.shards.get(&self.shard_of(topic)).map(|open| lock(&open.routes))
     }
@@ -204,8 +207,9 @@ impl Shared {
             let mut held = lock(&open.held);
             release(&open.routes, &mut held, Instant::now() + INTERVAL);
             let mut routes = lock(&open.routes);
-            for (topic, mailboxes) in routes.extract(|topic| slots.shard_of(slot_of(topic)) != shard) {
-                open.interest.remove(topic.clone());
+            let extracted = routes.extract(|topic| slots.shard_of(slot_of(topic)) != shard);
+            open.interest.remove(extracted.iter().map(|(topic, _)| topic.clone()));
+            for (topic, mailboxes) in extracted {
                 moved.entry(slots.shard_of(slot_of(&topic))).or_default().insert(topic, mailboxes);
             }
             !routes.is_empty()

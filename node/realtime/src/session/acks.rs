@@ -1,6 +1,6 @@
 //! Acknowledgements of a session's frames.
 //!
-//! Owns: translating an acknowledged frame number into the device's progress in each thread.
+//! Owns: translating an acknowledged frame number into the device's progress in each thread, and releasing the capacity of past frames.
 //! Must not know: how or when progress is stored.
 
 use super::{AckBeyondEnd, FrameSeq, Progress, Session};
@@ -20,5 +20,11 @@ impl Session {
             }
         }
         Ok(progress)
+    }
+
+    /// Releases the capacity that a replay or a burst has left in empty queues, except for `spare` entries in each.
+    pub fn trim(&mut self, spare: usize) {
+        self.frames.trim(spare);
+        self.window.trim(spare);
     }
 }

@@ -3,7 +3,6 @@
 //! Owns: which threads are to be read from storage next, and the reads that were held back in large threads.
 //! Must not know: how storage is read.
 
-use super::stash::Stash;
 use super::{Feed, LateReads, ResumeFrom, Session, SharedEvent, Stay, ThreadId};
 use std::sync::Arc;
 
@@ -12,12 +11,13 @@ impl Session {
     pub fn late(&mut self, late: &LateReads) {
         let Some(cursor) = self.threads.get_mut(&late.thread) else { return };
         let Some(last) = late.reads.last() else { return };
+        let at = cursor.at();
         match &mut cursor.feed {
             // They are in the stash, and would be stepped over for good when it is drained.
-            Feed::Resuming { again, .. } => *again = true,
+            Feed::Resuming { again } => *again = true,
             Feed::Live if cursor.hidden => {}
-            Feed::Live if cursor.at.is_some_and(|at| last.rev <= at.rev) => {
-                let Some(floor) = cursor.floor.as_deref().copied() else { return };
+            Feed::Live if at.is_some_and(|at| last.rev <= at.rev) => {
+                let Some(floor) = cursor.floor() else { return };
                 let is_news = |read: &&Arc<SharedEvent>| read.rev > floor.rev && self.is_told(read);
                 let mut news: Vec<_> = late.reads.iter().filter(is_news).collect();
                 let last = news.pop();
@@ -26,7 +26,7 @@ impl Session {
                     self.tell(read);
                 }
                 if let Some(cursor) = self.threads.get_mut(&late.thread) {
-                    cursor.floor = None;
+                    cursor.set_floor(None);
                 }
                 if let Some(read) = last {
                     self.tell(read);
@@ -55,7 +55,7 @@ impl Session {
         if let Some(cursor) = self.threads.get_mut(&thread)
             && matches!(cursor.feed, Feed::Resuming { .. })
         {
-            cursor.feed = Feed::Behind;
+            cursor.switch_feed(Feed::Behind);
             self.behind.push_back(thread);
         }
     }
@@ -63,20 +63,20 @@ impl Session {
     /// Up to `max` threads whose storage is to be asked now; each is answered by [`Session::resumed`] or
     /// [`Session::unresumed`].
     pub fn take_behind(&mut self, max: usize) -> Vec<ResumeFrom> {
-        let mut asked = Vec::new();
+        let mut asked = Vec::with_capacity(max.min(self.behind.len()));
         while asked.len() < max
             && let Some(thread) = self.behind.pop_front()
         {
             if let Some(cursor) = self.threads.get_mut(&thread)
                 && matches!(cursor.feed, Feed::Behind)
             {
-                cursor.feed = Feed::Resuming { stash: Stash::default(), again: false };
+                cursor.switch_feed(Feed::Resuming { again: false });
                 let position = cursor.resume_from();
                 asked.push(ResumeFrom { thread, position, unless_new: cursor.stay == Stay::Over });
             }
         }
         if self.behind.is_empty() {
-            self.behind.shrink_to(16);
+            self.behind.shrink_to_fit();
         }
         asked
     }

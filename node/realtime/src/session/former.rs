@@ -20,7 +20,8 @@ impl Session {
             return;
         }
         self.replaying = self.replaying.map(|replaying| replaying + 1);
-        let cursor = Cursor { stay: Stay::Over, ..Cursor::new(source_seq, Feed::Behind, true) };
+        let mut cursor = Cursor::new(source_seq, Feed::Behind, true);
+        cursor.stay = Stay::Over;
         self.threads.insert(thread, cursor);
         self.behind.push_back(thread);
     }
@@ -49,7 +50,7 @@ impl Cursor {
         };
         if back {
             self.stay = Stay::Present;
-            self.feed = Feed::Unheard;
+            self.switch_feed(Feed::Unheard);
         }
         back
     }

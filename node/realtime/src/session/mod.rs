@@ -16,6 +16,7 @@ mod frame;
 mod queue;
 mod single;
 mod stash;
+mod thread_map;
 mod window;
 
 #[cfg(test)]
@@ -27,6 +28,7 @@ pub use self::window::{AckBeyondEnd, FrameSeq, WINDOW_MAX};
 
 use self::cursor::{Cursor, Feed, Stay, Verdict};
 use self::queue::Queue;
+use self::thread_map::ThreadMap;
 use self::window::Window;
 use super::ephemeral::audience::Away;
 use super::event::{EventKind, LateReads, SharedEvent};
@@ -49,7 +51,7 @@ pub struct Session {
     device: DeviceId,
     /// Whom the user keeps away.
     away: Away,
-    threads: BTreeMap<ThreadId, Cursor>,
+    threads: ThreadMap<Cursor>,
     /// Threads whose storage is to be asked; entries whose thread is no longer [`Feed::Behind`] are void.
     behind: VecDeque<ThreadId>,
     /// Where the device was in threads its user left: it may come back.
@@ -79,7 +81,7 @@ impl Session {
             user,
             device,
             away: Away::default(),
-            threads: BTreeMap::new(),
+            threads: ThreadMap::new(),
             behind: VecDeque::new(),
             gone: BTreeMap::new(),
             channels: BTreeMap::new(),
@@ -159,11 +161,10 @@ impl Session {
         if initial {
             self.replaying = self.replaying.map(|replaying| replaying + 1);
         }
-        let fresh = Cursor::new(source_seq, feed, initial);
-        let cursor = match self.gone.remove(&thread) {
-            Some(gone) => Cursor { at: gone.at, floor: gone.floor, last_frame: gone.last_frame, ..fresh },
-            None => fresh,
-        };
+        let mut cursor = Cursor::new(source_seq, feed, initial);
+        if let Some(gone) = self.gone.remove(&thread) {
+            cursor.continue_from(&gone);
+        }
         self.threads.insert(thread, cursor);
     }
 
@@ -259,9 +260,9 @@ impl Session {
 
     /// Events of any thread for which `affected` holds may have been lost on the way.
     pub fn lost_where(&mut self, affected: impl Fn(ThreadId) -> bool) {
-        for (thread, cursor) in &mut self.threads {
-            if affected(*thread) && cursor.lose() {
-                self.behind.push_back(*thread);
+        for (thread, cursor) in self.threads.iter_mut() {
+            if affected(thread) && cursor.lose() {
+                self.behind.push_back(thread);
             }
         }
     }
@@ -293,7 +294,7 @@ impl Session {
         let told = concerns && !matches!(event.kind, EventKind::Read { deferred: true, .. });
         let removed = matches!(&event.kind, EventKind::Thread { removed: Some(user), .. } if *user == self.user);
         let back = event.seq.is_some_and(|seq| seq < cursor.source_seq);
-        if removed && (back || cursor.floor.is_some()) {
+        if removed && (back || cursor.floor().is_some()) {
             // The user is back already: storage knows what it may see of the time between. Or reads were stepped over, which
             // nobody would tell once the thread is gone.
             self.lost(event.thread);
@@ -331,7 +332,7 @@ impl Session {
         // The last event that lies before what storage told.
         let first = resumed.events.iter().find_map(|event| event.seq);
         let covers = first.map_or(resumed.position.seq, |first| Seq(first.0.saturating_sub(1)));
-        cursor.at.get_or_insert(Position { seq: covers, rev: Rev(0) });
+        cursor.move_to(cursor.at().unwrap_or(Position { seq: covers, rev: Rev(0) }));
         if let Some(gap) = &resumed.gap {
             // It moves no position: receipts that are older than what follows it come after it.
             let seq = self.window.stamp_thread(thread, covers, None);
@@ -343,9 +344,9 @@ impl Session {
             if !cursor.is_news(event) {
                 continue;
             }
-            let before = cursor.at.unwrap_or_default();
+            let before = cursor.at().unwrap_or_default();
             if event.rev > before.rev {
-                cursor.at = Some(event.position_after(before));
+                cursor.move_to(event.position_after(before));
             }
             self.tell(event);
         }
@@ -376,7 +377,8 @@ impl Session {
             self.remove(thread);
             return;
         }
-        let Feed::Resuming { stash, again } = std::mem::replace(&mut cursor.feed, Feed::Behind) else { return };
+        let Feed::Resuming { again } = cursor.feed else { return };
+        let stash = cursor.switch_feed(Feed::Behind);
         if resumed.more || again || outdated {
             self.behind.push_back(thread);
             return;

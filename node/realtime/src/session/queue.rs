@@ -47,6 +47,12 @@ impl Queue {
         frame
     }
 
+    pub(super) fn trim(&mut self, spare: usize) {
+        if self.frames.is_empty() {
+            self.frames.shrink_to(spare);
+        }
+    }
+
     pub(super) fn len(&self) -> usize {
         self.frames.len()
     }

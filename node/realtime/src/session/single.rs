@@ -13,7 +13,9 @@ impl Session {
     pub fn of_thread(user: UserId, device: DeviceId, thread: ThreadId, position: Position) -> Self {
         let mut session = Self::new(user, device);
         session.began = true;
-        session.threads.insert(thread, Cursor { at: Some(position), ..Cursor::new(Seq(0), Feed::Behind, false) });
+        let mut cursor = Cursor::new(Seq(0), Feed::Behind, false);
+        cursor.move_to(position);
+        session.threads.insert(thread, cursor);
         session.behind.push_back(thread);
         session
     }

@@ -33,6 +33,10 @@ impl Stash {
         !self.full
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.events.is_empty()
+    }
+
     /// Everything kept, in the order of arrival.
     pub(super) fn into_events(self) -> Vec<Arc<SharedEvent>> {
         self.events

@@ -72,6 +72,12 @@ impl Window {
         frame
     }
 
+    pub(super) fn trim(&mut self, spare: usize) {
+        if self.unacked.is_empty() {
+            self.unacked.shrink_to(spare);
+        }
+    }
+
     /// The last frame numbered.
     #[cfg(test)]
     pub(super) fn last(&self) -> FrameSeq {
@@ -147,6 +153,18 @@ mod tests {
         assert!(window.ack(FrameSeq(1)).unwrap().is_empty(), "an older ack means nothing new");
         assert_eq!(window.ack(FrameSeq(5)), Err(AckBeyondEnd(5)));
         assert_eq!(window.ack(FrameSeq(4)).unwrap()[0].position, at(2));
+    }
+
+    #[test]
+    fn trimming_releases_the_capacity_of_an_acknowledged_burst() {
+        let mut window = Window::default();
+        for n in 1..=100 {
+            window.stamp_thread(A, Seq(n), at(n));
+        }
+        window.trim(4);
+        assert_eq!(window.ack(window.last()).unwrap()[0].position, at(100));
+        window.trim(4);
+        assert_eq!(window.unacked.capacity(), 4);
     }
 
     #[test]

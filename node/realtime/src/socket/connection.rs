@@ -50,6 +50,9 @@ const ANSWERS_MAX: usize = 256;
 const ANSWER_BYTES_MAX: usize = 256 * 1024;
 /// Futures under way beyond which the socket is not read.
 const WORK_MAX: usize = 128;
+/// The entries that an empty queue keeps after a ping, so that occasional messages need no allocation.
+const IDLE_SPARE: usize = 4;
+
 pub(super) struct Connection {
     node: Realtime,
     identity: Arc<Identity>,
@@ -289,6 +292,8 @@ impl Connection {
             Due::Nothing => Ok(()),
             Due::Close(close) => Err(Over(Some(close))),
             Due::Ping => {
+                self.session.trim(IDLE_SPARE);
+                self.mailbox.trim(IDLE_SPARE);
                 self.session.push(encode::ping());
                 self.send_out()
             }
@@ -419,7 +424,7 @@ impl Drop for Connection {
     fn drop(&mut self) {
         let Self { node, identity, mailbox, session, .. } = self;
         node.acks().hasten(&identity.user, &identity.device, session.known());
-        node.hub().forget([Topic::User(identity.user.clone())], mailbox);
-        node.hub().forget(session.take_heard().into_iter().map(Topic::Thread), mailbox);
+        let threads = session.take_heard().into_iter().map(Topic::Thread);
+        node.hub().forget(threads.chain([Topic::User(identity.user.clone())]), mailbox);
     }
 }

@@ -21,9 +21,11 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread, UserThread, UserThreadsAnswer};
+use messenger_proto::slot::Slot;
 use messenger_router::Topic;
 use messenger_service::access::rates::Turn;
 use messenger_service::devices::sessions;
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -154,7 +156,8 @@ impl Replay {
             session.lost(*thread);
         }
         if !losses.shards.is_empty() {
-            session.lost_where(|thread| losses.shards.contains(&node.shard_of_thread(thread)));
+            let shard_of = shard_lookup(node);
+            session.lost_where(|thread| losses.shards.contains(&shard_of(thread)));
         }
         if losses.index || losses.shards.contains(&node.shard_of_user(&self.user)) {
             self.index = match self.index {
@@ -181,8 +184,8 @@ impl Replay {
             let query = ResumeQuery { user, device, threads, last_seen: None, max_bytes: 0 };
             work.push(Box::pin(gaps::probe(node.clone(), pause, query, Arc::clone(mailbox))));
         }
-        let shard_of = |thread| node.shard_of_thread(thread);
-        for (shard, threads) in by_shard(shard_of, session.take_listen(), |thread| *thread) {
+        let shard_of = shard_lookup(node);
+        for (shard, threads) in by_shard(&shard_of, session.take_listen(), |thread| *thread) {
             self.preparation.start(!self.unavailable.contains(shard), now);
             work.push(Box::pin(listen(node.clone(), threads, Arc::clone(mailbox))));
         }
@@ -192,7 +195,7 @@ impl Replay {
         }
         if matches!(self.admission, Admission::Admitted { is_spent: false, .. }) {
             if idle && self.wants_batch(session, now) {
-                for (shard, query) in self.queries(shard_of, session, now) {
+                for (shard, query) in self.queries(&shard_of, session, now) {
                     work.push(Box::pin(resume(node.clone(), shard, query)));
                 }
             }
@@ -312,6 +315,10 @@ impl Replay {
     pub(super) fn resumed(&mut self, session: &mut Session, answered: Answered, now: Instant) {
         let Answered { shard, threads, outcome } = answered;
         let waiting = self.asked.remove(&shard).map(|asked| asked.waiting).unwrap_or_default();
+        if self.asked.is_empty() {
+            // An emptied map keeps its last node.
+            self.asked = BTreeMap::new();
+        }
         self.unavailable.note(shard, outcome.as_ref().err());
         match outcome {
             Ok(answer) if !answer.threads.is_empty() => {
@@ -358,6 +365,12 @@ impl Replay {
         let pause = pause.mul_f64(rand::random_range(0.5..1.0));
         self.retry = Some(now + pause);
     }
+}
+
+/// Finds the shards of a batch of threads in one slot table, which is loaded at the first call.
+fn shard_lookup(node: &Realtime) -> impl Fn(ThreadId) -> ShardId {
+    let slots = LazyCell::new(move || node.router().slot_table());
+    move |thread| slots.as_ref().map_or(ShardId(0), |slots| slots.shard_of(Slot::of_thread(thread)))
 }
 
 fn by_shard<T>(
