@@ -7,8 +7,10 @@
 //! commands came, but for a device's sends that wait together, which are ordered by its numbers; the queue is bounded by
 //! count and by bytes; in an idle group, only holdable acknowledgements wait.
 
+mod admission;
+
+pub use self::admission::Admission;
 use super::caller::{Answer, Caller, distribute, settle, stopped};
-use super::disk_pressure::Limit;
 use super::outcome::{Lost, NotDone, Proposed};
 use super::pace::{Advice, Gathering, Pace};
 use super::quiescence::Quiescence;
@@ -38,10 +40,8 @@ use openraft::raft::ClientWriteResult;
 use openraft::type_config::alias::OneshotReceiverOf;
 use opentelemetry::trace::SpanKind;
 use std::pin::pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use tokio::time::MissedTickBehavior;
 
 /// Commands that may wait at one group.
@@ -50,69 +50,6 @@ const QUEUE: usize = 16 * 1024;
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// Bytes of a batch's time stamp and version, tags included, at most.
 const STAMP_MAX: usize = 17;
-
-/// Commands of all groups of a node that wait or are in flight, by bytes; none while storage is at its limits.
-#[derive(Debug, Clone)]
-pub struct Admission {
-    bytes: Arc<Semaphore>,
-    closed: Arc<AtomicBool>,
-    short_of_disk: Arc<AtomicBool>,
-    background: Background,
-}
-
-impl Admission {
-    /// Admits at most `bytes` bytes.
-    #[must_use]
-    pub fn new(bytes: u32) -> Self {
-        let bytes = Arc::new(Semaphore::new(bytes as usize));
-        Self { bytes, closed: Arc::default(), short_of_disk: Arc::default(), background: Background::default() }
-    }
-
-    /// Reports the waits of sends to the admission control of background work.
-    pub(super) fn reporting_to(self, background: Background) -> Self {
-        Self { background, ..self }
-    }
-
-    /// Admits nothing from now on while storage is at a limit.
-    pub(super) fn shed(&self, limit: Option<Limit>) {
-        self.short_of_disk.store(limit == Some(Limit::Disk), Ordering::Relaxed);
-        self.closed.store(limit.is_some(), Ordering::Relaxed);
-    }
-
-    /// Whether nothing is admitted because the disk is almost full.
-    #[must_use]
-    pub fn is_short_of_disk(&self) -> bool {
-        self.short_of_disk.load(Ordering::Relaxed)
-    }
-
-    /// Room for so many bytes, or why there is none.
-    #[allow(clippy::result_large_err)] // it is the answer of whoever asks, and handed on at once
-    fn admit(&self, bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
-        if self.is_short_of_disk() {
-            return Err(NotDone::ShortOfDisk);
-        }
-        if self.closed.load(Ordering::Relaxed) {
-            return Err(NotDone::Overloaded);
-        }
-        self.reserve(bytes)
-    }
-
-    /// As [`Self::admit`], but a full disk does not prevent offloading or the end of a split, which free space.
-    #[allow(clippy::result_large_err)] // as above
-    fn admit_commands(&self, commands: &[Command], bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
-        let frees_space = |Command { op, .. }: &Command| {
-            matches!(op, Op::CommitSplit(_) | Op::AbortSplit(_))
-                || (self.is_short_of_disk() && crate::cold::space::is_essential(op))
-        };
-        if commands.iter().all(frees_space) { self.reserve(bytes) } else { self.admit(bytes) }
-    }
-
-    /// Room for so many bytes, whatever the state of storage.
-    #[allow(clippy::result_large_err)] // as above
-    fn reserve(&self, bytes: u32) -> Result<OwnedSemaphorePermit, NotDone> {
-        Arc::clone(&self.bytes).try_acquire_many_owned(bytes).map_err(|_| NotDone::Overloaded)
-    }
-}
 
 /// Elements of `CommandBatch::commands`, ready to be concatenated.
 enum Encoded {
@@ -455,6 +392,7 @@ fn not_leader(leader: Option<u64>, this: u64) -> NotDone {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::group::disk_pressure::Limit;
     use crate::group::pace::HOLD_MAX;
     use messenger_proto::command::Acknowledge;
     use messenger_proto::request::CommandHeader;
