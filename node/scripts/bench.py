@@ -189,6 +189,29 @@ def ratio(run: Run) -> None:
     run.results["ratio"] = times
 
 
+def day(run: Run) -> None:
+    """Measures both binaries at the same time, so that a change in the machine's speed affects both. Each load has new clusters."""
+    builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
+
+    def measure(*load: object) -> dict[str, Any]:
+        # The servers stop before the pool is joined, which ends the load generators after a timeout.
+        with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
+            commands = {}
+            for at, (build, binary) in enumerate(builds.items()):
+                directory, count = run.directory / f"day-{build}", run.options.baseline_shards
+                shards = ["--shards", str(count)] if count and build == "baseline" else []
+                servers.callback(shutil.rmtree, directory, ignore_errors=True)
+                started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
+                client = ["--client", "current" if build == "current" else "released"]
+                commands[build] = ["day", *started.target(), *pids(started.pids), *client, *(["--quick"] if run.options.quick else []), *load]
+            reports = {build: pool.submit(run.report, *command) for build, command in commands.items()}
+            return {build: report.result() for build, report in reports.items()}
+
+    run.results["day"] = {"mixed": measure()}
+    for threads in (10, run.size(100, 20)):
+        run.results["day"].setdefault("groups", []).append(measure("--threads", threads, "--groups-only", "--rounds", 0))
+
+
 def endurance(run: Run) -> None:
     binary, directory, port = run.options.binary, run.directory / "endurance", run.options.port
     with contextlib.ExitStack() as servers:
@@ -492,6 +515,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "over-socket": (over_socket, 180),
     "mixed": (mixed, 360),
     "ratio": (ratio, 1500),
+    "day": (day, 2400),
     "endurance": (endurance, 2700),
     "backup": (backup, 900),
     "cost": (cost, 300),

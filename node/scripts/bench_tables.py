@@ -87,6 +87,35 @@ def ratio(results: Any) -> str:
     return table(["Server CPU per message", "Current", "Baseline", "Ratio", "Range"], (row(*of) for of in results["ratio"].items()))
 
 
+def compared(head: str, builds: Sequence[str], rows: Iterable[tuple[str, Sequence[float]]]) -> str:
+    """A table of times in milliseconds by build, with the ratio if there is a baseline."""
+    has_ratio = len(builds) == 2
+
+    def row(name: str, times: Sequence[float]) -> list[object]:
+        ratios = [f"{times[0] / times[1]:.2f}" if times[1] else "not measured"] if has_ratio else []
+        return [name, *(f"{time:,.2f} ms" if time < 10 else ms(time) for time in times), *ratios]
+
+    return table([head, *(build.capitalize() for build in builds), *(["Ratio"] if has_ratio else [])], (row(*of) for of in rows))
+
+
+def day(results: Any) -> str:
+    reports = results["day"]["mixed"]
+    days = [report["day"] for report in reports.values()]
+    kinds = zip(*(of["kinds"] for of in days), strict=True)
+    rows = [(costs[0]["kind"].capitalize(), [cost["day_ms"] for cost in costs]) for costs in kinds]
+    return compared("Server CPU per user and day", list(reports), [*rows, ("Total", [of["total_ms"] for of in days])])
+
+
+def nothing_new(results: Any) -> str:
+    rows = []
+    for reports in results["day"]["groups"]:
+        threads = reports["current"]["mean_threads"]
+        for costs in zip(*(report["nothing_new"] for report in reports.values()), strict=True):
+            name = f"{costs[0]['kind'].capitalize()} with {threads:.0f} threads"
+            rows += [(f"{name}, {turn}", [cost[f"{turn}_ms"] for cost in costs]) for turn in ("first", "repeated")]
+    return compared("Server CPU with nothing new", list(results["day"]["mixed"]), rows)
+
+
 def endurance(results: Any) -> str:
     windows, cache = results["endurance"]["windows"], results["endurance"]["cache_bytes"]
 
@@ -385,7 +414,7 @@ def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
     chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
-    for make in (*chat, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
+    for make in (*chat, day, nothing_new, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

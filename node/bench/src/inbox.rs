@@ -25,7 +25,7 @@ const WIDTH: usize = 32;
 /// Ordinary unread messages in each thread.
 const MESSAGES: u64 = 10;
 const PAGE_SIZE: usize = 50;
-const TEXT: &str =
+pub(super) const TEXT: &str =
     "The release is scheduled for Thursday. Please review the checklist and reply if anything is missing.";
 
 /// What to run.

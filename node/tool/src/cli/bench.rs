@@ -5,6 +5,7 @@
 
 mod channel;
 mod chat;
+mod day;
 mod encrypted_group;
 mod fan_out;
 mod files;
@@ -20,6 +21,7 @@ mod webhooks;
 
 use self::channel::ChannelArgs;
 use self::chat::{ChatArgs, XmppArgs};
+use self::day::DayArgs;
 use self::encrypted_group::EncryptedGroupArgs;
 use self::fan_out::FanOutArgs;
 use self::files::FilesArgs;
@@ -79,6 +81,7 @@ pub struct BenchArgs {
 #[derive(Debug, Subcommand)]
 enum BenchCommand {
     Chat(ChatArgs),
+    Day(DayArgs),
     Send(SendArgs),
     Deliver(DeliverArgs),
     FanOut(FanOutArgs),
@@ -237,6 +240,7 @@ fn payload(text: &str) -> Result<usize, String> {
 pub async fn run(args: BenchArgs) -> Result<(), CliError> {
     match args.command {
         BenchCommand::Chat(args) => chat::chat(args).await,
+        BenchCommand::Day(args) => day::day(args).await,
         BenchCommand::Send(args) => send(args).await,
         BenchCommand::Deliver(args) => deliver(args).await,
         BenchCommand::Streams(args) => streams::streams(args).await,

@@ -1,0 +1,291 @@
+//! Benchmark of a day: users who wake, catch up, list, read, send and sleep.
+//!
+//! Owns: the order of the phases, and scaling the measured wakes to a day.
+//! Must not know: how results are printed.
+//! Invariants: one kind of work runs at a time, so the nodes' processor time in a phase belongs to that kind. Users wake in
+//! cohorts, so most messages reach a sleeping device, and every wake follows the sends of other users. A message that is not
+//! delivered fails the run.
+
+mod connection;
+mod device;
+mod meter;
+mod population;
+mod setup;
+
+pub use self::population::Population;
+
+use self::device::{Device, Step, Wake};
+use self::meter::{Meter, Usage};
+use super::fleet::FleetError;
+use super::load::on_own_thread;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use messenger_client::Servers;
+use messenger_devkey::DevKey;
+use serde::Serialize;
+use std::time::Duration;
+
+/// The deadline of one request, and of one replay.
+const LIMIT: Duration = Duration::from_mins(2);
+/// One of this many users is awake at a time.
+const COHORTS: usize = 4;
+/// The current SDK refreshes its lists every six hours, which is this often in a waking day.
+const REFRESHES: u64 = 3;
+/// How often an operation with nothing new is repeated after the first.
+const REPEATS: usize = 5;
+
+/// Whose requests the devices send.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SdkVersion {
+    /// Release 0.4.0, which loads its lists after every connection.
+    Released,
+    /// The SDK of this release, which keeps its lists.
+    Current,
+}
+
+/// What to run.
+#[derive(Debug, Clone)]
+pub struct DayLoad {
+    /// A user's wakes rotate over these nodes.
+    pub servers: Servers,
+    /// Signs the tokens.
+    pub key: DevKey,
+    /// The nodes' processes.
+    pub pids: Vec<u32>,
+    /// The users and their threads.
+    pub population: Population,
+    /// Whose requests the devices send.
+    pub client: SdkVersion,
+    /// Whether a wake includes the requests that the web client adds to those of the SDK.
+    pub web: bool,
+    /// Wakes per user and day; at least 1.
+    pub wakes: u64,
+    /// Unread threads that a user opens per day.
+    pub reads: u64,
+    /// Messages that a user sends per day.
+    pub messages: u64,
+    /// Measured wakes per user. With 0, only the operations with nothing new are measured.
+    pub rounds: usize,
+    /// Devices that have a request in flight at the same time.
+    pub concurrency: usize,
+    /// The time that the nodes get for deferred work after sockets close. Other phases get a fraction of it.
+    pub settle: Duration,
+}
+
+/// The cost of one kind of work in a day, in processor time of all nodes.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct KindCost {
+    /// `reconnect`, `list`, `other`, `read`, `send` or `unread`.
+    pub kind: &'static str,
+    /// Operations per user and day.
+    pub per_day: f64,
+    /// The cost of one operation.
+    pub operation_ms: f64,
+    /// The cost per user and day.
+    pub day_ms: f64,
+}
+
+/// The cost of a user's day.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct DayCost {
+    /// The sum of `kinds`.
+    pub total_ms: f64,
+    /// The work that the client causes.
+    pub kinds: Vec<KindCost>,
+    /// One `GET /v1/unread` per wake. It is not part of the total, because the SDK's stores never request it.
+    pub unread: KindCost,
+}
+
+/// The cost of an operation when the device already has everything.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct UnchangedCost {
+    /// `reconnect`, `list` or `unread`.
+    pub kind: &'static str,
+    /// A user's first operation of this kind after all threads have changed.
+    pub first_ms: f64,
+    /// A later one at the same node.
+    pub repeated_ms: f64,
+}
+
+/// The results of a run. The idle rate is subtracted from all times.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct DayReport {
+    /// Whose requests the devices sent.
+    pub client: SdkVersion,
+    /// Whether the web client's requests were included.
+    pub web: bool,
+    /// The number of users who woke.
+    pub users: usize,
+    /// The mean number of threads per user.
+    pub mean_threads: f64,
+    /// The cores that all nodes use while no device is connected.
+    pub idle_cores: f64,
+    /// `None` if no round was measured.
+    pub day: Option<DayCost>,
+    /// The operations with nothing new.
+    pub nothing_new: Vec<UnchangedCost>,
+    /// The messages that devices received during the day, including their own.
+    pub deliveries: u64,
+    /// Connections that failed and were attempted again.
+    pub failed_connections: u64,
+}
+
+/// Runs the benchmark; `progress` receives a description of each phase.
+///
+/// # Errors
+/// [`FleetError`] if a request fails, a message is not delivered, or a process cannot be read.
+pub async fn day(load: DayLoad, progress: impl Fn(String) + Send + 'static) -> Result<DayReport, FleetError> {
+    on_own_thread(move || async move { run(&load, &progress).await }).await?
+}
+
+/// What the measured wakes used, by kind of work.
+#[derive(Default)]
+struct DayUsage {
+    reconnect: Usage,
+    list: Usage,
+    other: Usage,
+    unread: Usage,
+    read: Usage,
+    send: Usage,
+}
+
+async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, FleetError> {
+    let mut bench = Bench { load, meter: Meter::start(&load.pids)? };
+    progress("creating the threads".into());
+    let mut devices = setup::create(load).await?;
+    progress("connecting for the first time".into());
+    bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle).await?;
+    let idle_before = bench.meter.lap(0, load.settle).await?;
+
+    progress("measuring operations with nothing new".into());
+    let mut unchanged = Vec::new();
+    for (kind, step, deferred) in [
+        ("list", Step::FirstPage, Duration::ZERO),
+        ("unread", Step::Unread, Duration::ZERO),
+        ("reconnect", Step::Reconnect, load.settle),
+    ] {
+        let first = bench.phase(&mut devices, &[step], deferred).await?;
+        unchanged.push((kind, first, bench.phase(&mut devices, &[step; REPEATS], deferred).await?));
+    }
+
+    let mut usage = DayUsage::default();
+    if load.rounds > 0 {
+        // The first round fills the devices' lists and leaves them with missed messages.
+        progress("warming up".into());
+        bench.round(&mut devices, 0, Duration::ZERO, &mut DayUsage::default()).await?;
+        bench.meter.lap(0, load.settle).await?;
+    }
+    for round in 1..=load.rounds {
+        progress(format!("round {round} of {}", load.rounds));
+        bench.round(&mut devices, round, load.settle, &mut usage).await?;
+    }
+    let idle_after = bench.meter.lap(0, load.settle).await?;
+    // Compactions and indexing can outlast the settling time, and would raise the rate.
+    let idle = if idle_before.cores() < idle_after.cores() { idle_before } else { idle_after };
+
+    bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
+    let unchanged_cost = |(kind, first, repeated): (&'static str, Usage, Usage)| UnchangedCost {
+        kind,
+        first_ms: first.operation_ms(idle),
+        repeated_ms: repeated.operation_ms(idle),
+    };
+    Ok(DayReport {
+        client: load.client,
+        web: load.web,
+        users: devices.len(),
+        mean_threads: devices.iter().map(|device| device.threads.len() as f64).sum::<f64>() / devices.len() as f64,
+        idle_cores: idle.cores(),
+        day: (load.rounds > 0).then(|| usage.per_day(load.wakes, idle)),
+        nothing_new: unchanged.into_iter().map(unchanged_cost).collect(),
+        deliveries: deliveries(&devices)?,
+        failed_connections: devices.iter().map(|device| device.failed_connections).sum(),
+    })
+}
+
+/// The number of delivered messages, if every device has received all of its own and those of the others.
+fn deliveries(devices: &[Device<'_>]) -> Result<u64, FleetError> {
+    let expected: u64 = devices.iter().map(|device| device.expected_deliveries).sum();
+    let received: u64 = devices.iter().map(|device| device.received.borrow().count).sum();
+    if received == expected {
+        return Ok(received);
+    }
+    Err(FleetError::Invalid(format!("the devices received {received} messages instead of {expected}")))
+}
+
+struct Bench<'a> {
+    load: &'a DayLoad,
+    meter: Meter<'a>,
+}
+
+impl Bench<'_> {
+    /// Runs each step on all devices, and allows `deferred` for the work that the nodes postpone.
+    async fn phase(
+        &mut self,
+        devices: &mut [Device<'_>],
+        steps: &[Step],
+        deferred: Duration,
+    ) -> Result<Usage, FleetError> {
+        let mut operations = 0;
+        for &step in steps {
+            let runs = stream::iter(devices.iter_mut().map(|device| device.run(step)));
+            let counts: Vec<u64> = runs.buffer_unordered(self.load.concurrency).try_collect().await?;
+            operations += counts.iter().sum::<u64>();
+        }
+        self.meter.lap(operations, deferred).await
+    }
+
+    /// Wakes every user once, one cohort after another.
+    async fn round(
+        &mut self,
+        devices: &mut [Device<'_>],
+        round: usize,
+        settle: Duration,
+        usage: &mut DayUsage,
+    ) -> Result<(), FleetError> {
+        let users = devices.len();
+        for (number, device) in devices.iter_mut().enumerate() {
+            let mut wake = self.load.wake((round * users + number) as u64);
+            wake.refreshes |= round == 0;
+            device.prepare(wake, number + round)?;
+        }
+        // By default, the waits cover the storing of positions (4 s), receipts (1 s) and presence after a close (10 s).
+        for cohort in devices.chunks_mut(users.div_ceil(COHORTS)) {
+            usage.reconnect += self.phase(cohort, &[Step::Connect], settle / 3).await?;
+            usage.list += self.phase(cohort, &[Step::List], Duration::ZERO).await?;
+            usage.other += self.phase(cohort, &[Step::Other], Duration::ZERO).await?;
+            usage.unread += self.phase(cohort, &[Step::Unread], Duration::ZERO).await?;
+            usage.read += self.phase(cohort, &[Step::Read], settle / 10).await?;
+            usage.send += self.phase(cohort, &[Step::Send], settle / 3).await?;
+            usage.reconnect += self.phase(cohort, &[Step::Close], settle).await?;
+        }
+        Ok(())
+    }
+}
+
+impl DayLoad {
+    /// The wake with this number among those of all users.
+    fn wake(&self, number: u64) -> Wake {
+        let share = |per_day: u64| per_day * (number + 1) / self.wakes - per_day * number / self.wakes;
+        Wake {
+            refreshes: self.client == SdkVersion::Released || share(REFRESHES) > 0,
+            reads: share(self.reads),
+            messages: share(self.messages),
+        }
+    }
+}
+
+impl DayUsage {
+    fn per_day(&self, wakes: u64, idle: Usage) -> DayCost {
+        let user_days = self.reconnect.operations as f64 / wakes as f64;
+        let cost = |(kind, usage): (&'static str, Usage)| KindCost {
+            kind,
+            per_day: usage.operations as f64 / user_days,
+            operation_ms: usage.operation_ms(idle),
+            day_ms: usage.net_ms(idle) / user_days,
+        };
+        let Self { reconnect, list, other, unread, read, send } = *self;
+        let kinds = [("reconnect", reconnect), ("list", list), ("other", other), ("read", read), ("send", send)];
+        let kinds = Vec::from(kinds.map(cost));
+        DayCost { total_ms: kinds.iter().map(|kind| kind.day_ms).sum(), kinds, unread: cost(("unread", unread)) }
+    }
+}
