@@ -105,15 +105,15 @@ enum Commands {
         #[command(flatten)]
         load: cost::Load,
     },
-    /// Count allocations, rows, log entries and peer calls per message in a simulated cluster
-    Counts(cost::Load),
+    /// Count allocations, rows, log entries and peer calls per message or wake in a simulated cluster
+    Counts(counts::Options),
     /// Run the simulation of `counts` in this process
     #[command(hide = true)]
     SimulateCounts {
         /// Working directory
         directory: PathBuf,
         #[command(flatten)]
-        load: cost::Load,
+        options: counts::Options,
     },
     /// Run a test scenario of a large cluster in this process
     #[command(hide = true)]
@@ -200,9 +200,9 @@ pub fn main() -> ExitCode {
             cost::send(&directory, load);
             Ok(Verdict::Kept)
         }
-        Commands::Counts(load) => counts::report(load).map(|()| Verdict::Kept),
-        Commands::SimulateCounts { directory, load } => {
-            counts::simulate(&directory, load).map(|()| Verdict::Kept).map_err(Into::into)
+        Commands::Counts(options) => counts::report(options).map(|()| Verdict::Kept),
+        Commands::SimulateCounts { directory, options } => {
+            counts::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::SimulateLarge { directory, scenario } => {
             sim::large::simulate(&directory, scenario).map(|()| Verdict::Kept).map_err(Into::into)

@@ -1,9 +1,9 @@
-//! Budgets for the work that a message costs a simulated cluster of three nodes.
+//! Budgets for the work that a message or a wake costs a simulated cluster of three nodes.
 //!
 //! Each budget is about 3% above the count of `messenger-chaos counts`. Lower it after an optimization.
 
 use messenger_chaos::sim::cost::Load;
-use messenger_chaos::sim::counts::run;
+use messenger_chaos::sim::counts::{Counts, Options, run};
 use std::path::Path;
 
 const NAMES: [&str; 7] = [
@@ -17,9 +17,24 @@ const NAMES: [&str; 7] = [
 ];
 const BUSY: Load = Load { clients: 64, messages: 20, in_flight: None, pause: 0, payload: 256, shards: 4 };
 
-fn assert_within(load: Load, budgets: [f64; NAMES.len()]) {
+const WAKING_NAMES: [&str; 4] = ["allocations", "peer_calls", "peer_bytes", "database_reads_by_queries"];
+/// The budgets of `messenger-chaos counts --waking`, by operation and number of unchanged threads.
+const WAKING: [(&str, [f64; WAKING_NAMES.len()]); 6] = [
+    ("reconnect_10", [20_000.0, 100.0, 50_000.0, 1_000.0]),
+    ("reconnect_100", [100_000.0, 200.0, 300_000.0, 10_000.0]),
+    ("list_10", [20_000.0, 50.0, 50_000.0, 1_000.0]),
+    ("list_100", [100_000.0, 50.0, 300_000.0, 10_000.0]),
+    ("unread_10", [20_000.0, 50.0, 50_000.0, 1_000.0]),
+    ("unread_100", [100_000.0, 50.0, 300_000.0, 10_000.0]),
+];
+
+fn count(options: Options) -> Counts {
     crate::use_idle_time();
-    let counts = run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), load).expect("the simulation completes");
+    run(Path::new(env!("CARGO_BIN_EXE_messenger-chaos")), options).expect("the simulation completes")
+}
+
+fn assert_within(load: Load, budgets: [f64; NAMES.len()]) {
+    let counts = count(Options { waking: false, load });
     // Only an unoptimized build counts allocations. Any other count that is missing was zero, so its counter is broken.
     let budgets =
         NAMES.into_iter().zip(budgets).filter(|(name, _)| cfg!(debug_assertions) || !name.starts_with("alloc"));
@@ -41,4 +56,18 @@ fn a_message_over_a_socket_is_within_its_budgets() {
 #[test]
 fn a_message_under_light_load_is_within_its_budgets() {
     assert_within(Load { clients: 12, pause: 100, ..BUSY }, [415.0, 178_000.0, 7.8, 1.03, 1.5, 6.1, 1_550.0]);
+}
+
+#[test]
+fn waking_with_unchanged_threads_is_within_its_budgets() {
+    let counts = count(Options { waking: true, load: BUSY });
+    let mut exceeded = Vec::new();
+    for (operation, budgets) in WAKING {
+        // Other counts can be zero, and are then missing.
+        assert!(counts.contains_key(&format!("{operation}.peer_calls")), "{operation} is not in {counts:#?}");
+        let names = WAKING_NAMES.map(|name| format!("{operation}.{name}"));
+        let budgets = names.into_iter().zip(budgets);
+        exceeded.extend(budgets.filter(|(name, budget)| counts.get(name).is_some_and(|count| count > budget)));
+    }
+    assert!(exceeded.is_empty(), "these budgets are exceeded: {exceeded:?}\nthe counts per operation are {counts:#?}");
 }

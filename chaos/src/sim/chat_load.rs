@@ -25,7 +25,7 @@ const ACK_EVERY: u64 = 64;
 /// Messages of each pair that are not counted.
 const WARM_UP: u64 = 3;
 /// Long enough for the nodes to store the last acknowledgements.
-const DRAIN: Duration = Duration::from_millis(150);
+pub(super) const DRAIN: Duration = Duration::from_millis(150);
 /// The first node's peer port.
 const PEER_PORT: u16 = BASE_PORT + 100;
 
@@ -73,6 +73,18 @@ impl Load {
     }
 }
 
+/// Starts a cluster in a directory that the launcher has prepared, and waits until it has settled.
+pub(super) fn start_cluster(home: &Path, shards: u32) -> (World, Arc<Endpoints>) {
+    let (mut world, cluster) = World::new(home, Size { nodes: NODES, shards }, TURN);
+    let topology = Topology { peers: PEER_PORT, nodes: NODES, proxied: 0 };
+    world.page.lay_ways(topology).expect("the machine's page is writable");
+    let cluster = world.live(async move {
+        settle(&cluster).await;
+        cluster
+    });
+    (world, cluster)
+}
+
 /// The connected clients of a load.
 pub(super) struct Pairs {
     pairs: Vec<Pair>,
@@ -82,11 +94,8 @@ pub(super) struct Pairs {
 impl Pairs {
     /// Starts a cluster in a directory that the launcher has prepared, connects the clients, and sends the warm-up.
     pub(super) fn start(home: &Path, load: Load) -> (World, Self) {
-        let (mut world, cluster) = World::new(home, Size { nodes: NODES, shards: load.shards }, TURN);
-        let topology = Topology { peers: PEER_PORT, nodes: NODES, proxied: 0 };
-        world.page.lay_ways(topology).expect("the machine's page is writable");
+        let (mut world, cluster) = start_cluster(home, load.shards);
         let pairs = world.live(async move {
-            settle(&cluster).await;
             all((0..load.clients).map(|number| Pair::connect(Arc::clone(&cluster), number, load))).await
         });
         let warm = Self { pairs, load: Load { messages: WARM_UP, ..load } }.run(&mut world);

@@ -1,15 +1,17 @@
-//! `messenger-chaos counts`: the allocations, rows and calls that a message costs a simulated cluster.
+//! `messenger-chaos counts`: the allocations, rows and calls that a message or a wake costs a simulated cluster.
 //!
 //! Owns: what is counted, and the report.
-//! Must not know: what nodes do with a message.
+//! Must not know: what nodes do with a request.
 //! Invariants: the clients' work is not counted, and no count depends on the speed of the machine.
 
-use super::chat_load::{Load, NODES, Pairs};
+use super::chat_load::{Load, NODES, Pairs, start_cluster};
 use super::launch::Place;
 use super::play::settle_metrics;
 use super::recorder::{ByKind, NodeRecorder, Series};
+use super::wake_load::{Operation, Users};
 use super::world::World;
 use crate::workload::Seed;
+use clap::Args;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::path::Path;
@@ -17,25 +19,46 @@ use std::{fs, io};
 
 /// The file in which the simulation's process leaves its counts.
 const COUNTS: &str = "counts.json";
+const QUERY_READS: &str = "database_reads_by_queries";
+/// The numbers of unchanged threads with which waking is counted.
+const THREADS: [usize; 2] = [10, 100];
+/// How often each user repeats an operation after its warm-up.
+const REPEATS: u64 = 3;
 
-/// Counts per message, by name. They are totals of all nodes, unless the name ends in `per_replica`.
+/// Counts per message or operation, by name. They are totals of all nodes, unless the name ends in `per_replica`. A count of zero
+/// is omitted. The counts of waking have the operation and the number of threads as a prefix, as in `list_100.peer_calls`.
 pub type Counts = BTreeMap<String, f64>;
+
+type Totals = BTreeMap<String, u64>;
+
+/// What to count.
+#[derive(Debug, Clone, Copy, Args)]
+pub struct Options {
+    /// Count a reconnect, a thread list and an unread count with 10 and 100 unchanged threads, instead of a message
+    #[arg(long, conflicts_with_all = ["clients", "messages", "in_flight", "pause", "payload"])]
+    pub waking: bool,
+    /// The senders. Only the number of shards applies to waking.
+    #[command(flatten)]
+    pub load: Load,
+}
 
 /// Runs a load in a new process of `program`.
 ///
 /// # Errors
 /// If there is no C compiler, or the simulation fails.
-pub fn run(program: &Path, load: Load) -> Result<Counts, Box<dyn Error>> {
-    Ok(serde_json::from_slice(&Place::measure(program, "simulate-counts", &load.arguments(), Seed(1), COUNTS)?)?)
+pub fn run(program: &Path, Options { waking, load }: Options) -> Result<Counts, Box<dyn Error>> {
+    let arguments =
+        if waking { vec!["--waking".into(), format!("--shards={}", load.shards)] } else { load.arguments() };
+    Ok(serde_json::from_slice(&Place::measure(program, "simulate-counts", &arguments, Seed(1), COUNTS)?)?)
 }
 
 /// Runs a load and prints its counts.
 ///
 /// # Errors
 /// As [`run`].
-pub fn report(load: Load) -> Result<(), Box<dyn Error>> {
-    let counts = run(&std::env::current_exe()?, load)?;
-    println!("Per message, over all {NODES} nodes:");
+pub fn report(options: Options) -> Result<(), Box<dyn Error>> {
+    let counts = run(&std::env::current_exe()?, options)?;
+    println!("Per {}, over all {NODES} nodes:", if options.waking { "operation" } else { "message" });
     for (name, count) in counts {
         println!("{count:>12.2}  {name}");
     }
@@ -49,25 +72,54 @@ pub fn report(load: Load) -> Result<(), Box<dyn Error>> {
 ///
 /// # Errors
 /// If the directory is not writable.
-#[allow(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-pub fn simulate(home: &Path, load: Load) -> io::Result<()> {
+pub fn simulate(home: &Path, Options { waking, load }: Options) -> io::Result<()> {
     settle_metrics();
     let recorder = NodeRecorder::default();
     let _recording = metrics::set_default_local_recorder(&recorder);
-    let (mut world, pairs) = Pairs::start(home, load);
-    let before = totals(&recorder, &world)?;
-    let _connected = pairs.run(&mut world);
-    let per_message = |(name, total): (String, u64)| {
-        let added = total - before.get(&name).copied().unwrap_or_default();
-        let replicas = if name.ends_with("per_replica") { NODES.into() } else { 1 };
-        (added > 0).then(|| (name, added as f64 / (load.total() * replicas) as f64))
-    };
-    let counts: Counts = totals(&recorder, &world)?.into_iter().filter_map(per_message).collect();
+    let counts = if waking { per_wake(home, load.shards, &recorder) } else { per_message(home, load, &recorder) }?;
     fs::write(home.join(COUNTS), serde_json::to_vec(&counts)?)
 }
 
+fn per_message(home: &Path, load: Load, recorder: &NodeRecorder) -> io::Result<Counts> {
+    let (mut world, pairs) = Pairs::start(home, load);
+    let before = totals(recorder, &world)?;
+    let _connected = pairs.run(&mut world);
+    Ok(per_operation(&before, totals(recorder, &world)?, load.total()))
+}
+
+fn per_wake(home: &Path, shards: u32, recorder: &NodeRecorder) -> io::Result<Counts> {
+    let (mut world, cluster) = start_cluster(home, shards);
+    let sets = THREADS.map(|threads| Users::create(&mut world, &cluster, threads));
+    // A warm cache may need no reads, so only the setup shows that this counter works.
+    assert!(totals(recorder, &world)?[QUERY_READS] > 0, "the reads of queries are not counted");
+    let mut counts = Counts::new();
+    // Reconnects are last, because their presence updates would otherwise be counted for a later operation.
+    for (name, operation) in
+        [("list", Operation::List), ("unread", Operation::Unread), ("reconnect", Operation::Reconnect)]
+    {
+        for (threads, users) in THREADS.into_iter().zip(&sets) {
+            users.run(&mut world, operation, 1);
+            let before = totals(recorder, &world)?;
+            let operations = users.run(&mut world, operation, REPEATS);
+            let added = per_operation(&before, totals(recorder, &world)?, operations);
+            counts.extend(added.into_iter().map(|(counter, count)| (format!("{name}_{threads}.{counter}"), count)));
+        }
+    }
+    Ok(counts)
+}
+
+#[allow(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+fn per_operation(before: &Totals, after: Totals, operations: u64) -> Counts {
+    let divide = |(name, total): (String, u64)| {
+        let added = total - before.get(&name).copied().unwrap_or_default();
+        let replicas = if name.ends_with("per_replica") { NODES.into() } else { 1 };
+        (added > 0).then(|| (name, added as f64 / (operations * replicas) as f64))
+    };
+    after.into_iter().filter_map(divide).collect()
+}
+
 /// All counts since the cluster started.
-fn totals(recorder: &NodeRecorder, world: &World) -> io::Result<BTreeMap<String, u64>> {
+fn totals(recorder: &NodeRecorder, world: &World) -> io::Result<Totals> {
     let sum = |series: &Series| (1..=NODES).map(|node| series.of(node)).sum::<u64>();
     // Both ends count a call.
     let of_all_kinds = |by_kind: &ByKind| by_kind.borrow().values().map(|series| sum(series)).sum::<u64>() / 2;
@@ -76,6 +128,7 @@ fn totals(recorder: &NodeRecorder, world: &World) -> io::Result<BTreeMap<String,
         ("log_entries_per_replica", sum(&recorder.entries)),
         ("rows_written_per_replica", sum(&recorder.rows_written)),
         ("database_reads_per_replica", sum(&recorder.row_reads)),
+        (QUERY_READS, sum(&recorder.query_reads)),
         ("peer_calls", of_all_kinds(&recorder.calls)),
         ("peer_bytes", of_all_kinds(&recorder.bytes)),
         ("peer_socket_writes", sockets.iter().map(|socket| socket.writes).sum()),

@@ -22,6 +22,7 @@ pub mod play;
 mod recorder;
 pub mod regions;
 pub mod scale;
+mod wake_load;
 mod world;
 
 use crate::called;

@@ -6,7 +6,7 @@
 use super::machine::PARTS;
 use super::part::running;
 use messenger_raft::metric_names::{
-    APPLY_ENTRIES, KIND, PEER_CALL_BYTES, PEER_CALLS, PEER_LINK_BYTES, ROW_READS, ROWS_WRITTEN,
+    APPLY_ENTRIES, KIND, PEER_CALL_BYTES, PEER_CALLS, PEER_LINK_BYTES, ROW_READS, ROWS_WRITTEN, STORE_QUERY_READS,
 };
 use metrics::{
     Counter, CounterFn, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
@@ -61,6 +61,7 @@ pub(super) struct NodeRecorder {
     pub(super) entries: Arc<Series>,
     pub(super) rows_written: Arc<Series>,
     pub(super) row_reads: Arc<Series>,
+    pub(super) query_reads: Arc<Series>,
 }
 
 impl Recorder for NodeRecorder {
@@ -80,6 +81,7 @@ impl Recorder for NodeRecorder {
             }
             ROWS_WRITTEN => return Counter::from_arc(Arc::clone(&self.rows_written)),
             ROW_READS => return Counter::from_arc(Arc::clone(&self.row_reads)),
+            STORE_QUERY_READS => return Counter::from_arc(Arc::clone(&self.query_reads)),
             _ => return Counter::noop(),
         };
         let kind = key.labels().find(|label| label.key() == KIND).expect("both metrics have a kind");
