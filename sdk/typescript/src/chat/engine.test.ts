@@ -164,7 +164,7 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   const unread = (): number => engine.thread("t1").unread;
   const listed = async (unread_count: number): Promise<void> => {
     get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_read_msg_id: null, unread_count }], next_cursor: null });
-    await engine.catchUp();
+    await engine.lists.list();
   };
   Object.assign(engine.encryption!, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
   await listed(2);
@@ -179,6 +179,20 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   Object.assign(engine.encryption!, { readUpTo: () => Promise.resolve("m5") });
   await engine.took({ messages: [kept("m4", "encrypted")], removed: [], recover: false });
   expect(unread()).toBe(2);
+});
+
+test("a replayed message whose decryption is deferred is counted by the list", async () => {
+  const { engine, get } = place();
+  const listed = (more: object): unknown => get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_read_msg_id: null, ...more }], next_cursor: null });
+  listed({ unread_count: 0 });
+  goOnline(engine);
+  await vi.advanceTimersByTimeAsync(0);
+  await engine.took({ messages: [{ id: "m6", threadId: "t1", waits: true } as KeptMessage], removed: [], recover: false }, true);
+  Object.assign(engine.encryption!, { take: () => Promise.resolve({ messages: [], removed: [], recover: false }) });
+  listed({ last_msg_id: "m6", unread_count: 1 });
+  await engine.take({ t: "caught_up" } as LiveFrame);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(engine.thread("t1").unread).toBe(1);
 });
 
 test("linking a contact's device removes the warning about that device only", () => {

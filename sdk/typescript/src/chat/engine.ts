@@ -7,6 +7,7 @@ import { Core, type Access } from "../core.js";
 import { EncryptionError, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
 import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
+import { successorOf } from "../messages/ids.js";
 import { storageIn } from "../storage/tables.js";
 import type { Bots } from "./bots/index.js";
 import type { Backup } from "./devices/backup.js";
@@ -14,7 +15,7 @@ import { KeyWarnings } from "./devices/key-warnings.js";
 import { OwnDevices } from "./devices/own-devices.js";
 import type { DeviceFiles } from "./files/index.js";
 import { HiddenMessages } from "./messages/hidden.js";
-import { streamed, UNKNOWN } from "./messages/holes.js";
+import { between, END, streamed, UNKNOWN } from "./messages/holes.js";
 import { takeImport } from "./messages/imported.js";
 import { messageOf } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
@@ -24,10 +25,11 @@ import { Retry } from "./retry.js";
 import { PAGE, PUBLISHED, REACTIONS, type Database, type Known, type StoredThread } from "./storage/database.js";
 import { ReadableCache } from "./storage/readable-cache.js";
 import { CallError } from "./tabs/calls.js";
-import { countReply, loadFollowed, takeReplyThread } from "./threads/followed.js";
+import { countReply, takeReplyThread } from "./threads/followed.js";
 import { ListedKinds, withKind } from "./threads/kinds.js";
+import { ListSync } from "./threads/list-sync.js";
 import { Pinning, reconciled, withRecipient } from "./threads/members.js";
-import { mayContinue, summaryOf, threadOf, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withReadElsewhere, withSettings, withUnread } from "./threads/threads.js";
+import { mayContinue, threadOf, withDoubt, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withReadElsewhere, withSettings, withUnread } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, personOf, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -37,8 +39,6 @@ const UNAPPLIED_MAX = 200;
 
 /** The most messages that are examined to count the unread ones. */
 const COUNTED_MAX = 1000;
-/** Partners whose profiles are asked for again after an absence. */
-const RENEWED = 100;
 /** Whether this device has files of messages. */
 const HAS_FILES = "files";
 const BLOCKS = "blocks";
@@ -74,6 +74,7 @@ export class Engine {
   readonly pending = new Pending(this);
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
+  readonly lists = new ListSync(this);
   blocks: string[] = [];
   /** Why the key store could not be opened. The engine then runs without encryption. */
   keyStoreError: string | null = null;
@@ -111,8 +112,6 @@ export class Engine {
   private readonly restoring = new Retry(async () => {
     if (await (await this.loadBackup())?.connected()) await this.restored();
   });
-  private readonly listing = new Retry(() => this.catchUp());
-  private readonly following = new Retry(() => loadFollowed(this));
   private readonly erasing = new Retry(() => this.hidden.sync());
   private readonly marking = new Retry(() => this.sendMarks());
   private readonly continuing = new Retry(async () => {
@@ -147,6 +146,8 @@ export class Engine {
       deliver: (message) => this.pending.deliver(message),
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
+      // Every device with keys receives this frame after the cluster is restored from a backup.
+      onArrival: ({ t }) => void (t === "prekeys_low" && this.lists.doubtAll().catch(() => undefined)),
       onWake: () => {
         this.runFiles();
         this.reactions?.wake();
@@ -158,6 +159,7 @@ export class Engine {
       wasPublished: async () => encryption?.isPersistent === true && (await database.value(PUBLISHED)) === true,
       onPublished: () => this.published(),
       onState: (state) => {
+        this.lists.disconnected();
         if (state.state === "online") this.connected();
         else if (state.state === "ended" && (state.reason === "replaced" || state.reason === "refused")) this.setConnection(state.reason);
         else if (state.state !== "connecting") this.setConnection("offline");
@@ -229,7 +231,8 @@ export class Engine {
     for (const kept of [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain]) {
       const thread = this.threads.get(kept.threadId);
       if (thread === undefined) continue;
-      this.threads.set(thread.id, { ...thread, last: this.shown(kept) });
+      // A thread is stored later than its messages, so a crash can leave acknowledged ones uncounted.
+      this.threads.set(thread.id, { ...(kept.id > thread.newest ? withDoubt(thread) : thread), last: this.shown(kept) });
       await this.hidden.replacePreview(thread.id);
     }
   }
@@ -247,6 +250,7 @@ export class Engine {
       this.hidden.load().then(() => this.loadPreviews()),
       this.ownDevices?.load(),
       this.keys.load(),
+      this.lists.load(),
     ]);
     // The next connection tries again.
     if (await database.value(REACTIONS)) await this.loadReactions().catch(() => undefined);
@@ -337,8 +341,10 @@ export class Engine {
     if (this.connection === state) return;
     this.connection = state;
     this.push({ t: "connection", state });
-    if (state === "online") this.pending.run();
-    else this.people.disconnected();
+    if (state === "online") return this.pending.run();
+    this.people.disconnected();
+    // The other client acknowledges this device's frames.
+    if (state === "replaced") this.lists.doubtAll().catch(() => undefined);
   }
 
   setDurability(durability: Durability): void {
@@ -354,10 +360,12 @@ export class Engine {
     return this.blocks;
   }
 
-  setBlocks(users: string[]): Promise<void> {
+  async setBlocks(users: string[]): Promise<void> {
     this.blocks = users;
     this.push({ t: "blocks", users });
-    return this.database.setValue(BLOCKS, users);
+    // A block changes which threads and messages the server lists.
+    await this.lists.doubtAll();
+    await this.database.setValue(BLOCKS, users);
   }
 
   shown(kept: KeptMessage): Message {
@@ -478,7 +486,7 @@ export class Engine {
 
   private connected(): void {
     this.held = new Set([...this.threads.values()].filter(({ last }) => last !== null).map(({ id }) => id));
-    this.listing.start();
+    this.lists.connected();
     // The module could not be fetched once the device is offline.
     this.loadReactions().catch(() => undefined);
     this.marking.start();
@@ -525,33 +533,6 @@ export class Engine {
     this.continuing.start();
   }
 
-  /** After each connection. The stream tells what changed; the list tells of threads that this device has not met. */
-  async catchUp(): Promise<void> {
-    let cursor: string | null = null;
-    do {
-      const page: ThreadPage = await this.api.get("/v1/threads", { query: { page_size: 100, ...(cursor === null ? {} : { cursor }) } });
-      let isKnown = page.threads.length > 0;
-      for (const wire of page.threads) {
-        const before = this.threads.get(wire.id);
-        isKnown &&= before !== undefined && before.seq >= wire.last_seq && before.newest === (wire.last_msg_id ?? "");
-        this.set(summaryOf(wire, before));
-      }
-      await this.save();
-      await this.previews(page);
-      // The list is by activity: behind a page without news there is none.
-      cursor = isKnown ? null : page.next_cursor;
-    } while (cursor !== null);
-    const requested = await this.api.get("/v1/threads", { query: { state: "requested", page_size: 100 } });
-    for (const wire of requested.threads) this.set(summaryOf(wire, this.threads.get(wire.id)));
-    await this.save();
-    await this.previews(requested);
-    this.following.start();
-    const recent = [...this.threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
-    this.people.want([this.user, ...recent.flatMap((thread) => (thread.group ? [] : thread.members.map((member) => member.id)))], true);
-    this.people.want(recent.flatMap((thread) => thread.members.slice(0, 5).map((member) => member.id)));
-    await this.loadBlocks();
-  }
-
   /** Stores the last message of each readable thread, so that a new device has previews at once. */
   async previews({ threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
     const messages = threads.flatMap(({ id, last_message: last }) => (last?.thread_id === id && this.threads.get(id)?.readable ? [last] : []));
@@ -582,6 +563,9 @@ export class Engine {
         }
         await this.pin(frame.thread_id);
         if (frame.group_mentions) await this.groups.refresh();
+        if (frame.root_id) this.lists.replied();
+        // A message from another of the user's devices accepts a request.
+        if (frame.sender_id === this.user && this.thread(frame.thread_id).state !== "accepted") await this.lists.doubt(frame.thread_id);
         await countReply(this, frame);
         if (frame.notify) this.notifies.set(frame.id, frame.notify);
         return this.took(await this.contents.take(frame), true);
@@ -591,9 +575,15 @@ export class Engine {
       case "del":
       case "reaction":
       case "poll":
-      case "link_previews":
+      case "link_previews": {
         await this.pin(frame.thread_id);
-        return this.took(await this.contents.take(frame));
+        // The message may have been counted as unread, or as a mention.
+        if ((frame.t === "edit" || frame.t === "del") && frame.id > (this.threads.get(frame.thread_id)?.read ?? END)) await this.lists.doubt(frame.thread_id);
+        const taken = await this.contents.take(frame);
+        // The inbox can have an item for a message that is not on this device.
+        if (taken.messages.length === 0 && this.connection !== "online") this.push({ t: "changed", what: "inbox" });
+        return this.took(taken);
+      }
       case "chunk":
       case "private_message":
       case "form":
@@ -610,17 +600,22 @@ export class Engine {
         await this.took(await this.contents.take(frame));
         this.notifies.clear();
         this.setConnection("online");
+        this.lists.start();
         return this.recount();
       case "thread": {
         await this.threadChanged(frame);
         // Messages that wait for slow mode may be allowed now.
         if (frame.op === "updated") this.core.outbox.wake();
-        if (frame.imported) await takeImport(this, frame.thread_id, frame.imported.last_id);
+        if (frame.imported) {
+          await this.lists.doubt(frame.thread_id);
+          await takeImport(this, frame.thread_id, frame.imported.last_id);
+        }
         return this.push({ t: "event", thread: frame.thread_id, op: frame.op });
       }
       case "me": {
         const thread = this.threads.get(frame.thread_id);
-        if (thread !== undefined) this.set(withSettings(thread, frame));
+        // The frame has only the latest settings. An earlier change may have cleared the history or accepted a request.
+        if (thread !== undefined) this.set(withDoubt(withSettings(thread, frame)));
         return this.save();
       }
       case "delivered":
@@ -662,6 +657,11 @@ export class Engine {
     await this.previews({ threads: [{ id, last_message: last }] });
   }
 
+  /** Like {@link meet}, but leaves the thread to the next list if the request fails. */
+  private tryMeet(id: string): Promise<void> {
+    return this.meet(id).catch((error: unknown) => (isOver(error) ? undefined : this.lists.doubtAll()));
+  }
+
   private keepUnapplied(frame: ThreadFrame): void {
     this.unapplied.set(frame.thread_id, [...(this.unapplied.get(frame.thread_id) ?? []), frame].slice(-UNAPPLIED_MAX));
     const [oldest] = this.unapplied.keys();
@@ -673,7 +673,7 @@ export class Engine {
     const isReturn = frame.op === "participant_added" && frame.participant?.user_id === this.user;
     if (before === undefined || isReturn) {
       // The thread may be unreadable by now, if this is a replay or the user was removed.
-      await this.meet(frame.thread_id).catch(() => undefined);
+      await this.tryMeet(frame.thread_id);
       const met = this.threads.get(frame.thread_id);
       if (met === undefined) this.keepUnapplied(frame);
       else this.set(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, this.user) : withNotes(met, frame));
@@ -681,17 +681,20 @@ export class Engine {
     }
     const noted = withNotes(before, frame);
     const isKnown = frame.seq <= before.seq && frame.op !== "pinned" && frame.op !== "unpinned";
-    this.set(isKnown ? noted : withFrame(noted, frame, this.user));
+    // The server's list orders a thread by its last change too. A live frame does not move a thread that the user is looking at.
+    const isActivity = before.readable && this.connection !== "online" && !frame.op.endsWith("pinned") && !frame.imported;
+    const active = Math.max(before.active, isActivity ? Date.parse(frame.at) : 0);
+    this.set(isKnown ? noted : { ...withFrame(noted, frame, this.user), active });
     if (before.channel === undefined || noted !== before) this.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((user) => user !== undefined));
     // A channel's member who becomes an admin may not be listed yet.
-    if (before.channel !== undefined && frame.promoted != null) await this.meet(before.id).catch(() => undefined);
+    if (before.channel !== undefined && frame.promoted != null) await this.tryMeet(before.id);
     await this.save();
   }
 
   /** Without encryption, an encrypted thread's messages are skipped. They are marked as missing, for a later start with encryption. */
   private async skips(id: string): Promise<boolean> {
     if (this.encryption || this.isReadable(id)) return false;
-    await this.commit({ ...this.thread(id), holes: [...UNKNOWN] });
+    await this.commit(withDoubt({ ...this.thread(id), holes: [...UNKNOWN] }));
     return true;
   }
 
@@ -712,14 +715,18 @@ export class Engine {
       throw error;
     }
     const thread = this.threads.get(frame.thread_id);
-    if (thread !== undefined) this.set({ ...thread, holes: streamed(thread.holes, frame.before_id) });
+    if (thread !== undefined) this.set(withDoubt({ ...thread, holes: streamed(thread.holes, frame.before_id) }));
     await this.save();
   }
 
   /** Shows what the keep took in; `isStreamed` if it came in the thread's order. */
   async took({ messages, removed, recover }: Taken, isStreamed = false): Promise<void> {
     for (const kept of messages) {
-      if (kept.waits) continue;
+      // It is decrypted after the replay, out of the stream's order, and is not counted then.
+      if (kept.waits) {
+        await this.lists.doubt(kept.threadId);
+        continue;
+      }
       this.bots?.streams.stored(kept);
       const message = this.shown(kept);
       const thread = this.threads.get(message.thread);
@@ -788,7 +795,10 @@ export class Engine {
     const thread = this.thread(id);
     const read = upTo > thread.read ? upTo : thread.read;
     const seen = shownTo > (thread.seen ?? "") ? shownTo : (thread.seen ?? "");
-    this.set(withUnread({ ...thread, read, seen }, recent, this.user));
+    const counted = withUnread({ ...thread, read, seen }, recent, this.user);
+    // Some unread messages may be missing from the count, and the mention may be among those that were read.
+    const isInexact = read < thread.newest && ((recent[0]?.id ?? END) > read || between(thread.holes, read, successorOf(thread.newest)) || thread.mentioned);
+    this.set(isInexact ? withDoubt(counted) : counted);
   }
 
   /** Returns the messages among which those after `read` are counted. Replies do not count, so one page may not be enough. */
@@ -848,7 +858,7 @@ export class Engine {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.restoring, this.listing, this.marking, this.following, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
+    for (const work of [this.restoring, this.lists, this.marking, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
     clearTimeout(this.flushing);
     await this.core.close();
     await this.save().catch(() => undefined);

@@ -117,7 +117,7 @@ export function message(number: number, text: string, more: Partial<Message> = {
 }
 
 /** A token that says so much of itself. */
-export function token(name: string, lifeSeconds = 900): string {
-  const claims = { sub: "ann", did: "pc", exp: Date.now() / 1000 + lifeSeconds, jti: name };
+export function token(name: string, lifeSeconds = 900, did = "pc"): string {
+  const claims = { sub: "ann", did, exp: Date.now() / 1000 + lifeSeconds, jti: name };
   return `x.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.x`;
 }

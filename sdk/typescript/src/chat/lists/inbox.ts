@@ -59,6 +59,9 @@ export function inboxStore(chat: Chat, { kind, unread }: InboxFilter = {}): List
       if (message.sender === me) return message.reactions.length > 0;
       return isMentioned(message, me) || chat.threads.peek().get(message.thread)?.followed?.[message.rootId ?? ""] !== undefined;
     },
+    // Seeing a reaction or a reply on another device is not replayed, and reading items there makes the next page's move up.
+    isReplayed: ({ items, cursor, partial }) =>
+      !partial && cursor === null && !items.some((it) => it.unread && (it.kind === "reaction" || it.message.rootId)),
     current: (items) =>
       items
         .map((item) => (item.unread && isRead(item, chat.threads.value.get(item.message.thread)) ? { ...item, unread: false } : item))

@@ -42,6 +42,8 @@ interface Source<T> {
   adds?(message: Message): boolean;
   /** Adjusts the items to the chat's current state. It may read other stores. */
   current?(items: readonly T[]): readonly T[];
+  /** Whether only frames that are replayed can change this list. Otherwise it is reloaded after each reconnect. */
+  isReplayed?: (list: List<T>) => boolean;
   /** The number of pages that are loaded at first. Default: 1. */
   pages?: number;
 }
@@ -87,7 +89,7 @@ export function listStore<T>(chat: Chat, source: Source<T>): ListStore<T> {
       void stored.reload();
     }, delay);
   };
-  const stored = collectionStore(chat, source.what, load, onChanges);
+  const stored = collectionStore(chat, source.what, load, onChanges, source.isReplayed);
 
   const loadMore = async (): Promise<void> => {
     const { data } = stored.peek();

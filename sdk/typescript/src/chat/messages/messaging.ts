@@ -5,6 +5,7 @@
 // Invariants: a file that is forwarded from or to an encrypted thread is uploaded again, so no file key leaves its thread; the gallery of an
 // encrypted thread sends no request.
 
+import type { OwnThreadSettings, SettingsChange } from "../../generated/schema.js";
 import { isSaid, type Message } from "../model.js";
 import { CallError, type FileToSend, type Handlers } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
@@ -29,6 +30,11 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     const messages = (await engine.takeFetched(thread, page.messages)).map((kept) => engine.shown(kept)).sort((a, b) => (a.id < b.id ? -1 : 1));
     engine.people.want(messages.map(({ sender }) => sender));
     return { messages, cursor: page.next_cursor };
+  }
+
+  /** A device receives no frame for its own change. The request may take effect although it fails, and may change the unread count. */
+  function changeSettings(thread: string, body: SettingsChange): Promise<OwnThreadSettings> {
+    return api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body }).finally(() => engine.lists.doubt(thread));
   }
 
   async function copiesOf({ thread, id: message, files }: Message): Promise<FileToSend[]> {
@@ -83,7 +89,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     async settings({ thread, change }) {
       const { mutedUntil, level, ...rest } = change;
       const until = mutedUntil === undefined ? {} : { muted_until: mutedUntil === null ? null : new Date(mutedUntil).toISOString() };
-      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { ...rest, ...until, ...(level !== undefined && { notification_level: level }) } });
+      const me = await changeSettings(thread, { ...rest, ...until, ...(level !== undefined && { notification_level: level }) });
       return engine.commit(withSettings(engine.thread(thread), me));
     },
     async deleteForMe({ thread, ids }) {
@@ -95,7 +101,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       const { newest, unread, markedUnread = false } = engine.thread(thread);
       if (!on && !onlyMarker && unread > 0) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
       if (on === markedUnread && from === undefined) return null;
-      const me = await api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { marked_unread: on } });
+      const me = await changeSettings(thread, { marked_unread: on });
       return engine.commit(withSettings({ ...engine.thread(thread), unreadFrom: from }, me));
     },
     async replyThread({ root, following, readUpTo }) {

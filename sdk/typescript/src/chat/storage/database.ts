@@ -26,6 +26,8 @@ export interface StoredThread extends Thread {
   isContinuing?: boolean;
   /** The newest reply on this device that `last` does not display. */
   lastReply?: string;
+  /** Counts the reasons to suspect that the server's list differs from this copy. Listing the thread resets it. */
+  doubts?: number;
   /** The newest event that was heard of. */
   seq: number;
 }

@@ -197,7 +197,7 @@ function serveHistory(get: Awaited<ReturnType<typeof start>>["get"]): object[] {
 test("a new device shows the latest page without a hole while the stream still replays the oldest messages", async () => {
   const { engine, get, take } = await start();
   serveHistory(get);
-  await engine.catchUp();
+  await engine.lists.list();
   expect(engine.thread("open").last?.id).toBe(idOf(300));
   await take({ t: "msg", ...wireMessage("open", 1, "text") });
   const { messages, more } = await historyOf(engine, "open", null);

@@ -7,11 +7,17 @@ import type { Change, Collection } from "../model.js";
 import type { CallError } from "../tabs/calls.js";
 import type { Store } from "./store.js";
 
-/** Calls `listener` when a collection changes on the server, and after each reconnect. Returns a function that removes it. */
-export function onChanged(chat: Chat, what: Collection | null, listener: () => void): () => void {
+/**
+ * Calls `listener` when a collection changes on the server, and after each reconnect unless `isCurrent` returns true. Returns a function
+ * that removes it.
+ */
+export function onChanged(chat: Chat, what: Collection | null, listener: () => void, isCurrent?: () => boolean): () => void {
   return chat.onChanges((changes) => {
     // `changed` frames are not replayed, so any collection may have changed while the device was offline.
-    if (changes.some((it) => (it.t === "changed" && it.what === what) || (it.t === "connection" && it.state === "online"))) listener();
+    if (
+      changes.some((it) => (it.t === "changed" && it.what === what) || (it.t === "connection" && it.state === "online" && !isCurrent?.()))
+    )
+      listener();
   });
 }
 
@@ -33,13 +39,15 @@ export interface CollectionStore<T> extends Store<Loaded<T>> {
 
 /**
  * Creates a store that loads its data while it has subscribers, and reloads it as described in {@link onChanged}. `onChanges` receives
- * the chat's changes during that time.
+ * the chat's changes during that time. `isReplayed` returns whether those changes include all that can outdate the data while the device
+ * is offline, so that a reconnect needs no request.
  */
 export function collectionStore<T>(
   chat: Chat,
   what: Collection | null,
   load: (before: T | undefined) => Promise<T>,
   onChanges: (changes: readonly Change[]) => void = () => undefined,
+  isReplayed?: (data: T) => boolean,
 ): CollectionStore<T> {
   let stops: (() => void)[] = [];
   let version = 0;
@@ -71,11 +79,20 @@ export function collectionStore<T>(
   };
   // Once the chat closes, it may be opened for another user.
   const follow = (isReady: boolean): void => (isReady ? queueMicrotask(() => void reload()) : replace({}));
+  const isCurrent = (): boolean => {
+    const { data, error } = store.peek();
+    return !running && !error && data !== undefined && isReplayed?.(data) === true;
+  };
   const store = signal<Loaded<T>>(
     {},
     {
       watched: () =>
-        (stops = [onChanged(chat, what, () => void reload()), chat.onChanges(onChanges), chat.ready.subscribe(follow), () => replace({})]),
+        (stops = [
+          onChanged(chat, what, () => void reload(), isCurrent),
+          chat.onChanges(onChanges),
+          chat.ready.subscribe(follow),
+          () => replace({}),
+        ]),
       unwatched: () => stops.splice(0).forEach((stop) => stop()),
     },
   );

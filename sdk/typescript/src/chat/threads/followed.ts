@@ -1,8 +1,8 @@
 // The reply threads that this user follows, and their unread counts.
 //
-// Owns: `Thread.followed`. The server's counts are loaded after each connection, and replies are counted as they arrive.
+// Owns: `Thread.followed`. `ListSync` decides when the server's counts are loaded, and replies are counted as they arrive.
 // Must not know: the text of a reply.
-// Invariant: a reply causes a request only on the devices of users who start following because of it.
+// Invariant: counting a reply causes a request only on the devices of users who start following because of it.
 
 import { isInaccessible, MessengerError } from "../../errors.js";
 import type { MsgFrame, ReplyThread, ReplyThreadChange } from "../../generated/schema.js";
@@ -104,9 +104,13 @@ export async function loadFollowed(engine: Engine): Promise<void> {
     if ((error instanceof MessengerError && error.status === 404) || failureOf(error).code === "not_activated") return;
     throw error;
   }
+  const counts = (): string => JSON.stringify([...engine.threads.values()].map(({ followed }) => followed));
+  const before = counts();
   for (const { id, root, state } of known) {
     if (engine.threads.get(id)?.followed?.[root] === state && !listed.some(({ root_id }) => root_id === root)) setFollowed(engine, id, root, undefined);
   }
   for (const wire of listed) takeReplyThread(engine, wire);
+  // The inbox has the replies of followed roots.
+  if (counts() !== before) engine.push({ t: "changed", what: "inbox" });
   await engine.save();
 }

@@ -1,7 +1,7 @@
 // What a device knows of its threads, and how events change it. Pure.
 
 import type { KeptMessage, Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "../../index.js";
-import { isMentioned, isMuted, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
+import { isMentioned, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 import { behind, streamed, UNKNOWN } from "../messages/holes.js";
 import { withNote } from "./members.js";
@@ -87,8 +87,15 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
     seq: Math.max(wire.last_seq, before?.seq ?? 0),
     newest: newest > known ? newest : known,
+    // The frames of the messages up to `newest` will not be counted.
+    doubts: (before?.doubts ?? 0) + (before === undefined || newest > known ? 1 : 0),
     holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
   };
+}
+
+/** Marks a thread as stale, because its frames do not determine its unread count or its settings. */
+export function withDoubt(thread: StoredThread): StoredThread {
+  return { ...thread, doubts: (thread.doubts ?? 0) + 1 };
 }
 
 export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined): StoredThread {
@@ -174,7 +181,7 @@ export function withMessage(thread: StoredThread, message: Message, me: string):
     ...(counts && isMentioned(message, me) && { mentionedUntil: message.id }),
     ...previewOf(thread, message),
     // The next message brings a thread back; no frame says so.
-    archived: thread.archived && (!isNews || isMuted(thread)),
+    archived: thread.archived && (!isNews || (thread.mutedUntil ?? 0) > message.at),
     hidden: thread.hidden && !isNews,
   };
 }

@@ -1,0 +1,268 @@
+// A device that sleeps and wakes must have the same lists as a new one, and request them only if the replay is not enough.
+
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { AccountModel, type ModelThread } from "../../../test/support/account-model.js";
+import { engineOf, goOnline, inMemory } from "../../../test/support/engine.js";
+import { MessengerError, type LiveFrame } from "../../index.js";
+import type { Engine } from "../engine.js";
+
+const HOUR = 3_600_000;
+const BLOCKS = "/v1/users/me/blocks";
+const offline = new MessengerError("No response", { code: "unreachable", retryable: true });
+const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
+
+beforeEach(() => void vi.useFakeTimers({ now: Date.parse("2026-06-01T00:00:00Z") }));
+afterEach(() => void vi.useRealTimers());
+
+class Device {
+  engine!: Engine;
+  requests: string[] = [];
+  /** Runs after the server has computed a response, and before the device receives it. */
+  beforeResponse: (path: string) => unknown = () => undefined;
+  readonly #databases = inMemory();
+
+  constructor(readonly model: AccountModel) {}
+
+  async start(): Promise<this> {
+    const get = async (route: string, { path = {}, query = {} }: Record<string, Record<string, string>> = {}) => {
+      const pathname = route.replace(/\{(\w+)\}/, (_, name: string) => path[name] ?? "");
+      this.requests.push(pathname);
+      const response = this.model.get(new URL(`http://server${pathname}?${new URLSearchParams(query).toString()}`));
+      await this.beforeResponse(pathname);
+      return response;
+    };
+    this.engine = engineOf({ api: { get }, databases: this.#databases });
+    await this.engine.load(await this.engine.database.known());
+    return this;
+  }
+
+  /** Starts again. A crash loses the threads that were not stored yet. */
+  async restart(isCrash = false): Promise<void> {
+    if (isCrash) this.engine.save = () => Promise.resolve();
+    await this.engine.stop();
+    await this.start();
+  }
+
+  async take(frames: object[]): Promise<void> {
+    for (const frame of frames) await this.engine.take(frame as LiveFrame);
+  }
+
+  connect(): void {
+    this.engine.core.setState({ state: "offline", reason: "sleep", retryIn: 0 });
+    this.requests = [];
+    goOnline(this.engine);
+  }
+
+  /** Reconnects, and returns the requests. */
+  async wake(frames: object[] = this.model.replay()): Promise<string[]> {
+    this.connect();
+    await this.take([...frames, { t: "caught_up" }]);
+    await settle();
+    return this.requests;
+  }
+
+  /** What the conversation list displays. */
+  list() {
+    const threads = this.engine.snapshot().threads.sort((a, b) => (a.id < b.id ? -1 : 1));
+    return threads.map(
+      ({ id, title, unread, mentioned = false, read, newest, active, archived, favourite, mutedUntil, state, ...more }) => ({
+        ...{ id, title, unread, mentioned, read, newest, active, archived, favourite, mutedUntil, state },
+        members: more.members.map((member) => member.id).sort(),
+        unreadReplies: Object.fromEntries(
+          Object.entries(more.followed ?? {}).flatMap(([root, it]) => (it.unread ? [[root, it.unread]] : [])),
+        ),
+      }),
+    );
+  }
+
+  async expectCurrent(context?: string): Promise<void> {
+    const fresh = await new Device(this.model).start();
+    await fresh.wake([]);
+    await fresh.engine.stop();
+    expect(this.list(), context).toEqual(fresh.list());
+  }
+}
+
+/** Returns a device that has connected once. Each thread has one unread message, and the first thread is the least recently active. */
+async function synced(count = 3): Promise<{ device: Device; model: AccountModel; thread: ModelThread }> {
+  const model = new AccountModel("me");
+  for (let index = 0; index < count; index++) model.create(index % 3 === 1 ? "1_TO_1" : "GROUP").send("ben");
+  const device = await new Device(model).start();
+  await device.wake();
+  return { device, model, thread: model.threads[0]! };
+}
+
+function randomOf(seed: number): (below: number) => number {
+  let state = Math.imul(seed, 0x9e3779b1);
+  return (below) => Math.floor((((state = Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32) * below);
+}
+
+/** Makes a random change. Ordinary changes are those that frames describe completely. */
+function change(model: AccountModel, random: (below: number) => number, isOrdinary: boolean): void {
+  const pick = <T>(items: readonly T[]): T | undefined => items[random(items.length)];
+  // Most changes are in a few threads, so that they interact.
+  const thread = pick(random(4) === 0 ? model.threads : model.threads.slice(0, 3))!;
+  const message = pick(thread.messages.filter(({ root, deleted }) => !root && !deleted));
+  const root = thread.messages[0]?.id;
+  const ordinary = [
+    () => thread.send("ben"),
+    () => thread.send("ben", { mentions: true }),
+    () => thread.send("me"),
+    () => thread.readUpTo(thread.messages.at(-1)?.id ?? ""),
+    () => thread.type === "GROUP" && thread.rename(`Title ${random(100)}`),
+    () => thread.type === "GROUP" && thread.toggleMember("ben2"),
+  ];
+  const others = [
+    () => message && thread.readUpTo(message.id),
+    () => message && thread.remove(message),
+    () => message && thread.edit(message, random(2) === 0),
+    () => thread.configure({ favourite: random(2) === 0 }),
+    () => thread.configure({ archivedAt: random(3) === 0 ? null : thread.seq }),
+    () => thread.configure({ mutedUntil: random(3) === 0 ? null : model.tick() + random(60) * 1000 }),
+    () => thread.configure({ state: "accepted" }),
+    () => model.create("GROUP", random(2) === 0 ? "accepted" : "requested").send("ben"),
+    () => model.threads.at(-1)?.send("me"),
+    () => root && thread.send(random(4) === 0 ? "me" : "ben", { root }),
+    () => root && thread.follow(root),
+    () => root && thread.followed.delete(root),
+    () => thread.overflow(),
+  ];
+  pick(isOrdinary || random(3) > 0 ? ordinary : others)?.();
+}
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
+
+test.each(seeds(10))("ordinary changes during sleep need no list: seed %i", async (seed) => {
+  const random = randomOf(seed);
+  const { device, model } = await synced(6);
+  for (let round = 0; round < 10; round++) {
+    for (let count = random(12); count > 0; count--) change(model, random, true);
+    if (random(3) === 0) await device.restart();
+    expect((await device.wake()).filter((path) => path !== "/v1/users")).toEqual([BLOCKS]);
+    await device.expectCurrent(`round ${round}`);
+  }
+});
+
+test.each(seeds(60))("any changes, interrupted replays and crashes leave the same lists as a fresh load: seed %i", async (seed) => {
+  const random = randomOf(seed);
+  // Some accounts have a second page.
+  const { device, model } = await synced(seed % 20 === 0 ? 130 : 5);
+  for (let round = 0; round < 15; round++) {
+    for (let count = random(8); count > 0; count--) change(model, random, false);
+    let frames = model.replay();
+    if (random(3) === 0) {
+      const taken = random(frames.length + 1);
+      device.connect();
+      await device.take(frames.slice(0, taken));
+      // The server replays some frames again if it has not recorded their acknowledgement.
+      frames = frames.slice(Math.max(0, taken - random(2)));
+      if (random(2) === 0) await device.restart(random(2) === 0);
+    }
+    await device.wake(frames);
+    await device.expectCurrent(`round ${round}`);
+  }
+});
+
+test("a doubt about a thread on the second page survives a restart, and causes one list", async () => {
+  const { device, thread } = await synced(130);
+  thread.remove(thread.messages[0]!);
+  await device.take(device.model.replay());
+  await device.restart();
+  await device.wake();
+  expect(device.engine.thread(thread.id).unread).toBe(0);
+  expect(await device.wake()).toEqual([BLOCKS]);
+});
+
+test.each(["send", "remove"] as const)("a list that a frame overtakes is requested again by the next connection: %s", async (action) => {
+  const { device, model, thread } = await synced();
+  thread.configure({ favourite: true });
+  device.beforeResponse = async (path) => {
+    if (path !== "/v1/threads") return;
+    device.beforeResponse = () => undefined;
+    if (action === "send") thread.send("ben");
+    else thread.remove(thread.messages[0]!);
+    await device.take(model.replay());
+  };
+  await device.wake();
+  await device.wake();
+  expect(device.engine.thread(thread.id).unread).toBe(action === "send" ? 2 : 0);
+});
+
+test.each(["is past the mention", "is before a gap"])("a partial read on another device that %s is counted by the list", async (when) => {
+  const { device, model, thread } = await synced();
+  const first = thread.send("ben", { mentions: when === "is past the mention" });
+  for (let count = 0; count < 3; count++) thread.send("ben");
+  // The device learns of these messages from a list, and stores only the last one.
+  model.replay();
+  await device.engine.lists.list();
+  if (when === "is past the mention") await device.take(thread.messages.map((it) => ({ t: "msg", ...thread.wireMessage(it) })));
+  thread.readUpTo(first.id);
+  await device.wake();
+  expect(device.list()[0]).toMatchObject({ unread: 3, mentioned: false });
+});
+
+test("a new thread that cannot be fetched is found by the list", async () => {
+  const { device, model } = await synced();
+  const { id } = model.create();
+  device.beforeResponse = (path) => path === `/v1/threads/${id}` && Promise.reject(offline);
+  await device.wake();
+  expect(device.engine.threads.has(id)).toBe(true);
+});
+
+test("a thread that the server no longer lists does not cause a list on every connection", async () => {
+  const { device, model, thread } = await synced();
+  thread.remove(thread.messages[0]!);
+  const frames = model.replay();
+  model.threads.shift();
+  expect(await device.wake(frames)).toContain("/v1/threads");
+  expect(await device.wake()).toEqual([BLOCKS]);
+});
+
+const REFRESHES: Record<string, (device: Device) => Promise<unknown>> = {
+  "the last refresh is six hours old": (device) => (vi.setSystemTime(Date.now() + 6 * HOUR), device.wake()),
+  "the clock was set back": (device) => (vi.setSystemTime(Date.now() - 7 * HOUR), device.wake()),
+  "the connection has lasted five minutes": () => settle(300_000),
+  "the blocks have changed": (device) => ((device.model.blocks = ["eve"]), device.wake()),
+  "another client has used the device": (device) => (device.engine.setConnection("replaced"), device.wake()),
+};
+
+test.each(Object.entries(REFRESHES))("changes without a frame are fetched once %s", async (_, cause) => {
+  const { device, model, thread } = await synced();
+  const root = thread.messages[0]!.id;
+  const state = () => [device.engine.thread(thread.id).favourite, root in (device.engine.thread(thread.id).followed ?? {})];
+  thread.favourite = true;
+  thread.follow(root);
+  model.names.set("ben", "Ben Okafor");
+  await device.wake();
+  expect(state()).toEqual([false, false]);
+  await cause(device);
+  expect([...state(), device.engine.people.known.get("ben")?.name]).toEqual([true, true, "Ben Okafor"]);
+  expect(await device.wake()).toEqual([BLOCKS]);
+});
+
+test("a refresh that fails on its second page is completed, even after a restart", async () => {
+  const { device, model, thread } = await synced(130);
+  thread.favourite = true;
+  model.blocks = ["eve"];
+  device.beforeResponse = () => device.requests.filter((path) => path === "/v1/threads").length > 1 && Promise.reject(offline);
+  await device.wake();
+  expect(device.engine.thread(thread.id).favourite).toBe(false);
+  device.beforeResponse = () => undefined;
+  await device.restart();
+  await device.wake();
+  expect(device.engine.thread(thread.id).favourite).toBe(true);
+});
+
+test("the first live reply of a connection loads the roots that were followed on another device", async () => {
+  const { device, model, thread } = await synced();
+  const root = thread.messages[0]!.id;
+  thread.follow(root);
+  await device.wake();
+  for (const unread of [1, 2]) {
+    thread.send("ben", { root });
+    await device.take(model.replay());
+    await settle();
+    expect(device.engine.thread(thread.id).followed?.[root]?.unread).toBe(unread);
+  }
+  expect(device.requests).toEqual([BLOCKS, "/v1/reply-threads"]);
+});
