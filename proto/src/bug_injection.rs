@@ -49,11 +49,13 @@ pub enum Bug {
     DropBeforeUpload,
     /// A node that is cut off keeps its realtime connections.
     CutOffKeepsDevices,
+    /// A replica keeps the memo of a thread that has changed.
+    ResumeSkipsThread,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 20] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -73,6 +75,7 @@ impl Bug {
         Self::NoticeNotForwarded,
         Self::DropBeforeUpload,
         Self::CutOffKeepsDevices,
+        Self::ResumeSkipsThread,
     ];
 
     /// Its name.
@@ -98,6 +101,7 @@ impl Bug {
             Self::NoticeNotForwarded => "notice-not-forwarded",
             Self::DropBeforeUpload => "drop-before-upload",
             Self::CutOffKeepsDevices => "cut-off-keeps-devices",
+            Self::ResumeSkipsThread => "resume-skips-thread",
         }
     }
 

@@ -19,6 +19,8 @@ pub const APPLY_SECONDS: &str = "messenger_store_apply_seconds";
 pub const ROWS_WRITTEN: &str = "messenger_store_rows_written_total";
 /// Lookups and scans by applied commands that the row cache could not answer.
 pub const ROW_READS: &str = "messenger_store_row_reads_total";
+/// Lookups and scans by queries.
+pub const STORE_QUERY_READS: &str = "messenger_store_query_reads_total";
 /// Lookups and scans that missed the block cache.
 pub const FILE_READS: &str = "messenger_store_file_reads_total";
 /// The duration of each phase of a send. Label: [`PHASE`].
@@ -108,6 +110,7 @@ pub fn describe() {
     describe_histogram!(APPLY_ENTRIES, Unit::Count, "Entries applied in one batch");
     describe_counter!(ROWS_WRITTEN, Unit::Count, "Rows that applied commands have put or deleted");
     describe_counter!(ROW_READS, Unit::Count, "Lookups and scans by applied commands that missed the row cache");
+    describe_counter!(STORE_QUERY_READS, Unit::Count, "Lookups and scans by queries");
     describe_counter!(FILE_READS, Unit::Count, "Lookups and scans that missed the block cache");
     describe_histogram!(SEND_PHASE_SECONDS, Unit::Seconds, "Duration of each phase of a send");
     describe_counter!(SNAPSHOT_BYTES, Unit::Bytes, "Bytes of snapshots sent to other nodes");

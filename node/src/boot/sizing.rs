@@ -78,13 +78,15 @@ impl Sizing {
         let scale = (self.cores / 4).min(self.store_bytes / (512 * MIB)).clamp(1, 8);
         let eighth = self.store_bytes / 8;
         let buffer = eighth.min(scale * 128 * MIB);
+        let read_caches = self.store_bytes - eighth - 5 * buffer;
         let small = StoreOptions::default();
         StoreOptions {
             memtable_bytes: 3 * buffer,
             log_cache_bytes: buffer,
             queue_bytes: buffer,
             row_cache_bytes: eighth,
-            block_cache_bytes: self.store_bytes - eighth - 5 * buffer,
+            memo_cache_bytes: read_caches / 4,
+            block_cache_bytes: read_caches - read_caches / 4,
             row_buffer_bytes: small.row_buffer_bytes * scale,
             wal_bytes: small.wal_bytes * scale as u64,
             concurrent_writes: self.raft_threads >= 4,
@@ -113,7 +115,8 @@ mod tests {
         ] {
             let sizing = Sizing::new(&LimitsConfig::default(), machine(cores, gib));
             let store = sizing.store_options();
-            let caches = store.block_cache_bytes + store.row_cache_bytes + store.log_cache_bytes;
+            let caches =
+                store.block_cache_bytes + store.row_cache_bytes + store.memo_cache_bytes + store.log_cache_bytes;
             let total = caches + store.memtable_bytes + store.queue_bytes;
             let Sizing { raft_threads, gateway_threads, store_threads, .. } = sizing;
             assert_eq!(

@@ -27,7 +27,7 @@ mod threads;
 mod users;
 
 pub use cluster::{cold, meta, replay, split};
-pub use engine::{caching, rows, tables};
+pub use engine::{caching, memo, rows, tables};
 pub use files::assets;
 pub use integrations::webhooks;
 pub use search::message_search;

@@ -259,8 +259,10 @@ impl StateMachine {
         membership: Option<StoredMembership>,
     ) -> Result<(), StoreError> {
         let (engine, queue, group) = (&self.log.store.engine, &self.log.store.writer, &self.log.group);
-        // Before the write, so that a backup that reads a row also finds it among the changes.
-        group.touched().note(applied.log_id.map_or(0, |at| at.index), writes.keys());
+        // Before the write, so that a backup that reads a row also finds it among the changes, and no memo is older than a row.
+        let index = applied.log_id.map_or(0, |at| at.index);
+        group.touched().note(index, writes.keys());
+        group.memos.invalidate(applied.generation, index, writes.keys());
         engine.write(batch)?;
         self.splitter.note(writes);
         // A writer that has work syncs anyway.

@@ -9,7 +9,7 @@ use super::codec;
 use super::erase::Replaced;
 use super::error::{FatalSignal, OpenError, StoreError};
 use super::format::{self, Format};
-use super::hot::RowCache;
+use super::hot::{MemoCache, RowCache};
 use super::keys::{self, Generation};
 use super::lock;
 use super::mark::SyncedMark;
@@ -40,6 +40,7 @@ pub(crate) struct Engine {
     pub(crate) format: Format,
     pub(crate) options: StoreOptions,
     pub(super) row_cache: Arc<RowCache>,
+    pub(super) memo_cache: Arc<MemoCache>,
     root: PathBuf,
     pub(super) replaced: Replaced,
     /// Bytes written since the last sync began.
@@ -76,6 +77,7 @@ impl Engine {
             fatal: FatalSignal::new(),
             format,
             row_cache: Arc::new(RowCache::new(options.row_cache_bytes)),
+            memo_cache: Arc::new(MemoCache::new(options.memo_cache_bytes)),
             options,
             root: root.to_owned(),
             replaced: Replaced::default(),

@@ -8,6 +8,7 @@ use super::codec::{self, AppliedRow};
 use super::engine::Engine;
 use super::entries::{GroupLog, Submission};
 use super::error::StoreError;
+use super::hot::GroupMemos;
 use super::keys::{self, Generation, Standing};
 use super::snapshot::Shortage;
 use super::split::Preparation;
@@ -78,6 +79,7 @@ pub(crate) struct Group {
     machine: Mutex<MachineState>,
     /// Rows written lately.
     touched: Mutex<Touched>,
+    pub(super) memos: Arc<GroupMemos>,
     written: Notify,
     /// Shared by the machines that write the group's rows; whoever destroys them waits until there is none.
     pub(crate) writers: Arc<RwLock<()>>,
@@ -91,7 +93,8 @@ impl Group {
         let machine = MachineState::load(engine, id)?;
         let touched = Mutex::new(Touched::after(machine.applied.log_id.map_or(0, |id| id.index)));
         let (machine, written) = (Mutex::new(machine), Notify::new());
-        Ok(Self { id, log, machine, touched, written, writers: Arc::default(), on_their_way: Arc::default() })
+        let memos = Arc::new(GroupMemos::new(&engine.memo_cache));
+        Ok(Self { id, log, machine, touched, memos, written, writers: Arc::default(), on_their_way: Arc::default() })
     }
 
     /// As long as it is kept, a snapshot of the group is on its way.

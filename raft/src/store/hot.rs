@@ -7,10 +7,13 @@
 //! starts; all groups together stay within one byte limit.
 
 mod ids;
+mod memos;
 mod pool;
 mod recent;
 #[cfg(test)]
 mod tests;
+
+pub(crate) use memos::{GroupMemos, MemoCache, MemoView};
 
 use super::keys::Generation;
 use bytes::Bytes;

@@ -4,7 +4,8 @@
 //! Must not know: who reads it.
 
 use crate::metric_names::{
-    APPLY_ENTRIES, APPLY_SECONDS, BATCH_BYTES, BATCH_TASKS, FILE_READS, ROW_READS, ROWS_WRITTEN, SYNC_SECONDS,
+    APPLY_ENTRIES, APPLY_SECONDS, BATCH_BYTES, BATCH_TASKS, FILE_READS, ROW_READS, ROWS_WRITTEN, STORE_QUERY_READS,
+    SYNC_SECONDS,
 };
 use crate::send_phase::SendPhase;
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
@@ -34,6 +35,10 @@ pub(super) fn applied(entries: usize, events: &[Event], omitted_messages: usize,
 pub(super) fn rows(reads: u64, written: usize) {
     metrics::counter!(ROW_READS).increment(reads);
     metrics::counter!(ROWS_WRITTEN).increment(written as u64);
+}
+
+pub(super) fn query_reads(reads: u64) {
+    metrics::counter!(STORE_QUERY_READS).increment(reads);
 }
 
 pub(super) fn file_read() {

@@ -47,7 +47,7 @@ pub use options::{Moment, Observer, StoreOptions};
 pub use pressure::Pressure;
 pub use runs::RunHistory;
 pub use snapshot::{LocalSnapshot, ReceivedSnapshot, SnapshotData, SnapshotProgress, SnapshotSink, SnapshotSource};
-pub use tables::{GroupReader, GroupTables};
+pub use tables::{GroupReader, GroupTables, QueryTables};
 pub use touched::Changes;
 pub use write_times::WriteTimes;
 
@@ -387,6 +387,7 @@ impl Store {
         let mut machine = log.group.machine();
         *machine = MachineState { reserved: machine.reserved, has_run: true, ..MachineState::default() };
         *log.group.touched() = Touched::default();
+        log.group.memos.clear();
         self.0.engine.replaced.forget(log.group.id);
         Ok(())
     }

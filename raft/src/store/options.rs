@@ -78,6 +78,8 @@ pub struct StoreOptions {
     pub block_cache_bytes: usize,
     /// Bytes of rows and filters that all groups together cache for applying commands.
     pub row_cache_bytes: usize,
+    /// Bytes of results that queries keep about unchanged threads; see [`messenger_machine::memo`].
+    pub memo_cache_bytes: usize,
     /// Bytes of rows not yet in sorted files.
     pub memtable_bytes: usize,
     /// The size of one write buffer of rows, which also scales the first level. A small one stays in the processor's cache, and a
@@ -127,6 +129,7 @@ impl Default for StoreOptions {
         Self {
             block_cache_bytes: 64 * MIB,
             row_cache_bytes: 32 * MIB,
+            memo_cache_bytes: 16 * MIB,
             memtable_bytes: 96 * MIB,
             row_buffer_bytes: MIB,
             concurrent_writes: false,

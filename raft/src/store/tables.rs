@@ -8,13 +8,14 @@
 use super::codec::{self, AppliedRow};
 use super::engine::{Engine, bounds, read_error};
 use super::error::StoreError;
-use super::hot::HotRows;
+use super::hot::{HotRows, MemoView};
 use super::keys::{self, Generation, STATE_PREFIX, Standing};
 use super::reads::StateReads;
 use super::touched::Changes;
-use super::{Inner, LogId};
+use super::{Inner, LogId, metrics};
 use crate::types::GroupId;
 use bytes::Bytes;
+use messenger_machine::memo::Memos;
 use messenger_machine::tables::{Decoder, Direction, Found, TableError, Tables, Visit, Writes};
 use messenger_proto::ids::LogIndex;
 use rocksdb::{DB, DBPinnableSlice, DBRawIterator, SnapshotWithThreadMode, WriteBatch};
@@ -153,6 +154,44 @@ impl GroupReader {
     #[must_use]
     pub fn view(&self) -> GroupTables<'_> {
         GroupTables::new(&self.store.engine, self.group)
+    }
+
+    /// As [`Self::view`], with the memos of unchanged threads.
+    #[must_use]
+    pub fn query_view(&self) -> QueryTables<'_> {
+        let rows = self.view();
+        let memos = rows.row().ok().zip(self.store.group(self.group).ok());
+        let memos = memos.map(|(row, group)| group.memos.view(row.generation, row.log_id.map_or(0, |at| at.index)));
+        QueryTables { rows, memos, reads: Cell::new(0) }
+    }
+}
+
+/// The frozen view of one query.
+pub struct QueryTables<'a> {
+    rows: GroupTables<'a>,
+    memos: Option<MemoView>,
+    reads: Cell<u64>,
+}
+
+impl Tables for QueryTables<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Bytes>, TableError> {
+        self.reads.update(|reads| reads + 1);
+        self.rows.get(key)
+    }
+
+    fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
+        self.reads.update(|reads| reads + 1);
+        self.rows.scan(from, to, direction, visit)
+    }
+
+    fn memos(&self) -> Option<&dyn Memos> {
+        self.memos.as_ref().map(|memos| memos as &dyn Memos)
+    }
+}
+
+impl Drop for QueryTables<'_> {
+    fn drop(&mut self) {
+        metrics::query_reads(self.reads.get());
     }
 }
 

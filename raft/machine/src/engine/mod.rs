@@ -9,6 +9,7 @@ pub(crate) mod dedupe;
 pub(crate) mod expiry;
 pub(crate) mod inline_bytes;
 pub(crate) mod jobs;
+pub mod memo;
 pub(crate) mod outbox;
 pub(crate) mod query;
 pub mod rows;

@@ -5,6 +5,7 @@
 //! Invariants: keys are relative to the shard; an overlay changes nothing below it; equal writes in equal order give
 //! equal digests.
 
+use super::memo::Memos;
 use super::writes::Buffers;
 pub use super::writes::{Decoded, Write, Writes};
 use bytes::Bytes;
@@ -95,6 +96,11 @@ pub trait Tables {
     /// needs to find the other blocks of its page.
     fn awaits_blocks(&self) -> bool {
         false
+    }
+
+    /// The memos of threads, if these rows are frozen and storage keeps any.
+    fn memos(&self) -> Option<&dyn Memos> {
+        None
     }
 }
 

@@ -7,6 +7,7 @@
 //! read afterwards is read by the user's list; and a session follows a thread live only from where it was read.
 
 use super::membership::is_arriving;
+use crate::engine::memo::{self, ThreadReads};
 use crate::engine::rows;
 use crate::engine::tables::{TableError, Tables};
 use crate::messages::rows::message_id::MessageIdKey;
@@ -21,11 +22,21 @@ pub(crate) fn shown<I>(
 ) -> Result<Vec<I>, TableError> {
     let mut kept = Vec::with_capacity(items.len());
     for item in items {
-        if !is_arriving(tables, thread(&item), user)? {
+        if has_arrived(tables, thread(&item), user)? {
             kept.push(item);
         }
     }
     Ok(kept)
+}
+
+fn has_arrived(tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
+    if memo::recall(tables, thread, |memo| Some(memo.viewer(user)?.has_arrived)) == Some(true) {
+        return Ok(true);
+    }
+    let reads = ThreadReads::new(tables, thread);
+    let has_arrived = !is_arriving(&reads, thread, user)?;
+    reads.remember(|memo| memo.update_viewer(user, |viewer| viewer.has_arrived = has_arrived));
+    Ok(has_arrived)
 }
 
 /// Whether the thread of a message is not to be shown to a user yet.

@@ -4,8 +4,10 @@
 //! Must not know: how the parts from many shards are put together.
 //! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
 
+use super::memo::Listing;
 use super::view::View;
 use crate::cold::Outlines;
+use crate::engine::memo::{self, ThreadReads};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
@@ -24,6 +26,7 @@ use crate::threads::rows::user_thread::{UserThreadKey, UserThreadRow};
 use crate::users::contacts;
 use crate::users::deletion;
 use crate::users::rows::user::UserKey;
+use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::inbox::Contacts;
 use messenger_proto::limits::{DEPARTURES_MAX, UNREAD_MAX, USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
@@ -33,6 +36,7 @@ use messenger_proto::query::{
     ThreadCapacityQuery, UserThread, UserThreadsAnswer, UserThreadsQuery,
 };
 use messenger_proto::replies::Attention;
+use messenger_proto::wire::Wire;
 use std::ops::ControlFlow;
 
 /// Messages that counting the unread looks at: those of the viewer itself don't count, so this is more than
@@ -43,6 +47,9 @@ const MENTION_SCAN: u32 = 1_000;
 
 /// Threads that a user's list shows: more than the bound by as much as invitations at the same time might go over it.
 const LIST_MAX: usize = 2 * USER_THREADS_MAX;
+
+/// A larger row of the list is not kept in the thread's memo.
+const REMEMBERED_SUMMARY_BYTES: usize = 4_096;
 
 impl Lookup for UserThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<UserThreadsAnswer, Stop> {
@@ -137,20 +144,36 @@ impl Lookup for ActivityQuery {
 /// those who were there from the start.
 pub(crate) fn activity(tables: &dyn Tables, query: &ActivityQuery) -> Result<ActivityAnswer, Stop> {
     let mut threads = Vec::new();
-    for thread in &query.threads {
-        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
-        if query.list.is_some() && query.list != view.list()? {
-            continue;
+    for &thread in &query.threads {
+        if let Some(listing) = listing(tables, query, thread)?
+            && (query.list.is_none() || query.list == listing.list)
+        {
+            threads.push(ThreadActivity { thread, at: listing.active_at });
         }
-        if !crate::threads::thread_policy::matches(&view, query.filter.as_ref())? {
-            continue;
-        }
-        let last = last_as_of(&view, query.as_of)?;
-        let joined = view.member.current().map_or(Millis(0), |span| span.joined_at);
-        let at = last.map_or(joined, |last| last.id.created_at().max(joined));
-        threads.push(ThreadActivity { thread: *thread, at });
     }
     Ok(ActivityAnswer { threads })
+}
+
+/// Returns `None` if the viewer cannot see the thread, or it does not match the query's filter.
+fn listing(tables: &dyn Tables, query: &ActivityQuery, thread: ThreadId) -> Result<Option<Listing>, TableError> {
+    if query.filter.is_none()
+        && let Some(listing) = memo::recall(tables, thread, |memo| memo.viewer(&query.viewer)?.listing)
+        && listing.active_at <= query.as_of
+    {
+        return Ok(Some(listing));
+    }
+    let reads = ThreadReads::new(tables, thread);
+    let Some(view) = View::find(&reads, thread, &query.viewer)? else { return Ok(None) };
+    if !crate::threads::thread_policy::matches(&view, query.filter.as_ref())? {
+        return Ok(None);
+    }
+    let joined = view.member.current().map_or(Millis(0), |span| span.joined_at);
+    let active_at = last_as_of(&view, query.as_of)?.map_or(joined, |last| last.id.created_at().max(joined));
+    let listing = Listing { list: view.list()?, active_at };
+    if view.head.last.as_ref().is_none_or(|last| last.id.created_at() <= query.as_of) {
+        reads.remember(|memo| memo.update_viewer(&query.viewer, |viewer| viewer.listing = Some(listing)));
+    }
+    Ok(Some(listing))
 }
 
 pub(crate) fn last_as_of(view: &View<'_>, as_of: Millis) -> Result<Option<LastMessage>, TableError> {
@@ -183,19 +206,36 @@ impl Lookup for SummariesQuery {
 /// The rows of a page.
 pub(crate) fn summaries(tables: &dyn Tables, query: &SummariesQuery) -> Result<SummariesAnswer, Stop> {
     let mut summaries = Vec::new();
-    for thread in &query.threads {
-        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
-        let read = last_read(&view, &query.viewer)?;
-        let counted = unread(&view, &query.viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?;
-        summaries.push(ThreadSummary {
-            thread: view.thread()?,
-            last_message: last_message(&view, &query.viewer, &query.device)?,
-            unread: counted.unread,
-            attention: counted.attention,
-            last_read: read.map(|read| read.id),
-        });
+    for &thread in &query.threads {
+        summaries.extend(summary(tables, query, thread)?);
     }
     Ok(SummariesAnswer { summaries })
+}
+
+fn summary(tables: &dyn Tables, query: &SummariesQuery, thread: ThreadId) -> Result<Option<ThreadSummary>, TableError> {
+    let SummariesQuery { viewer, device, .. } = query;
+    if let Some(encoded) = memo::recall(tables, thread, |memo| memo.device(viewer, device)?.summary.clone())
+        && let Ok(summary) = ThreadSummary::decode_from(encoded)
+    {
+        return Ok(Some(summary));
+    }
+    let reads = ThreadReads::new(tables, thread);
+    let Some(view) = View::find(&reads, thread, viewer)? else { return Ok(None) };
+    let read = last_read(&view, viewer)?;
+    let counted = unread(&view, viewer, read.as_ref().map_or(Seq(0), |read| read.seq))?;
+    let summary = ThreadSummary {
+        thread: view.thread()?,
+        last_message: last_message(&view, viewer, device)?,
+        unread: counted.unread,
+        attention: counted.attention,
+        last_read: read.map(|read| read.id),
+    };
+    let encoded = summary.to_wire();
+    if encoded.len() <= REMEMBERED_SUMMARY_BYTES {
+        let encoded = || Some(Bytes::copy_from_slice(&encoded));
+        reads.remember(|memo| memo.update_device(viewer, device, |memo| memo.summary = encoded()));
+    }
+    Ok(Some(summary))
 }
 
 /// The last message that the viewer has read, whether or not the other members know.
@@ -257,7 +297,9 @@ fn newest_mentions(view: &View<'_>, viewer: &UserId, after: Seq) -> Result<(u32,
 /// separately, against the read marks of their roots.
 pub(crate) fn unread(view: &View<'_>, viewer: &UserId, read: Seq) -> Result<UnreadCount, TableError> {
     let (mut unread, mut mentions, mut looked_at, mut counted_to) = (0, 0, 0, read);
-    for range in quiet::exclude(&view.head, view.member.visible(read, view.head.seq)) {
+    // The events after the last message have no message rows, so a thread that has been read needs no scan.
+    let last = view.head.last.as_ref().map_or(Seq(0), |last| last.seq);
+    for range in quiet::exclude(&view.head, view.member.visible(read, last)) {
         let range = message::messages(view.id, range);
         rows::scan::<MessageKey>(&Outlines(view.tables), &range, Direction::Forward, |key, row| {
             let meta = message::meta_of(row)?;

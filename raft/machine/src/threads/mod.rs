@@ -17,6 +17,7 @@ pub(crate) mod list;
 pub(crate) mod member_snapshot;
 pub(crate) mod membership;
 pub(crate) mod membership_log;
+pub(crate) mod memo;
 pub(crate) mod rows;
 pub(crate) mod succession;
 #[cfg(test)]

@@ -3,14 +3,16 @@
 //! Owns: which members of a thread share presence.
 //! Must not know: who is online, or who hides their presence.
 
+use crate::engine::memo::{self, ThreadReads};
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::view::View;
 use crate::threads::{arrival, membership};
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::privacy::{PresenceMembers, PresenceMembersQuery, ThreadUsers};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 impl Lookup for PresenceMembersQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<PresenceMembers, Stop> {
@@ -20,12 +22,12 @@ impl Lookup for PresenceMembersQuery {
             if left == 0 {
                 break;
             }
-            if View::find(tables, thread, &self.viewer)?.is_none_or(|view| view.head.channel) {
+            if !shares_presence(tables, thread, &self.viewer)? {
                 continue;
             }
-            let members = membership::members(tables, thread)?.into_iter();
-            let accepted = members.filter(|(_, row)| row.present() && !row.is_request()).map(|(user, _)| user);
-            let users = accepted.filter(|user| *user != self.viewer && seen.insert(user.clone())).take(left).collect();
+            let accepted = accepted(tables, thread)?;
+            let others = accepted.iter().filter(|user| **user != self.viewer).cloned();
+            let users = others.filter(|user| seen.insert(user.clone())).take(left).collect();
             threads.push(ThreadUsers { thread, users });
         }
         Ok(PresenceMembers { threads })
@@ -36,6 +38,29 @@ impl Lookup for PresenceMembersQuery {
         let shown = arrival::shown(tables, self.threads.clone(), &self.viewer, |thread| *thread)?;
         Ok((shown.len() == self.threads.len()).then_some(self))
     }
+}
+
+fn shares_presence(tables: &dyn Tables, thread: ThreadId, viewer: &UserId) -> Result<bool, TableError> {
+    if let Some(shares) = memo::recall(tables, thread, |memo| memo.viewer(viewer)?.shares_presence) {
+        return Ok(shares);
+    }
+    let reads = ThreadReads::new(tables, thread);
+    let shares = View::find(&reads, thread, viewer)?.is_some_and(|view| !view.head.channel);
+    reads.remember(|memo| memo.update_viewer(viewer, |memo| memo.shares_presence = Some(shares)));
+    Ok(shares)
+}
+
+/// The current members who have accepted the thread.
+fn accepted(tables: &dyn Tables, thread: ThreadId) -> Result<Arc<[UserId]>, TableError> {
+    if let Some(accepted) = memo::recall(tables, thread, |memo| memo.accepted.clone()) {
+        return Ok(accepted);
+    }
+    let reads = ThreadReads::new(tables, thread);
+    let members = membership::members(&reads, thread)?.into_iter();
+    let accepted: Arc<[UserId]> =
+        members.filter(|(_, row)| row.present() && !row.is_request()).map(|(user, _)| user).collect();
+    reads.remember(|memo| memo.accepted = Some(Arc::clone(&accepted)));
+    Ok(accepted)
 }
 
 #[cfg(test)]

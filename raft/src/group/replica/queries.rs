@@ -95,7 +95,7 @@ impl Replica {
         failed: &FailedBlocks,
         deadline: Instant,
     ) -> Result<Attempt, TableError> {
-        let view = self.0.reader.view();
+        let view = self.0.reader.query_view();
         let Some(shard) = self.0.group.shard() else {
             return messenger_machine::meta::answer(&view, &query).map(Attempt::Done);
         };

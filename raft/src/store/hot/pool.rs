@@ -66,8 +66,28 @@ impl<V: Weighted> Pool<V> {
     }
 
     pub(super) fn get(&self, owner: Owner, key: &[u8]) -> Option<V> {
+        self.read(owner, key, V::clone)
+    }
+
+    /// Calls `read` with the value of an entry, while its stripe is locked.
+    pub(super) fn read<T>(&self, owner: Owner, key: &[u8], read: impl FnOnce(&V) -> T) -> Option<T> {
         let hash = owner.hash(key);
-        self.stripe(hash).entries.get(&hash).filter(|entry| entry.is(owner, key)).map(|entry| entry.value.clone())
+        self.stripe(hash).entries.get(&hash).filter(|entry| entry.is(owner, key)).map(|entry| read(&entry.value))
+    }
+
+    /// Passes the value of an entry, if there is one, to `change`, and stores what it returns. The stripe stays locked meanwhile.
+    pub(super) fn replace(&self, owner: Owner, key: &[u8], change: impl FnOnce(Option<V>) -> Option<V>) {
+        let hash = owner.hash(key);
+        let mut stripe = self.stripe(hash);
+        let removed = stripe.entries.pop(&hash);
+        stripe.bytes -= removed.as_ref().map_or(0, Entry::bytes);
+        let (stored_key, value) = removed.filter(|entry| entry.is(owner, key)).map(|it| (it.key, it.value)).unzip();
+        if let Some(value) = change(value) {
+            let entry = Entry { owner, key: stored_key.unwrap_or_else(|| key.into()), value };
+            stripe.bytes += entry.bytes();
+            stripe.entries.put(hash, entry);
+            stripe.evict_to(self.stripe_bytes);
+        }
     }
 
     pub(super) fn insert(&self, owner: Owner, key: &[u8], value: V) {
@@ -117,6 +137,7 @@ mod tests {
             let (owner, key) = (Owner(number % 7), number.to_be_bytes());
             pool.insert(owner, &key, None);
             pool.insert(owner, &key, row(10));
+            pool.replace(owner, &key, |old| old.map(|_| row(20)));
             pool.update(owner, &key, |_| (!number.is_multiple_of(5)).then(|| row(500)));
             assert_eq!(pool.get(Owner(0), b"busy"), Some(None));
         }

@@ -7,6 +7,7 @@
 
 use super::codec::BlockRows;
 use super::{ColdReads, FAMILIES, MESSAGE_PREFIX, THREAD_PREFIX, keys_of, message_of, numbers, outline, retagged};
+use crate::engine::memo::Memos;
 use crate::engine::rows;
 use crate::engine::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::engine::rows::cold_block::{ColdBlockKey, ColdBlockRow};
@@ -322,5 +323,9 @@ impl Tables for ColdTables<'_> {
 
     fn awaits_blocks(&self) -> bool {
         self.reads.awaits_blocks()
+    }
+
+    fn memos(&self) -> Option<&dyn Memos> {
+        self.base.memos()
     }
 }

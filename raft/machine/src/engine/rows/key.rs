@@ -226,7 +226,7 @@ impl KeyRange {
 }
 
 /// The lowest bytes above everything that begins with `prefix`.
-fn after_prefix(mut prefix: Vec<u8>) -> Vec<u8> {
+pub(crate) fn after_prefix(mut prefix: Vec<u8>) -> Vec<u8> {
     // A tag is never ff, so there is always a byte to count up.
     while let Some(last) = prefix.pop() {
         if last < u8::MAX {

@@ -2,6 +2,7 @@
 
 pub(crate) mod jobs;
 pub(crate) mod keys;
+mod memo;
 pub(crate) mod model;
 pub(crate) mod properties;
 pub(crate) mod reach;
@@ -141,6 +142,7 @@ impl Shard {
     pub(crate) fn ask(&self, query: &Query) -> QueryResult {
         let result = answer(&reach::Fenced::for_query(&self.tables, query), query, Millis(self.now)).unwrap();
         crate::cold::tests::shadow::check_query(self, query, &result);
+        memo::check_query(self, query, &result);
         result
     }
 

@@ -21,11 +21,13 @@ use super::super::rows::message::{self, MessageKey};
 use super::super::rows::message_id::MessageIdKey;
 use super::super::rows::position::PositionKey;
 use super::super::{positions, resend};
+use super::caught_up;
 use super::locate;
 use super::missed_events::{self, EVENT_OVERHEAD, Item};
 use super::missed_receipts;
 use super::receipts::Standings;
 use crate::cold::{self, Outlines, gaps};
+use crate::engine::memo::ThreadReads;
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
@@ -72,10 +74,18 @@ pub(crate) fn resume(tables: &dyn Tables, query: &ResumeQuery, now: Millis) -> R
     let mut budget = Budget { left: usize::try_from(query.max_bytes).unwrap_or(usize::MAX), taken: false };
     let (mut threads, mut gaps) = (Vec::new(), Vec::new());
     for (index, from) in query.threads.iter().enumerate() {
-        let resumed = match Missed::of(tables, query, from, now)? {
+        if let Some(unchanged) = caught_up::recall(tables, query, from) {
+            threads.push(unchanged);
+            continue;
+        }
+        let reads = ThreadReads::new(tables, from.thread);
+        let resumed = match Missed::of(&reads, query, from, now)? {
             Some(missed) => missed.collect(&mut budget, &mut gaps),
             None => Ok(nothing(from)),
         };
+        if let Ok(resumed) = &resumed {
+            caught_up::remember(&reads, query, from, resumed)?;
+        }
         // Until all nodes record gaps, a thread with an unavailable block is omitted, and the session requests it again.
         if threads.is_empty() && index + 1 == query.threads.len() {
             threads.push(resumed?);

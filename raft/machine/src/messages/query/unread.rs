@@ -5,13 +5,15 @@
 //! Invariants: a thread's count equals its count in the thread list. A thread that the budget did not cover is left out, and the
 //! answer is marked as partial.
 
+use crate::engine::memo::{self, ThreadReads};
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::arrival;
 use crate::threads::list;
+use crate::threads::memo::Unread;
 use crate::threads::view::View;
-use messenger_proto::ids::{Millis, Seq};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 use messenger_proto::unread::{UNREAD_ROWS_MAX, UnreadAnswer, UnreadQuery, UnreadThread};
 
 impl Lookup for UnreadQuery {
@@ -34,31 +36,56 @@ pub(crate) fn count(
     mut budget: u32,
 ) -> Result<UnreadAnswer, TableError> {
     let mut threads = Vec::new();
-    for thread in &query.threads {
-        let Some(view) = View::find(tables, *thread, &query.viewer)? else { continue };
-        let read = list::last_read(&view, &query.viewer)?.map_or(Seq(0), |read| read.seq);
-        let last = view.last_message()?;
-        let settings = view.member.settings.as_ref().map(|row| row.shown(last.as_ref())).unwrap_or_default();
-        if last.as_ref().is_none_or(|last| last.seq <= read) && !view.head.has_replies && !settings.marked_unread {
-            continue;
+    for &thread in &query.threads {
+        let unread = match memo::recall(tables, thread, |memo| memo.viewer(&query.viewer)?.unread.clone()) {
+            Some(unread) => Some(unread),
+            None => count_thread(tables, thread, &query.viewer, &mut budget)?,
+        };
+        match unread {
+            None => return Ok(UnreadAnswer { threads, partial: true }),
+            Some(Unread::Nothing) => {}
+            Some(Unread::Counted(counted)) => {
+                let (counts, muted_until) = *counted;
+                threads.push(UnreadThread { muted: muted_until.is_some_and(|until| until > now), ..counts });
+            }
         }
-        if budget == 0 {
-            return Ok(UnreadAnswer { threads, partial: true });
+    }
+    Ok(UnreadAnswer { threads, partial: false })
+}
+
+/// Counts a thread from its rows, and remembers the result. Returns `None` if it needs counting and the budget is spent.
+fn count_thread(
+    tables: &dyn Tables,
+    thread: ThreadId,
+    viewer: &UserId,
+    budget: &mut u32,
+) -> Result<Option<Unread>, TableError> {
+    let reads = ThreadReads::new(tables, thread);
+    let Some(view) = View::find(&reads, thread, viewer)? else { return Ok(Some(Unread::Nothing)) };
+    let read = list::last_read(&view, viewer)?.map_or(Seq(0), |read| read.seq);
+    let last = view.last_message()?;
+    let settings = view.member.settings.as_ref().map(|row| row.shown(last.as_ref())).unwrap_or_default();
+    let mut unread = Unread::Nothing;
+    if last.as_ref().is_some_and(|last| last.seq > read) || view.head.has_replies || settings.marked_unread {
+        if *budget == 0 {
+            return Ok(None);
         }
-        let counted = list::unread(&view, &query.viewer, read)?;
-        budget = budget.saturating_sub(counted.rows);
+        let counted = list::unread(&view, viewer, read)?;
+        *budget = budget.saturating_sub(counted.rows);
         if counted.unread > 0 || counted.attention.is_some() || settings.marked_unread {
-            threads.push(UnreadThread {
-                thread: *thread,
+            let counts = UnreadThread {
+                thread,
                 unread: counted.unread,
                 attention: counted.attention,
                 marked_unread: settings.marked_unread,
                 active_at: last.map_or(Millis(0), |last| last.id.created_at()),
-                muted: settings.muted_until.is_some_and(|until| until > now),
+                muted: false,
                 archived: settings.archived,
                 state: settings.state,
-            });
+            };
+            unread = Unread::Counted(Box::new((counts, settings.muted_until)));
         }
     }
-    Ok(UnreadAnswer { threads, partial: false })
+    reads.remember(|memo| memo.update_viewer(viewer, |memo| memo.unread = Some(unread.clone())));
+    Ok(Some(unread))
 }
