@@ -127,20 +127,24 @@ async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool)
     }
     choose(node, &mut shards, whole)?;
     let until = Instant::now() + DEADLINE;
-    let groups = node.router().presence_of(shards.values().flatten().cloned().collect(), false, until).await;
+    let groups = node.router().presence_of(shards.into_values().flatten().collect(), false, until).await;
     let answers = groups.into_iter().map(|group| (group.shard, group.result)).collect();
-    // Asked after that: whoever hid before it was asked for is not named.
-    let hidden = hidden(node, Some(user), shards, whole).await?;
-    let mut present = Vec::new();
+    let (mut online, mut users) = (Vec::new(), BTreeMap::<ShardId, Vec<UserId>>::new());
+    let is_shown = |of: &Presence| of.status != PresenceStatus::Offline && away.users.binary_search(&of.user).is_err();
     for (shard, answer) in heard(node, answers, whole)? {
         let Some(answer) = answer else { continue };
-        let told_in = answer.leadership();
-        let shown = |of: &UserId| !hidden.contains(of) && away.users.binary_search(of).is_err();
-        let there = |of: &Presence| of.status != PresenceStatus::Offline && shown(&of.user);
-        for presence in answer.people.into_iter().filter(there) {
-            node.shown_users().hear(shard, told_in, &presence, true);
-            present.push(presence);
+        let leadership = answer.leadership();
+        for presence in answer.people.into_iter().filter(is_shown) {
+            users.entry(shard).or_default().push(presence.user.clone());
+            online.push((shard, leadership, presence));
         }
+    }
+    // The settings are read last, so that a user who hid before the lookup is omitted. Those of offline users are not needed.
+    let hidden = if users.is_empty() { BTreeSet::new() } else { hidden(node, Some(user), users, whole).await? };
+    let mut present = Vec::new();
+    for (shard, leadership, presence) in online.into_iter().filter(|(.., presence)| !hidden.contains(&presence.user)) {
+        node.shown_users().hear(shard, leadership, &presence, true);
+        present.push(presence);
     }
     Ok(Found { away, present: Some(present), is_partial: !whole })
 }
