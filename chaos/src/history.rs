@@ -16,6 +16,7 @@ pub mod presence;
 pub mod receipts;
 pub mod search;
 pub mod starvation;
+pub mod waking;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -264,6 +265,8 @@ pub struct Record {
     pub presence: presence::Presence,
     /// What a device on each node received of a steady series of messages.
     pub witnesses: Vec<starvation::Witness>,
+    /// What a phone found when it woke.
+    pub wakes: Vec<waking::Wake>,
 }
 
 impl Record {

@@ -153,6 +153,8 @@ pub enum Actor {
     ChannelEar,
     /// A user whose presence changes.
     PresenceVisitor,
+    /// A phone that wakes, and the user who writes to it.
+    Sleeper,
 }
 
 /// How many rounds of faults: `CHAOS_ROUNDS`, or `default`.

@@ -17,6 +17,7 @@ pub mod receipts;
 pub mod reconnects;
 pub mod search;
 pub mod starvation;
+pub mod waking;
 
 pub use self::audience::Audience;
 
@@ -42,6 +43,7 @@ pub struct Actors {
     envelopes: envelopes::EnvelopeActors,
     expiry: expiry::ExpiryActors,
     deletions: deletions::DeletionActors,
+    waking: waking::WakingActors,
     search: Option<search::SearchActors>,
     channel: Option<channel::ChannelActors>,
 }
@@ -60,6 +62,7 @@ impl Actors {
             envelopes: envelopes::EnvelopeActors::start(stage).await,
             expiry: expiry::ExpiryActors::start(stage).await,
             deletions: deletions::DeletionActors::start(stage).await,
+            waking: waking::WakingActors::start(stage).await,
             receipts: receipts::ReceiptActors::start(stage, users, threads),
         }
     }
@@ -78,6 +81,7 @@ impl Actors {
         record.envelopes = self.envelopes.finish(stage).await;
         record.expiry = self.expiry.finish(stage).await;
         record.devices = self.deletions.finish(stage).await;
+        record.wakes = self.waking.finish().await;
         if let Some(channel) = self.channel {
             record.channel = channel.finish(stage).await;
         }

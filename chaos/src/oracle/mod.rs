@@ -28,6 +28,7 @@ pub mod sequence;
 pub mod starvation;
 pub mod unknown;
 pub mod waits;
+pub mod waking;
 
 use crate::history::Record;
 use std::fmt;
@@ -51,7 +52,7 @@ impl fmt::Display for Violation {
 pub type Check = fn(&Record) -> Vec<String>;
 
 /// Every invariant, by name.
-pub const INVARIANTS: [(&str, Check); 24] = [
+pub const INVARIANTS: [(&str, Check); 25] = [
     ("an acknowledged message is stored exactly once, on every node", durable::check),
     ("seq has no gaps, and every node tells the same history", sequence::check),
     ("what ended before another began comes before it", order::check),
@@ -75,6 +76,7 @@ pub const INVARIANTS: [(&str, Check); 24] = [
     ("what somebody insists on is accepted", progress::check),
     (presence::PROMISE, presence::check),
     (starvation::PROMISE, starvation::check),
+    (waking::PROMISE, waking::check),
     (waits::PROMISE, waits::check),
 ];
 

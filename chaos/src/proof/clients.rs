@@ -5,7 +5,7 @@
 
 use super::play::{OTHER, Play, SENDER};
 use super::storage::mark;
-use crate::actors::{Stage, changes, deletions, prekeys};
+use crate::actors::{Stage, changes, deletions, prekeys, waking};
 use crate::caller;
 use crate::history::changes::{Change, Deed, Event, Told};
 use crate::history::{Ear, Fate, Outcome};
@@ -73,4 +73,12 @@ pub(super) async fn device_is_deleted(play: &mut Play<'_>) {
     let leavers = deletions::DeletionActors::start(&stage).await;
     stage.stop();
     play.record.devices = leavers.finish(&stage).await;
+}
+
+/// A message is sent to a phone whose last connections found the thread unchanged.
+pub(super) async fn phone_wakes(play: &mut Play<'_>) {
+    let stage = Stage::new(play.testbed.cluster.endpoints(), Seed(1), play.clock, Shape::default());
+    let phone = waking::WakingActors::start(&stage).await;
+    stage.stop();
+    play.record.wakes = phone.finish().await;
 }

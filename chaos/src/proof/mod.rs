@@ -217,6 +217,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         size: SMALL,
         play: |play| Box::pin(starvation::follower_is_cut_off(play)),
     },
+    Scene {
+        bug: Bug::ResumeSkipsThread,
+        mistake: "a resume skips a thread that has changed since the device last connected",
+        promise: oracle::waking::PROMISE,
+        within: AT_ONCE,
+        size: SMALL,
+        play: |play| Box::pin(clients::phone_wakes(play)),
+    },
 ];
 
 /// The scene that shows a mistake.

@@ -258,3 +258,14 @@ fn a_silent_connection_is_a_violation_only_while_most_nodes_deliver() {
     assert_eq!(violations(Beat::Received, 16), 1);
     assert_eq!(violations(Beat::Silent, 16), 0);
 }
+
+#[test]
+fn a_phone_that_wakes_must_find_every_acknowledged_message() {
+    use messenger_chaos::history::Tick;
+    use messenger_chaos::history::waking::Wake;
+    let violations = |missed: Option<Vec<u64>>, unread: Option<u32>| {
+        oracle::judge(&Record { wakes: vec![Wake { at: Tick::default(), sent: 3, missed, unread }], ..sound() }).len()
+    };
+    assert_eq!(violations(Some(vec![]), Some(3)) + violations(None, None) + violations(None, Some(4)), 0);
+    assert_eq!((violations(Some(vec![7]), Some(3)), violations(Some(vec![]), Some(2))), (1, 1));
+}

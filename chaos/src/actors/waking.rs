@@ -1,0 +1,96 @@
+//! Workload for waking: a phone that connects several times between two messages, so that its thread is usually unchanged.
+//!
+//! Owns: the thread, its sender, the phone's connections, and what they observe.
+//! Must not know: which faults are injected, or how a node recognizes an unchanged thread.
+//! Invariants: sends and connections take turns, and the phone never reads a message.
+
+use super::Stage;
+use crate::caller::{self, Caller, End};
+use crate::history::waking::Wake;
+use crate::workload::Actor;
+use messenger_client::{Draft, Rest};
+use messenger_proto::ids::{ClientSeq, ThreadId};
+use messenger_tests::device::{Device, number};
+use messenger_tests::socket::{Next, Socket, handshake};
+use rand::RngExt;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+const SENDER: &str = "alarm";
+const SLEEPER: &str = "sleeper";
+/// The first connection receives the message, the second finds the thread unchanged, and the third relies on that.
+const WAKES_PER_MESSAGE: usize = 3;
+/// This many messages are sent even if the load has already ended.
+const MESSAGES_MIN: u64 = 2;
+/// The milliseconds between two connections.
+const SLEEP: Range<u64> = 200..600;
+/// A connection is abandoned after this time.
+const WAKE_WITHIN: Duration = Duration::from_secs(3);
+
+/// The running workload.
+pub struct WakingActors(JoinHandle<Vec<Wake>>);
+
+impl WakingActors {
+    /// Creates the thread and starts.
+    pub async fn start(stage: &Stage) -> Self {
+        let thread = stage.cluster.device(1, SENDER, "hand").group("alarms", &[SLEEPER]).await;
+        Self(tokio::spawn(alternate(stage.clone(), caller::thread_id(&thread))))
+    }
+
+    /// Waits for the end of the load, and returns the observations.
+    ///
+    /// # Panics
+    /// If a send was rejected permanently.
+    pub async fn finish(self) -> Vec<Wake> {
+        self.0.await.expect("the phone stops with the load")
+    }
+}
+
+async fn alternate(stage: Stage, thread: ThreadId) -> Vec<Wake> {
+    let sender = Caller::new(&stage.cluster, SENDER, "hand", stage.clock);
+    let lister = Caller::new(&stage.cluster, SLEEPER, "phone", stage.clock);
+    let phones: Vec<_> = stage.cluster.nodes().map(|node| stage.cluster.device(node, SLEEPER, "phone")).collect();
+    let mut random = stage.seed.actor(Actor::Sleeper, 0);
+    let (mut sent, mut received, mut wakes) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    for client_seq in (1..).take_while(|client_seq| *client_seq <= MESSAGES_MIN || stage.goes_on()) {
+        let draft = &Draft { key: format!("alarm-{client_seq}"), ..Draft::new(ClientSeq(client_seq), "wake up") };
+        match sender.insist(&mut random, 0.0, |rest: Rest| async move { rest.send(thread, draft).await }).await.end {
+            End::Done(accepted) => drop(sent.insert(accepted.message.seq)),
+            End::Refused(problem) => panic!("a send was rejected: {problem}"),
+            End::GivenUp => {}
+        }
+        for _ in 0..WAKES_PER_MESSAGE {
+            let (at, phone) = (stage.clock.now(), &phones[random.random_range(0..phones.len())]);
+            let has_caught_up = timeout(WAKE_WITHIN, catch_up(phone, &mut received)).await == Ok(true);
+            let missed = has_caught_up.then(|| sent.difference(&received).copied().collect());
+            let page = lister.ask(&mut random, |rest: Rest| async move { rest.threads(None, None).await }).await;
+            let unread = page.map(|(_, page, _)| page.threads.first().map_or(0, |thread| thread.unread_count));
+            wakes.push(Wake { at, sent: sent.len(), missed, unread });
+            stage.pause(&mut random, SLEEP).await;
+            if client_seq > MESSAGES_MIN && !stage.goes_on() {
+                break;
+            }
+        }
+    }
+    wakes
+}
+
+/// Connects, adds the replayed messages to `received`, acknowledges them and closes. Returns whether `caught_up` arrived.
+async fn catch_up(phone: &Device, received: &mut BTreeSet<u64>) -> bool {
+    let request = handshake(phone.http.addr(), &format!("device_id={}", phone.device), Some(&phone.token));
+    let Ok(mut socket) = Socket::try_open(phone.http.addr(), request).await else { return false };
+    while let Next::Frame(frame) = socket.next_within(WAKE_WITHIN).await {
+        if frame["t"] == "msg" {
+            received.insert(number(&frame, "seq"));
+        } else if frame["t"] == "caught_up" {
+            socket.try_say(&json!({"t": "client_ack", "frame_seq": frame["frame_seq"]})).await;
+            socket.close().await;
+            return true;
+        }
+    }
+    false
+}
