@@ -266,6 +266,23 @@ async fn users_are_matched_by_the_first_rule_that_applies() {
 }
 
 #[tokio::test]
+async fn an_admins_mistyped_name_fails_the_import_before_it_assigns_anyone() {
+    let (_cluster, admin) = cluster().await;
+    let people = json!([{"id": "U1", "name": "maria"}, {"id": "U2", "name": "tom"}]);
+    let archive = zip(&[(b"users.json", file(&people)), (b"channels.json", file(&json!([])))]);
+    let own = |name: &str| json!({"users": [{"name": name, "user_id": admin.user}]});
+    for (name, hint) in [("maria.lopez", " Did you mean maria?"), ("zoe", "")] {
+        let task = start(&admin, &archive, own(name)).await;
+        eventually("the import ends", async || (get(&admin, &task).await["state"] != "running").then_some(())).await;
+        let detail = text(&get(&admin, &task).await["error"], "detail");
+        assert!(detail.ends_with(&format!("{name}.{hint} Nothing was imported.")), "{detail}");
+    }
+    let (result, output) = import(&admin, &archive, own("Maria")).await;
+    assert_eq!(ids_of(&output, "user", "U1"), [admin.user.as_str()]);
+    assert_eq!(result["users_created"], 1, "{result}");
+}
+
+#[tokio::test]
 async fn a_large_channel_keeps_all_members_and_late_history_gets_a_separate_thread() {
     let (cluster, admin) = cluster().await;
     let names: Vec<String> = (0..252).map(|at| format!("p{at}")).collect();

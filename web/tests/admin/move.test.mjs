@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { found, message, saved, stage, test } from "../harness.mjs";
 import { missing } from "../support/missing.mjs";
-import { choosePassword, claimAndAnswer, importedPeople, importTeam, nameWorkspace, trySharedInvitation, visit } from "../support/move.mjs";
+import { choosePassword, claimAndAnswer, importedPeople, importTeam, nameWorkspace, submitExport, trySharedInvitation, visit } from "../support/move.mjs";
 import { SETUP_FLAGS, setUpServer } from "../support/setup.mjs";
-import { absent, button, register } from "../support/team.mjs";
+import { absent, button, confirm, register } from "../support/team.mjs";
 
 const all = (await found("pebble")) && stage({ startSite: setUpServer, flags: SETUP_FLAGS });
 
@@ -13,7 +13,16 @@ test("a team moves with a list of personal links", async (move) => {
   if (!all) return move.skip(missing(move.name, "Pebble is not installed (run .ci/need pebble)"));
   const admin = await visit(all, all.site.adminLink);
   await choosePassword(admin);
+  // Neither an empty name nor a mistyped one imports anything.
+  await submitExport(admin, "");
+  await admin.locator("input[name=self]:invalid").waitFor();
+  await absent(admin.getByText("Import this history?"));
+  await submitExport(admin, "ann.smith");
+  await confirm(admin, "Import");
+  await admin.getByText("Did you mean ann? Nothing was imported.").waitFor();
   await importTeam(admin);
+  await admin.getByText("Skipped or changed").click();
+  await admin.locator("details li li").getByText("dan", { exact: true }).waitFor();
   await nameWorkspace(admin);
   const { bytes } = await saved(admin, () => button(importedPeople(admin), "Download personal links (2)").click());
   assert.match(bytes.toString(), /^"'=Cy","cy","","https:/m);

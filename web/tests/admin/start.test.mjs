@@ -40,6 +40,7 @@ test("an admin creates a default channel, names the workspace and imports histor
     [await slackExport(), "The import is complete"],
   ]) {
     await page.getByLabel("Slack or Mattermost export").setInputFiles({ name: "export.zip", mimeType: "application/zip", buffer });
+    await page.getByLabel("I’m not in this export").check();
     await page.getByLabel("Also match by username").check();
     await button(page, "Import").click();
     await confirm(page, "Import");

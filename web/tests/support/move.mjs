@@ -38,11 +38,15 @@ export async function choosePassword(page) {
   await button(page, "Save and sign in").click();
 }
 
-export async function importTeam(admin) {
+export async function submitExport(admin, name) {
   const file = { name: "export.zip", mimeType: "application/zip", buffer: await zipExport(FILES) };
   await admin.getByLabel("Slack or Mattermost export").setInputFiles(file);
-  await admin.getByLabel("Your username or email address in the export").fill("ann");
+  await admin.getByLabel("Your username or email address in the export").fill(name);
   await button(admin, "Import").click();
+}
+
+export async function importTeam(admin) {
+  await submitExport(admin, "ann");
   await confirm(admin, "Import");
   await admin.getByRole("heading", { name: "The import is complete" }).waitFor();
 }
@@ -56,9 +60,11 @@ export async function nameWorkspace(admin) {
 
 /** Bea tries to register with a shared invitation, which is returned with her page. */
 export async function trySharedInvitation(all, admin, options) {
+  await importedPeople(admin).waitFor();
   await button(admin, "Create link").click();
   const invitation = await admin.getByRole("textbox", { name: "Invitation link" }).inputValue();
   const bea = await visit(all, invitation, options);
+  await bea.getByRole("note").getByText("previous workspace").waitFor();
   await register(bea, "Bea Costa", "bea.costa");
   await bea.getByRole("alert").getByText("open your personal link").waitFor();
   await look(bea, "move-shared");

@@ -13,6 +13,7 @@ mod leavers;
 mod members;
 mod messages;
 mod naming;
+mod own_entry;
 mod profile;
 mod publishing;
 mod report;
@@ -162,6 +163,7 @@ impl Importer {
                 Import { node: self, router, admin, options, export: Arc::new(export), names, started_at, run };
             if journal.state.users == 0 {
                 users::check_map(&import).await?;
+                own_entry::check(&import).await?;
             }
             journal.begin(&import.export);
             let users = users::assign(&import, &mut journal).await?;

@@ -42,7 +42,7 @@ struct Assigned {
 }
 
 /// The names by which the user map can refer to a user, in order of precedence.
-fn names(person: &User) -> impl Iterator<Item = String> {
+pub(super) fn names(person: &User) -> impl Iterator<Item = String> {
     [Some(&person.key), person.email.as_ref(), Some(&person.username)]
         .into_iter()
         .flatten()
@@ -153,7 +153,7 @@ fn report(journal: &mut Journal, person: &User, assigned: Assigned, mapped: Opti
 }
 
 /// The user to whom an earlier import assigned a key.
-async fn holder(import: &Import, key: &str) -> Result<Option<UserId>, Refusal> {
+pub(super) async fn holder(import: &Import, key: &str) -> Result<Option<UserId>, Refusal> {
     let name = NameId(import.derive("assignment", key).0);
     Ok(import.router.ask(NameQuery { name }, deadline()).await?.holder.map(|holder| holder.user))
 }

@@ -71,6 +71,9 @@ function NewInvite({ canMail, onCreated }: { canMail: boolean; onCreated(invite:
 
 export function Invites({ overview }: { overview: AdminOverview }): JSX.Element {
   const [created, setCreated] = useState<Created | null>(null);
+  const [hasUnclaimed, setUnclaimed] = useState(false);
+  // The sign-up form reads this parameter. It is not in the fragment, where earlier releases would read it as part of the code.
+  const linkOf = ({ code }: Created): string => joinLink(location.origin, code).replace("#", hasUnclaimed ? "?imported#" : "#");
   const list = usePaged(async (cursor) => {
     const page = await admin.invites(cursor);
     loadNames(page.items.map(({ created_by }) => created_by));
@@ -87,9 +90,9 @@ export function Invites({ overview }: { overview: AdminOverview }): JSX.Element 
   };
   return (
     <>
-      <People canMail={overview.sends_mail} />
+      <People canMail={overview.sends_mail} onUnclaimed={setUnclaimed} />
       <NewInvite canMail={overview.sends_mail} onCreated={show} />
-      {created !== null && <Secret label={ta().link} value={joinLink(location.origin, created.code)} hint={ta().shownOnce} />}
+      {created !== null && <Secret label={ta().link} value={linkOf(created)} hint={ta().shownOnce} />}
       <h3 class="part">{ta().existingInvites}</h3>
       <ul class="people" aria-label={ta().existingInvites}>
         {list.items.toSorted((a, b) => b.created_at.localeCompare(a.created_at)).map((invite) => {

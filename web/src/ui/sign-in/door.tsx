@@ -170,6 +170,7 @@ function Register({ invitation, show }: { invitation: string; show(page: Page): 
   }
   return (
     <form onSubmit={form.submit} autocomplete="on">
+      {more !== null && <more.PreviousWorkspaceNote />}
       {isAsked.current && (
         <label class="field">
           <span>{t().invitation}</span>

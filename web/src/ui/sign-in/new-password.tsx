@@ -88,3 +88,8 @@ export function NewPassword({ code, isMailed, isClaim, onAgain, onBack, ...props
     </form>
   );
 }
+
+/** Renders nothing unless the invitation's link was created while imported accounts were unclaimed. */
+export function PreviousWorkspaceNote(): JSX.Element | null {
+  return new URLSearchParams(location.search).has("imported") ? <p role="note">{td().previousWorkspace}</p> : null;
+}

@@ -20,7 +20,7 @@ interface Counts {
   threads?: number;
   messages?: number;
   files?: number;
-  skipped?: { count: number; detail: string }[];
+  skipped?: { count: number; detail: string; examples: string[] }[];
 }
 
 function Report({ task: { state, error, result } }: { task: Task }): JSX.Element {
@@ -46,9 +46,18 @@ function Report({ task: { state, error, result } }: { task: Task }): JSX.Element
         <details class="small">
           <summary>{tg().skipped}</summary>
           <ul>
-            {skipped.map(({ count, detail }) => (
+            {skipped.map(({ count, detail, examples }) => (
               <li key={detail} dir="auto">
                 {detail} ({number(count)})
+                {examples.length > 0 && (
+                  <ul>
+                    {examples.map((example, at) => (
+                      <li key={at} dir="auto">
+                        {example}
+                      </li>
+                    ))}
+                  </ul>
+                )}
               </li>
             ))}
           </ul>
@@ -63,6 +72,7 @@ export function Import({ onBusy }: { onBusy(isBusy: boolean): void }): JSX.Eleme
   const [id, setId] = useState(() => sessionStorage.getItem(key));
   const [task, setTask] = useState<Task>();
   const [uploaded, setUploaded] = useState<number>();
+  const [isAbsent, setAbsent] = useState(false);
   const [leaving] = useState(() => new AbortController());
   useEffect(() => () => leaving.abort(), []);
   // A failed poll is repeated after the next reconnect.
@@ -81,7 +91,8 @@ export function Import({ onBusy }: { onBusy(isBusy: boolean): void }): JSX.Eleme
     const asset_id = await upload(api, { size: file.size, bytes }, {}, { onProgress }).finally(() => setUploaded(undefined));
     leaving.signal.throwIfAborted();
     const name = typed(data, "self").trim().replace(/^@/, "");
-    const users = name === "" ? [] : [{ name, user_id: (await api.get("/v1/users/me")).user_id }];
+    // If this entry names no user of the export, the task fails before it imports anything.
+    const users = data.has("absent") ? [] : [{ name, user_id: (await api.get("/v1/users/me")).user_id }];
     const started = await api.post("/v1/imports", {
       body: { asset_id, users, match_usernames: data.has("match"), download_files: data.has("download") },
     });
@@ -112,9 +123,24 @@ export function Import({ onBusy }: { onBusy(isBusy: boolean): void }): JSX.Eleme
         </label>
         <label class="field">
           <span>{tg().self}</span>
-          <input class="input" name="self" maxLength={254} autocomplete="off" autocapitalize="none" spellcheck={false} />
+          <input
+            class="input"
+            name="self"
+            required
+            pattern=".*[^\s@].*"
+            disabled={isAbsent}
+            maxLength={254}
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck={false}
+          />
           <span class="hint">{tg().selfHint}</span>
         </label>
+        <label class="box">
+          <input type="checkbox" name="absent" checked={isAbsent} onChange={(event) => setAbsent(event.currentTarget.checked)} />
+          {tg().notInExport}
+        </label>
+        {isAbsent && <p class="quiet small">{tg().notInExportHint}</p>}
         <label class="box">
           <input type="checkbox" name="match" />
           {tg().match}

@@ -6,7 +6,7 @@ import { saveFile } from "#react/shared/save-file";
 import { failureOf } from "messenger-sdk/chat";
 import { ImportedPeople, personalLinksCsv, type ImportedPerson, type PersonalLink } from "messenger-sdk/team";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ta } from "../../../i18n/admin";
 import { tg } from "../../../i18n/start";
 import { tt } from "../../../i18n/team";
@@ -147,8 +147,10 @@ function List({ people, canInvite, onChange }: Props & { canInvite: boolean }): 
 }
 
 /** Renders nothing unless there are imported people. */
-export function People({ canMail }: { canMail: boolean }): JSX.Element | null {
+export function People({ canMail, onUnclaimed }: { canMail: boolean; onUnclaimed(exist: boolean): void }): JSX.Element | null {
   const loaded = useValue(load);
+  const needLinks = loaded.value !== undefined && loaded.value.hasPasswords && loaded.value.people.some(isUnclaimed);
+  useEffect(() => onUnclaimed(needLinks), [needLinks]);
   if (loaded.value === undefined) return <Progress of={loaded} />;
   const { people, hasPasswords } = loaded.value;
   if (people.length === 0) return null;

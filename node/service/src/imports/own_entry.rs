@@ -1,0 +1,65 @@
+//! The check of the name that an admin gives as their own in an export.
+//!
+//! Owns: rejecting a name that matches no user, and the similar names that the error suggests.
+//! Must not know: how users are assigned.
+//! Invariants: only a user map that consists of the admin's entry is checked. A longer map may be shared by several exports.
+
+use super::{Import, clipped, retried, users};
+use crate::integrations::tasks::Halt;
+use messenger_archive::User;
+use messenger_proto::error::ErrorCode;
+use std::cmp::Reverse;
+
+const SUGGESTIONS_MAX: usize = 3;
+/// Two words are similar if they are equal, or start with this many equal characters.
+const PREFIX_MIN: usize = 3;
+const NAME_BYTES_MAX: usize = 64;
+
+/// Fails the import if the admin's name matches no user, because the admin's history would go to a second account permanently.
+pub(super) async fn check(import: &Import) -> Result<(), Halt> {
+    let [entry] = &import.options.users[..] else { return Ok(()) };
+    let (name, people) = (entry.name.to_lowercase(), &import.export.users);
+    if entry.user != import.admin || people.iter().flat_map(users::names).any(|known| known == name) {
+        return Ok(());
+    }
+    // A later, partial export need not list the admin again.
+    let key = entry.name.as_str();
+    if retried(move || users::holder(import, key)).await?.is_some() {
+        return Ok(());
+    }
+    let similar = suggestions(&name, people);
+    let hint = if similar.is_empty() { String::new() } else { format!(" Did you mean {}?", similar.join(" or ")) };
+    let detail = format!("No user in the export has the username or email address {key}.{hint} Nothing was imported.");
+    Err(Halt::failed(ErrorCode::InvalidRequest, detail))
+}
+
+/// The words of a name, without the domain of an address.
+fn words(name: &str) -> Vec<String> {
+    let local = clipped(name.split_once('@').map_or(name, |(local, _)| local), NAME_BYTES_MAX);
+    local
+        .split(|letter: char| !letter.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+fn similarity(wanted: &[String], person: &User) -> usize {
+    let names = [Some(&person.username), person.email.as_ref(), person.display_name.as_ref()];
+    let own: Vec<String> = names.into_iter().flatten().flat_map(|name| words(name)).collect();
+    let shared = |a: &String, b: &String| {
+        let count = a.chars().zip(b.chars()).take_while(|(left, right)| left == right).count();
+        if count >= PREFIX_MIN || a == b { count } else { 0 }
+    };
+    wanted.iter().filter_map(|word| own.iter().map(|other| shared(word, other)).max()).sum()
+}
+
+/// The usernames of the active users who are most similar to a name.
+fn suggestions<'a>(name: &str, people: &'a [User]) -> Vec<&'a str> {
+    let wanted = words(name);
+    let active = people.iter().filter(|person| person.is_active);
+    let mut ranked: Vec<(usize, &User)> = active.map(|person| (similarity(&wanted, person), person)).collect();
+    ranked.sort_by_key(|(score, _)| Reverse(*score));
+    let best = ranked.first().map_or(0, |(score, _)| *score);
+    let closest = ranked.into_iter().take(SUGGESTIONS_MAX).filter(|(score, _)| *score > 0 && *score == best);
+    closest.map(|(_, person)| clipped(&person.username, NAME_BYTES_MAX)).collect()
+}
