@@ -31,8 +31,10 @@ use messenger_proto::moderation::{SuspensionQuery, SuspensionState};
 use messenger_proto::query::UserThreadsQuery;
 use messenger_service::integrations::api_keys;
 use messenger_service::organization::deactivation;
+use messenger_service::organization::people::ScimOwner;
 use messenger_service::users;
 use messenger_service::users::deletion;
+use serde::Serialize;
 use std::str::FromStr;
 
 pub(super) const ROUTES: &[Route] = &[
@@ -56,6 +58,20 @@ pub(super) const ROUTES: &[Route] = &[
     },
 ];
 
+/// A response about a user, with the owner of the account if SCIM manages it.
+#[derive(Serialize)]
+pub(super) struct WithOwner<T> {
+    #[serde(flatten)]
+    view: T,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scim: Option<ScimOwner>,
+}
+
+pub(super) async fn with_owner<T>(context: &AdminContext, user: &UserId, view: T) -> Result<WithOwner<T>, Problem> {
+    let scim = ScimOwner::read(&context.router, user, AdminContext::deadline()).await?;
+    Ok(WithOwner { view, scim })
+}
+
 async fn view(context: &AdminContext, user: &UserId) -> Result<Response, Problem> {
     let (state, known) = (state_of(context, user).await?, is_known(context, user).await?);
     let devices =
@@ -68,20 +84,18 @@ async fn view(context: &AdminContext, user: &UserId) -> Result<Response, Problem
         }
         _ => None,
     };
-    json_about(
-        user,
-        &UserState {
-            user_id: user.to_string(),
-            known,
-            suspended: state.since.is_some(),
-            since: state.since.map(Rfc3339),
-            devices: devices.collect(),
-            deactivated_at: state.deactivation.as_ref().map(|known| Rfc3339(known.since)),
-            deactivated_by: causes.iter().map(|cause| cause.as_str().to_owned()).collect(),
-            files_bytes,
-            files_bytes_max: context.files_bytes_max,
-        },
-    )
+    let shown = UserState {
+        user_id: user.to_string(),
+        known,
+        suspended: state.since.is_some(),
+        since: state.since.map(Rfc3339),
+        devices: devices.collect(),
+        deactivated_at: state.deactivation.as_ref().map(|known| Rfc3339(known.since)),
+        deactivated_by: causes.iter().map(|cause| cause.as_str().to_owned()).collect(),
+        files_bytes,
+        files_bytes_max: context.files_bytes_max,
+    };
+    json_about(user, &with_owner(context, user, shown).await?)
 }
 
 pub(super) fn param<T: FromStr>(params: &RawPathParams, name: &str) -> Result<Option<T>, Problem> {

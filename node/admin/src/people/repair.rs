@@ -9,7 +9,7 @@ use crate::accounts::body;
 use crate::answer::{Problem, json, with_detail};
 use crate::auth::{Named, name_of};
 use crate::routes::Route;
-use crate::users::user_of;
+use crate::users::{user_of, with_owner};
 use axum::Json;
 use axum::extract::{FromRequest, RawPathParams, Request, State};
 use axum::response::{IntoResponse, Response};
@@ -124,7 +124,9 @@ fn repairs<'a>(context: &'a AdminContext, record: &'a (dyn Fn(Target) + Sync)) -
 
 /// `GET /admin/users/{id}/links`
 async fn links(State(context): Context, params: RawPathParams) -> Result<Response, Problem> {
-    json(&repairs(&context, &drop::<Target>)?.links(&user_of(&params)?).await?)
+    let user = user_of(&params)?;
+    let found = repairs(&context, &drop::<Target>)?.links(&user).await?;
+    json(&with_owner(&context, &user, found).await?)
 }
 
 /// `POST /admin/users/{id}/rename`

@@ -7,6 +7,7 @@
 pub mod accounts;
 mod guests;
 mod kind;
+mod owner;
 pub mod people;
 mod repair;
 
@@ -229,6 +230,9 @@ async fn set_activation(args: &ShowArgs, action: &str) -> Result<(), CliError> {
     let said = args.admin.ask(&call).await?;
     if action == "reactivate" && matches!(args.output, Output::Text) {
         outln!("{person} is active and confirmed; a former password must be replaced with `messenger user reset`");
+        if let Some(owner) = owner::Owner::of(&said)? {
+            outln!("{}", owner.confirmation());
+        }
     }
     show(&said, &person, args.output)
 }
@@ -236,7 +240,10 @@ async fn set_activation(args: &ShowArgs, action: &str) -> Result<(), CliError> {
 fn show(said: &Said, person: &Person, output: Output) -> Result<(), CliError> {
     match output {
         Output::Json => outln!("{said}"),
-        Output::Text => out!("{}", render(&said.read()?, &person.to_string())),
+        Output::Text => {
+            out!("{}", render(&said.read()?, &person.to_string()));
+            owner::print_unconfirmed(said)?;
+        }
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Which person a SCIM user's account, username and address belong to.
 
 use super::{Directory, expect_error};
-use crate::moderation::administration::with_role;
+use crate::moderation::administration::{operate, with_role};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
@@ -175,4 +175,31 @@ async fn a_replacement_after_a_separate_reactivation_needs_an_admin() {
 
     let _ = admin.delete(&format!("/v1/admin/users/{id}/deactivation")).await.expect(200);
     assert_eq!(directory.call(Method::PUT, &path, &jane).await.expect(200)["active"], true);
+}
+
+#[tokio::test]
+async fn operators_see_an_unconfirmed_return_and_whose_account_they_confirm() {
+    let cluster = Cluster::shared();
+    let (directory, name) = (Directory::new(&cluster), username("john"));
+    let mut john = user(&name, None);
+    john["displayName"] = json!("John Smith");
+    let id = directory.create("/Users", &john).await;
+    for active in [false, true] {
+        let _ = set(&directory, &id, json!({ "active": active })).await.expect(200);
+    }
+    let owner = format!("the account of John Smith <{name}@corp.example>");
+    let expect_state = |is_unconfirmed: bool| {
+        for command in ["show", "links"] {
+            let shown = operate(&cluster, &["user", command, "--id", &id]);
+            let is_explained = shown.contains(&owner) && shown.contains("`messenger user reactivate`");
+            assert_eq!(is_explained, is_unconfirmed, "{shown}");
+            let printed = operate(&cluster, &["user", command, "--id", &id, "--output", "json"]);
+            let state: Value = serde_json::from_str(&printed).expect("JSON");
+            assert_eq!(state["scim"]["is_unconfirmed"], is_unconfirmed, "{state}");
+        }
+    };
+    expect_state(true);
+    let confirmed = operate(&cluster, &["user", "reactivate", "--id", &id]);
+    assert!(confirmed.contains(&owner) && confirmed.contains("new hire"), "{confirmed}");
+    expect_state(false);
 }

@@ -15,6 +15,7 @@ mod arrivals;
 mod draft;
 mod matching;
 mod outcome;
+mod owner;
 pub(crate) mod ownership;
 mod resolve;
 #[cfg(test)]
@@ -24,6 +25,7 @@ mod write;
 
 pub use messenger_proto::people::{DirectoryEntry, Person, Provisioned, Source};
 pub use outcome::{Action, Conflict, Outcome};
+pub use owner::ScimOwner;
 pub(crate) use resolve::Known;
 
 pub(crate) use crate::accounts::spellings;

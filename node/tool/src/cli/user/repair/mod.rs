@@ -174,7 +174,7 @@ pub(crate) async fn links(args: &LinksArgs) -> Result<(), CliError> {
     for link in &links {
         outln!("  {}", report::link(link));
     }
-    Ok(())
+    super::owner::print_unconfirmed(&response)
 }
 
 pub(crate) async fn rename(args: &RenameArgs) -> Result<(), CliError> {
