@@ -9,6 +9,7 @@ mod confirm_restore;
 mod copies;
 mod drain;
 pub mod moves;
+mod outage;
 mod regions;
 mod replicas;
 mod rotate_secret;

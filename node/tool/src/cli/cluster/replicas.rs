@@ -105,7 +105,7 @@ pub(super) fn status_text(row: &RedundancyRow) -> String {
     format!("{row}\n{}", count_text(&row.replicas, row.pending_shards))
 }
 
-fn count_text(count: &ReplicaCount, pending_shards: usize) -> String {
+pub(super) fn count_text(count: &ReplicaCount, pending_shards: usize) -> String {
     let ReplicaCount { requested, possible, advice } = count;
     let limited = if possible < requested { format!(" of {requested} requested") } else { String::new() };
     let pending = if pending_shards > 0 { format!(" (shards pending: {pending_shards})") } else { String::new() };

@@ -129,7 +129,13 @@ pub fn render(status: &ClusterStatus) -> String {
     let _ = writeln!(text, "\n{}", version_text(status));
     let _ = writeln!(text, "{}", meta_text(&status.meta));
     if let Some(redundancy) = &status.redundancy {
-        let _ = writeln!(text, "{}", super::replicas::status_text(redundancy));
+        let _ = match super::outage::text(&status.meta, &status.shards).filter(|_| redundancy.survives.is_none()) {
+            Some(outage) => {
+                let count = super::replicas::count_text(&redundancy.replicas, redundancy.pending_shards);
+                writeln!(text, "{outage}\n{count}")
+            }
+            None => writeln!(text, "{}", super::replicas::status_text(redundancy)),
+        };
     }
     text.push_str(super::confirm_restore::status_text(status));
     text.push_str(&super::regions::text(status));
