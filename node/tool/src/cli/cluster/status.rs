@@ -8,7 +8,7 @@ use crate::cli::{CliError, Output, moves};
 use clap::Args;
 use http::Method;
 use messenger_base::operator_api::{
-    ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, Role, SettingsRow, ShardRow,
+    ClusterStatus, MetaRow, NodeRow, NodeStanding, RedundancyRow, ReplicaRow, Role, SettingsRow, ShardRow,
 };
 use messenger_client::Call;
 use messenger_proto::error::FINALIZE;
@@ -129,13 +129,7 @@ pub fn render(status: &ClusterStatus) -> String {
     let _ = writeln!(text, "\n{}", version_text(status));
     let _ = writeln!(text, "{}", meta_text(&status.meta));
     if let Some(redundancy) = &status.redundancy {
-        let _ = match super::outage::text(&status.meta, &status.shards).filter(|_| redundancy.survives.is_none()) {
-            Some(outage) => {
-                let count = super::replicas::count_text(&redundancy.replicas, redundancy.pending_shards);
-                writeln!(text, "{outage}\n{count}")
-            }
-            None => writeln!(text, "{}", super::replicas::status_text(redundancy)),
-        };
+        let _ = writeln!(text, "{}", redundancy_text(status, redundancy));
     }
     text.push_str(super::confirm_restore::status_text(status));
     text.push_str(&super::regions::text(status));
@@ -162,6 +156,13 @@ pub fn render(status: &ClusterStatus) -> String {
         );
     }
     text
+}
+
+fn redundancy_text(status: &ClusterStatus, row: &RedundancyRow) -> String {
+    match super::outage::text(&status.meta, &status.shards).filter(|_| row.survives.is_none()) {
+        Some(outage) => format!("{outage}\n{}", super::replicas::count_text(&row.replicas, row.pending_shards)),
+        None => super::replicas::status_text(row),
+    }
 }
 
 fn shard_line(shard: &ShardRow) -> String {
