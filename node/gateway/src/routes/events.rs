@@ -181,7 +181,7 @@ async fn store(state: &GatewayState, identity: &Identity, id: &mut EventId) -> R
     };
     let items = id.threads().map(item).collect();
     let mut result = Ok(());
-    for group in sessions::acknowledge(state.router(), items, state.deadline()).await {
+    for group in sessions::acknowledge(state.router(), items, false, state.deadline()).await {
         if group.result.is_ok() {
             for item in group.keys {
                 id.remove(item.thread);

@@ -141,7 +141,7 @@ impl Shared {
     /// Writes a batch; what could not be written goes back to what is pending.
     async fn write(&self, shard: ShardId, batch: Batch) {
         let deadline = tokio::time::Instant::now() + DEADLINE;
-        let groups = sessions::acknowledge(&self.router, batch.items, deadline).await;
+        let groups = sessions::acknowledge(&self.router, batch.items, batch.is_holdable, deadline).await;
         let mut shards = self.lock();
         for Group { shard, keys: items, result } in groups {
             match result {

@@ -132,12 +132,14 @@ pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> R
 }
 
 /// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.
+/// If they are holdable, a leader may wait for another command to share that entry.
 pub async fn acknowledge(
     router: &Router,
     items: Vec<Acknowledgement>,
+    is_holdable: bool,
     deadline: Instant,
 ) -> Vec<Group<Acknowledgement, ()>> {
-    let command =
-        |items| CommandHeader { id: Origin::minted().id, ..CommandHeader::INTERNAL }.with(Acknowledge { items });
+    let header = || if is_holdable { CommandHeader::HOLDABLE } else { CommandHeader::INTERNAL };
+    let command = |items| CommandHeader { id: Origin::minted().id, ..header() }.with(Acknowledge { items });
     router.run_grouped(items, |item| Slot::of_thread(item.thread), command, deadline).await
 }
