@@ -270,7 +270,7 @@ async fn an_admins_mistyped_name_fails_the_import_before_it_assigns_anyone() {
     let (_cluster, admin) = cluster().await;
     let people = json!([{"id": "U1", "name": "maria"}, {"id": "U2", "name": "tom"}]);
     let archive = zip(&[(b"users.json", file(&people)), (b"channels.json", file(&json!([])))]);
-    let own = |name: &str| json!({"users": [{"name": name, "user_id": admin.user}]});
+    let own = |name: &str| json!({"users": [{"name": name, "user_id": admin.user, "required": true}]});
     for (name, hint) in [("maria.lopez", " Did you mean maria?"), ("zoe", "")] {
         let task = start(&admin, &archive, own(name)).await;
         eventually("the import ends", async || (get(&admin, &task).await["state"] != "running").then_some(())).await;

@@ -13,10 +13,10 @@ mod leavers;
 mod members;
 mod messages;
 mod naming;
-mod own_entry;
 mod profile;
 mod publishing;
 mod report;
+mod required_names;
 mod staging;
 mod users;
 
@@ -72,7 +72,12 @@ messenger_proto::wire_struct! {
 
 messenger_proto::wire_struct! {
     /// Assigns the user with this Slack id, username or email address to a user of the cluster.
-    pub struct MappedUser { 1 => name: String, 2 => user: UserId }
+    pub struct MappedUser {
+        1 => name: String,
+        2 => user: UserId,
+        /// The import fails if the name matches no user.
+        3 [MergedImports] => required: Option<bool>,
+    }
 }
 
 /// Starts an import. The caller has checked that the actor is an admin.
@@ -86,6 +91,9 @@ pub async fn begin(
     callback_url: Option<String>,
 ) -> Result<Replied<Task>, Refusal> {
     actor.router.require(Feature::QuietImports)?;
+    if options.users.iter().any(|entry| entry.required.is_some()) {
+        actor.router.require(Feature::MergedImports)?;
+    }
     let invalid = |field: &str, detail: &'static str| Refusal {
         field: Some(field.to_owned()),
         ..Refusal::new(ErrorCode::InvalidRequest, detail)
@@ -163,7 +171,7 @@ impl Importer {
                 Import { node: self, router, admin, options, export: Arc::new(export), names, started_at, run };
             if journal.state.users == 0 {
                 users::check_map(&import).await?;
-                own_entry::check(&import).await?;
+                required_names::check(&import).await?;
             }
             journal.begin(&import.export);
             let users = users::assign(&import, &mut journal).await?;

@@ -6422,6 +6422,8 @@ export interface components {
         ImportedUser: {
             /** @description The Slack id, the username or the email address in the export. */
             name: string;
+            /** @description Whether the import fails, before it imports anything, if the name matches no user of the export. Requires version 11. */
+            required?: boolean | null;
             user_id: components["schemas"]["UserId"];
         };
         /** @description A mention, a reply or a reaction. */

@@ -66,6 +66,8 @@ request! {
         /// The Slack id, the username or the email address in the export.
         name: Bounded<256>,
         user_id: UserId,
+        /// Whether the import fails, before it imports anything, if the name matches no user of the export. Requires version 11.
+        required: Option<bool>,
     }
 }
 
@@ -84,7 +86,7 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         source: new.source.map(|Bounded(source)| source).unwrap_or_default(),
         match_usernames: new.match_usernames.unwrap_or_default(),
         download_files: new.download_files.unwrap_or_default(),
-        users: users.map(|entry| MappedUser { name: entry.name.0, user: entry.user_id }).collect(),
+        users: users.map(|it| MappedUser { name: it.name.0, user: it.user_id, required: it.required }).collect(),
     };
     let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;
     tasks::accepted(&state, imports::begin(state.actor(&who), key.as_ref(), &options, callback_url).await?)

@@ -91,8 +91,7 @@ export function Import({ onBusy }: { onBusy(isBusy: boolean): void }): JSX.Eleme
     const asset_id = await upload(api, { size: file.size, bytes }, {}, { onProgress }).finally(() => setUploaded(undefined));
     leaving.signal.throwIfAborted();
     const name = typed(data, "self").trim().replace(/^@/, "");
-    // If this entry names no user of the export, the task fails before it imports anything.
-    const users = data.has("absent") ? [] : [{ name, user_id: (await api.get("/v1/users/me")).user_id }];
+    const users = data.has("absent") ? [] : [{ name, user_id: (await api.get("/v1/users/me")).user_id, required: true }];
     const started = await api.post("/v1/imports", {
       body: { asset_id, users, match_usernames: data.has("match"), download_files: data.has("download") },
     });

@@ -1,36 +1,42 @@
-//! The check of the name that an admin gives as their own in an export.
+//! The check of the user map's required names, such as the one that an admin gives as their own.
 //!
 //! Owns: rejecting a name that matches no user, and the similar names that the error suggests.
 //! Must not know: how users are assigned.
-//! Invariants: only a user map that consists of the admin's entry is checked. A longer map may be shared by several exports.
+//! Invariants: other entries are not checked, because several exports may share a map.
 
 use super::{Import, clipped, retried, users};
 use crate::integrations::tasks::Halt;
 use messenger_archive::User;
 use messenger_proto::error::ErrorCode;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 const SUGGESTIONS_MAX: usize = 3;
 /// Two words are similar if they are equal, or start with this many equal characters.
 const PREFIX_MIN: usize = 3;
 const NAME_BYTES_MAX: usize = 64;
 
-/// Fails the import if the admin's name matches no user, because the admin's history would go to a second account permanently.
+/// Fails the import if a required name matches no user, because that person's history would go to a second account permanently.
 pub(super) async fn check(import: &Import) -> Result<(), Halt> {
-    let [entry] = &import.options.users[..] else { return Ok(()) };
-    let (name, people) = (entry.name.to_lowercase(), &import.export.users);
-    if entry.user != import.admin || people.iter().flat_map(users::names).any(|known| known == name) {
+    let people = &import.export.users;
+    let mut required = import.options.users.iter().filter(|entry| entry.required == Some(true)).peekable();
+    if required.peek().is_none() {
         return Ok(());
     }
-    // A later, partial export need not list the admin again.
-    let key = entry.name.as_str();
-    if retried(move || users::holder(import, key)).await?.is_some() {
-        return Ok(());
+    let known: BTreeSet<String> = people.iter().flat_map(users::names).collect();
+    for entry in required {
+        let (key, name) = (entry.name.as_str(), entry.name.to_lowercase());
+        // A later, partial export need not list the person again.
+        if known.contains(&name) || retried(move || users::holder(import, key)).await?.is_some() {
+            continue;
+        }
+        let similar = suggestions(&name, people);
+        let hint = if similar.is_empty() { String::new() } else { format!(" Did you mean {}?", similar.join(" or ")) };
+        let detail =
+            format!("No user in the export has the username or email address {key}.{hint} Nothing was imported.");
+        return Err(Halt::failed(ErrorCode::InvalidRequest, detail));
     }
-    let similar = suggestions(&name, people);
-    let hint = if similar.is_empty() { String::new() } else { format!(" Did you mean {}?", similar.join(" or ")) };
-    let detail = format!("No user in the export has the username or email address {key}.{hint} Nothing was imported.");
-    Err(Halt::failed(ErrorCode::InvalidRequest, detail))
+    Ok(())
 }
 
 /// The words of a name, without the domain of an address.
