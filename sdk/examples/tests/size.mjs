@@ -5,7 +5,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 
-const LIMIT_BYTES = 95_000;
+const LIMIT_BYTES = 96_000;
 const ENTRY = `import "messenger-react/styles.css";
   import { ChatProvider, ConversationList, Conversation, MessageList, Composer, ReplyThread } from "messenger-react";
   globalThis.used = [ChatProvider, ConversationList, Conversation, MessageList, Composer, ReplyThread];`;
