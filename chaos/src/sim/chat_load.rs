@@ -25,7 +25,7 @@ const ACK_EVERY: u64 = 64;
 /// Messages of each pair that are not counted.
 const WARM_UP: u64 = 3;
 /// Long enough for the nodes to store the last acknowledgements.
-pub(super) const DRAIN: Duration = Duration::from_millis(150);
+pub(super) const DRAIN: Duration = Duration::from_millis(300);
 /// The first node's peer port.
 const PEER_PORT: u16 = BASE_PORT + 100;
 
