@@ -6,13 +6,18 @@
 //! read first, unless `new_users` is set.
 
 use super::fleet::{FleetError, device, run_name, user};
+use super::inbox::{post, unexpected};
 use super::load::{Progress, on_own_thread};
-use super::send_socket::Counted;
-use futures_util::{StreamExt, stream};
+use super::send_socket::{Counted, kind};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use http::{HeaderValue, Method};
-use messenger_client::{Answer, Call, ClientError, Connection, Servers, Socket, SocketConfig};
+use messenger_client::{
+    Answer, Call, ClientError, Connection, Rest, RestConfig, Servers, Socket, SocketConfig, TokenSource,
+};
 use messenger_devkey::{DevKey, Grant};
+use messenger_proto::ids::UserId;
 use serde::Serialize;
+use serde_json::json;
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
@@ -41,6 +46,8 @@ pub struct IdleSockets {
     pub pids: Vec<u32>,
     /// Whether each user's first request is its socket, so that the memory includes what a node keeps for a new user.
     pub new_users: bool,
+    /// The number of groups of each user. No other socket receives them.
+    pub threads: usize,
 }
 
 /// What they cost.
@@ -79,7 +86,7 @@ fn resident_of(status: &str) -> Option<u64> {
 /// Opens and holds sockets; `progress` is told how many are open.
 ///
 /// # Errors
-/// [`FleetError`] when no token can be minted.
+/// [`FleetError`] if a token or a thread cannot be created.
 pub async fn idle_sockets(config: IdleSockets, progress: Progress) -> Result<IdleReport, FleetError> {
     on_own_thread(move || run(config, progress)).await?
 }
@@ -90,6 +97,10 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
     if !config.new_users {
         // Whose request fails is counted with the sockets that can't be opened.
         stream::iter(&devices).map(introduce).buffer_unordered(WIDTH).for_each(|_| async {}).await;
+    }
+    if config.threads > 0 {
+        let prepare = |(number, device)| create_threads(device, user(&name, "c", number), config.threads);
+        stream::iter(devices.iter().enumerate()).map(prepare).buffer_unordered(WIDTH).try_collect::<()>().await?;
     }
     let settle = SETTLE.min(config.hold);
     sleep(settle).await;
@@ -174,9 +185,30 @@ async fn introduce(device: &SocketConfig) -> Option<Answer> {
     timeout(LIMIT, asking).await.ok()?.ok()
 }
 
+/// Creates a user's groups with a contact who never connects. The device then connects twice, so that its positions are stored and
+/// the nodes' caches are filled before memory is read.
+async fn create_threads(device: &SocketConfig, contact: UserId, count: usize) -> Result<(), FleetError> {
+    let servers = Servers::new(vec![device.server.clone()]).map_err(unexpected)?;
+    let rest = Rest::new(RestConfig::new(servers, TokenSource::fixed(&device.token)));
+    for _ in 0..count {
+        post(&rest, "/v1/threads", &json!({"type": "GROUP", "participants": [contact.as_str()]})).await?;
+    }
+    for _ in 0..2 {
+        let mut socket =
+            timeout(LIMIT, Counted::caught_up(device)).await.map_err(|_| ClientError::TimedOut(LIMIT))??;
+        socket.ack().await.map_err(unexpected)?;
+        socket.socket.close().await;
+    }
+    Ok(())
+}
+
 async fn hold(mut socket: Counted, open: Rc<Cell<usize>>) {
     let silent = Duration::from_mins(5);
-    while let Ok(Ok(_)) = timeout(silent, socket.next()).await {}
+    while let Ok(Ok(frame)) = timeout(silent, socket.next()).await {
+        if kind(&frame) == "caught_up" && socket.ack().await.is_err() {
+            break;
+        }
+    }
     open.set(open.get().saturating_sub(1));
 }
 

@@ -120,6 +120,7 @@ async fn idle_sockets_are_held() {
         count: 40,
         hold: Duration::from_millis(100),
         new_users: false,
+        threads: 0,
         pids: vec![std::process::id()],
     };
     let report = idle_sockets(config, silent()).await.unwrap();

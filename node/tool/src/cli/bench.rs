@@ -202,6 +202,9 @@ pub struct IdleArgs {
     /// Connect users that the cluster has not seen yet, and include their memory in the result
     #[arg(long)]
     new_users: bool,
+    /// Number of groups to create for each user; no other socket receives them
+    #[arg(long, default_value_t = 0, conflicts_with = "new_users")]
+    threads: usize,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
@@ -388,8 +391,8 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     let spinner = spinner("opening sockets");
     let shown = spinner.clone();
     let progress: Progress = Box::new(move |_, open| shown.set_message(format!("{open} sockets open")));
-    let IdleArgs { count, seconds: hold, pids, new_users, .. } = args;
-    let config = IdleSockets { servers, key, count, hold, pids, new_users };
+    let IdleArgs { count, seconds: hold, pids, new_users, threads, .. } = args;
+    let config = IdleSockets { servers, key, count, hold, pids, new_users, threads };
     let report = bench::idle_sockets(config, progress).await;
     spinner.finish_and_clear();
     let report = report?;
