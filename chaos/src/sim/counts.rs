@@ -98,6 +98,8 @@ fn per_wake(home: &Path, shards: u32, recorder: &NodeRecorder) -> io::Result<Cou
         [("list", Operation::List), ("unread", Operation::Unread), ("reconnect", Operation::Reconnect)]
     {
         for (threads, users) in THREADS.into_iter().zip(&sets) {
+            // The first reconnect replays the other members' read markers, and the second finds the threads unchanged.
+            users.run(&mut world, operation, 1);
             users.run(&mut world, operation, 1);
             let before = totals(recorder, &world)?;
             let operations = users.run(&mut world, operation, REPEATS);

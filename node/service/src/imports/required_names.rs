@@ -19,8 +19,8 @@ const NAME_BYTES_MAX: usize = 64;
 /// Fails the import if a required name matches no user, because that person's history would go to a second account permanently.
 pub(super) async fn check(import: &Import) -> Result<(), Halt> {
     let people = &import.export.users;
-    let mut required = import.options.users.iter().filter(|entry| entry.required == Some(true)).peekable();
-    if required.peek().is_none() {
+    let required: Vec<_> = import.options.users.iter().filter(|entry| entry.required == Some(true)).collect();
+    if required.is_empty() {
         return Ok(());
     }
     let known: BTreeSet<String> = people.iter().flat_map(users::names).collect();
