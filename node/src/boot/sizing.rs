@@ -147,6 +147,7 @@ mod tests {
         let sizing = Sizing::new(&config, machine(32, 128));
         assert_eq!((sizing.raft_threads, sizing.gateway_threads), (3, 29));
         let store = sizing.store_options();
-        assert_eq!((store.background_jobs, store.open_files, store.block_cache_bytes), (5, 100, 16 * MIB));
+        assert_eq!((store.background_jobs, store.open_files), (5, 100));
+        assert_eq!((store.block_cache_bytes, store.memo_cache_bytes), (12 * MIB, 4 * MIB));
     }
 }

@@ -120,6 +120,14 @@ impl Group {
         Err(StoreError::Corrupt(format!("group {id} {problem}: {applied:?}, {purged:?}..{last:?}")))
     }
 
+    /// Resets the state that describes the group's rows, after they have been destroyed.
+    pub(super) fn forget_rows(&self) {
+        let mut machine = self.machine();
+        *machine = MachineState { reserved: machine.reserved, has_run: true, ..MachineState::default() };
+        *self.touched() = Touched::default();
+        self.memos.clear();
+    }
+
     pub(crate) fn log(&self) -> MutexGuard<'_, GroupLog> {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }

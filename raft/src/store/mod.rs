@@ -56,7 +56,7 @@ pub use crate::types::{LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::snapshot::SnapshotError;
 use crate::types::{GroupId, Identity, TypeConfig};
 use engine::Engine;
-use group::{Group, MachineState};
+use group::Group;
 use messenger_proto::ids::{ClusterId, LogIndex, NodeId, StoreId};
 use openraft::storage::IOFlushed;
 use openraft::type_config::alias::SnapshotOf;
@@ -67,7 +67,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
-use touched::Touched;
 use writer::LogWriter;
 
 /// How long what writes a group's rows has to end once its consensus core has.
@@ -384,10 +383,7 @@ impl Store {
         };
         let writer = &self.0.writer;
         log.carry_out(|group, permit, done| group.destroy(writer, permit, done)).await?;
-        let mut machine = log.group.machine();
-        *machine = MachineState { reserved: machine.reserved, has_run: true, ..MachineState::default() };
-        *log.group.touched() = Touched::default();
-        log.group.memos.clear();
+        log.group.forget_rows();
         self.0.engine.replaced.forget(log.group.id);
         Ok(())
     }
