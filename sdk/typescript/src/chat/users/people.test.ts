@@ -20,3 +20,15 @@ test("a late response does not undo a newer profile", async () => {
   responses[1]?.(named("third"));
   await vi.waitFor(() => expect(people.known.get("ann")?.name).toBe("third"));
 });
+
+test("a profile that is in flight is not requested again", async () => {
+  const requests: { ids: string; respond: (response: unknown) => void }[] = [];
+  const get = (_: string, { query }: { query: { ids: string } }) => new Promise((respond) => requests.push({ ...query, respond }));
+  const people = new People({ get } as unknown as Api, { put: () => Promise.resolve() } as unknown as Database, () => undefined);
+
+  people.want(["ann"]);
+  await vi.waitFor(() => expect(requests).toHaveLength(1), { timeout: 30_000 });
+  people.want(["ann", "ben"]);
+  requests[0]?.respond({ users: [] });
+  await vi.waitFor(() => expect(requests.map(({ ids }) => ids)).toEqual(["ann", "ben"]));
+});

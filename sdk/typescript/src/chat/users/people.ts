@@ -33,6 +33,8 @@ export class People {
   readonly known = new Map<string, Person>();
   readonly presence = new Map<string, Presence>();
   private readonly wanted = new Set<string>();
+  /** The users of the request in flight. */
+  private requested: string[] = [];
   private asking: Promise<void> | null = null;
 
   constructor(
@@ -45,9 +47,9 @@ export class People {
     for (const person of people) this.known.set(person.id, person);
   }
 
-  /** Learns who these are, soon; those known already too where `again` is set. */
+  /** Requests the profiles that are neither known nor in flight, or all of them if `again` is set. */
   want(users: Iterable<string>, again = false): void {
-    for (const user of users) if (again || !this.known.has(user)) this.wanted.add(user);
+    for (const user of users) if (again || !(this.known.has(user) || this.requested.includes(user))) this.wanted.add(user);
     if (this.wanted.size > 0) this.asking ??= this.ask().finally(() => (this.asking = null));
   }
 
@@ -55,7 +57,7 @@ export class People {
     // Those of one burst of frames go into one request.
     await new Promise((resolve) => setTimeout(resolve, 20));
     while (this.wanted.size > 0) {
-      const ids = [...this.wanted].slice(0, BATCH);
+      const ids = (this.requested = [...this.wanted].slice(0, BATCH));
       for (const id of ids) this.wanted.delete(id);
       const before = new Map(ids.map((id) => [id, this.known.get(id)]));
       try {
@@ -67,6 +69,8 @@ export class People {
       } catch {
         // They are called by their ids until they are wanted again.
         return;
+      } finally {
+        this.requested = [];
       }
     }
   }
