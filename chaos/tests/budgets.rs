@@ -18,14 +18,15 @@ const NAMES: [&str; 7] = [
 const BUSY: Load = Load { clients: 64, messages: 20, in_flight: None, pause: 0, payload: 256, shards: 4 };
 
 const WAKING_NAMES: [&str; 4] = ["allocations", "peer_calls", "peer_bytes", "database_reads_by_queries"];
-/// The budgets of `messenger-chaos counts --waking`, by operation and number of unchanged threads.
+/// The budgets of `messenger-chaos counts --waking`, by operation and number of unchanged threads. They have a wider margin, because
+/// few operations share the nodes' periodic work.
 const WAKING: [(&str, [f64; WAKING_NAMES.len()]); 6] = [
-    ("reconnect_10", [20_000.0, 100.0, 50_000.0, 1_000.0]),
-    ("reconnect_100", [100_000.0, 200.0, 300_000.0, 10_000.0]),
-    ("list_10", [20_000.0, 50.0, 50_000.0, 1_000.0]),
-    ("list_100", [100_000.0, 50.0, 300_000.0, 10_000.0]),
-    ("unread_10", [20_000.0, 50.0, 50_000.0, 1_000.0]),
-    ("unread_100", [100_000.0, 50.0, 300_000.0, 10_000.0]),
+    ("reconnect_10", [1_300.0, 14.5, 1_100.0, 23.0]),
+    ("reconnect_100", [1_650.0, 16.0, 7_000.0, 25.0]),
+    ("list_10", [920.0, 12.5, 3_200.0, 11.0]),
+    ("list_100", [1_420.0, 14.5, 17_500.0, 11.0]),
+    ("unread_10", [700.0, 9.5, 620.0, 7.0]),
+    ("unread_100", [790.0, 9.5, 4_300.0, 7.0]),
 ];
 
 fn count(options: Options) -> Counts {
@@ -55,7 +56,7 @@ fn a_message_over_a_socket_is_within_its_budgets() {
 
 #[test]
 fn a_message_under_light_load_is_within_its_budgets() {
-    assert_within(Load { clients: 12, pause: 100, ..BUSY }, [415.0, 178_000.0, 7.8, 1.03, 1.5, 6.1, 1_550.0]);
+    assert_within(Load { clients: 12, pause: 100, ..BUSY }, [350.0, 154_000.0, 7.2, 1.03, 1.06, 4.8, 1_485.0]);
 }
 
 #[test]
