@@ -206,6 +206,10 @@ impl KeyStore {
                 tx.put(REQUESTS, &request_key(from, thread, id), &request)?;
             }
             received.is_held = received.requested > 0 && !is_agreed;
+        } else if !control.retries.is_empty() && !peer.gone {
+            // The request is from replaced keys, but a late first message of older keys may have displaced the current ones. It
+            // is treated as unreadable: requesting it checks the device's keys, and makes the device repeat its requests.
+            self.hide_control(tx, &Record { kind: RecordKind::Unreadable, text: String::new(), ..message.clone() })?;
         }
         received.restored.extend(take_resends(tx, thread, from, control.resends)?);
         Ok(received)

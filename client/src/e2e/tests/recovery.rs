@@ -390,6 +390,13 @@ fn two_restored_devices_of_one_user_stop_requesting() {
     check_recovery(steps.concat()).unwrap();
 }
 
+/// The laptop receives the first message of the phone's lost keys after it has fetched the new ones.
+#[test]
+fn a_late_message_of_lost_keys_does_not_block_requests_of_the_new_keys() {
+    use Step::{Lose, Write};
+    check_recovery(vec![Write { by: 0 }, Write { by: 1 }, Lose { who: 0 }, Write { by: 1 }]).unwrap();
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
