@@ -13,6 +13,7 @@ use messenger_proto::ids::{ClientSeq, ThreadId};
 use messenger_tests::device::{Device, number};
 use messenger_tests::socket::{Next, Socket, handshake};
 use rand::RngExt;
+use rand::rngs::StdRng;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -29,7 +30,9 @@ const MESSAGES_MIN: u64 = 2;
 /// The milliseconds between two connections.
 const SLEEP: Range<u64> = 200..600;
 /// A connection is abandoned after this time.
-const WAKE_WITHIN: Duration = Duration::from_secs(3);
+const WAKE_WITHIN: Duration = Duration::from_secs(10);
+/// The most connections after the load has ended. They stop at the first that catches up.
+const FINAL_ATTEMPTS: usize = 10;
 
 /// The running workload.
 pub struct WakingActors(JoinHandle<Vec<Wake>>);
@@ -52,31 +55,60 @@ impl WakingActors {
 
 async fn alternate(stage: Stage, thread: ThreadId) -> Vec<Wake> {
     let sender = Caller::new(&stage.cluster, SENDER, "hand", stage.clock);
-    let lister = Caller::new(&stage.cluster, SLEEPER, "phone", stage.clock);
-    let phones: Vec<_> = stage.cluster.nodes().map(|node| stage.cluster.device(node, SLEEPER, "phone")).collect();
-    let mut random = stage.seed.actor(Actor::Sleeper, 0);
-    let (mut sent, mut received, mut wakes) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    let (mut random, mut phone) = (stage.seed.actor(Actor::Sleeper, 0), Phone::new(&stage));
     for client_seq in (1..).take_while(|client_seq| *client_seq <= MESSAGES_MIN || stage.goes_on()) {
         let draft = &Draft { key: format!("alarm-{client_seq}"), ..Draft::new(ClientSeq(client_seq), "wake up") };
         match sender.insist(&mut random, 0.0, |rest: Rest| async move { rest.send(thread, draft).await }).await.end {
-            End::Done(accepted) => drop(sent.insert(accepted.message.seq)),
+            End::Done(accepted) => drop(phone.sent.insert(accepted.message.seq)),
             End::Refused(problem) => panic!("a send was rejected: {problem}"),
             End::GivenUp => {}
         }
-        for _ in 0..WAKES_PER_MESSAGE {
-            let (at, phone) = (stage.clock.now(), &phones[random.random_range(0..phones.len())]);
-            let has_caught_up = timeout(WAKE_WITHIN, catch_up(phone, &mut received)).await == Ok(true);
-            let missed = has_caught_up.then(|| sent.difference(&received).copied().collect());
-            let page = lister.ask(&mut random, |rest: Rest| async move { rest.threads(None, None).await }).await;
-            let unread = page.map(|(_, page, _)| page.threads.first().map_or(0, |thread| thread.unread_count));
-            wakes.push(Wake { at, sent: sent.len(), missed, unread });
-            stage.pause(&mut random, SLEEP).await;
-            if client_seq > MESSAGES_MIN && !stage.goes_on() {
-                break;
-            }
+        for _ in (0..WAKES_PER_MESSAGE).take_while(|_| client_seq < MESSAGES_MIN || stage.goes_on()) {
+            phone.wake(&stage, &mut random).await;
         }
     }
-    wakes
+    // Replays yield to sends, so under load every connection may have been abandoned.
+    for _ in 0..FINAL_ATTEMPTS {
+        if phone.wake(&stage, &mut random).await {
+            break;
+        }
+    }
+    phone.wakes
+}
+
+/// The sleeper's device, and its observations.
+struct Phone {
+    /// One client for each node.
+    clients: Vec<Device>,
+    lister: Caller,
+    /// The `seq` of the messages that were acknowledged to their sender, and of those that the phone has received.
+    sent: BTreeSet<u64>,
+    received: BTreeSet<u64>,
+    wakes: Vec<Wake>,
+}
+
+impl Phone {
+    fn new(stage: &Stage) -> Self {
+        Self {
+            clients: stage.cluster.nodes().map(|node| stage.cluster.device(node, SLEEPER, "phone")).collect(),
+            lister: Caller::new(&stage.cluster, SLEEPER, "phone", stage.clock),
+            sent: BTreeSet::new(),
+            received: BTreeSet::new(),
+            wakes: Vec::new(),
+        }
+    }
+
+    /// Sleeps, connects to a random node, and lists the threads. Returns whether `caught_up` arrived.
+    async fn wake(&mut self, stage: &Stage, random: &mut StdRng) -> bool {
+        stage.pause(random, SLEEP).await;
+        let (at, client) = (stage.clock.now(), &self.clients[random.random_range(0..self.clients.len())]);
+        let has_caught_up = timeout(WAKE_WITHIN, catch_up(client, &mut self.received)).await == Ok(true);
+        let missed = has_caught_up.then(|| self.sent.difference(&self.received).copied().collect());
+        let page = self.lister.ask(random, |rest: Rest| async move { rest.threads(None, None).await }).await;
+        let unread = page.map(|(_, page, _)| page.threads.first().map_or(0, |thread| thread.unread_count));
+        self.wakes.push(Wake { at, sent: self.sent.len(), missed, unread });
+        has_caught_up
+    }
 }
 
 /// Connects, adds the replayed messages to `received`, acknowledges them and closes. Returns whether `caught_up` arrived.
