@@ -3,7 +3,16 @@
 import assert from "node:assert/strict";
 import { found, message, saved, stage, test } from "../harness.mjs";
 import { missing } from "../support/missing.mjs";
-import { choosePassword, claimAndAnswer, importedPeople, importTeam, nameWorkspace, submitExport, trySharedInvitation, visit } from "../support/move.mjs";
+import {
+  choosePassword,
+  claimAndAnswer,
+  importedPeople,
+  importTeam,
+  nameWorkspace,
+  submitExport,
+  trySharedInvitation,
+  visit,
+} from "../support/move.mjs";
 import { SETUP_FLAGS, setUpServer } from "../support/setup.mjs";
 import { absent, button, confirm, register } from "../support/team.mjs";
 
