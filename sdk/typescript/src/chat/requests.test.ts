@@ -65,7 +65,7 @@ async function start() {
   return { chat, peer, group, direct, inbox, accept, wake, expectRequests };
 }
 
-test("a reconnect requests only the blocks, and a start with the cache also the profiles", async () => {
+test("a reconnect requests only the blocks, and a start with the cache also the lists", async () => {
   const { chat, group, accept, wake, expectRequests } = await start();
   group.send("ben");
   const peer = await wake();
@@ -75,7 +75,7 @@ test("a reconnect requests only the blocks, and a start with the cache also the 
   await chat.close();
   group.send("ben");
   await accept(() => chat.open());
-  await expectRequests(PROFILES, BLOCKS);
+  await expectRequests(...LISTS, PROFILES, BLOCKS);
   expect(chat.threads.value.get(group.id)?.unread).toBe(3);
 
   group.remove(group.messages[0]!);

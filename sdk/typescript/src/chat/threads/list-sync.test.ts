@@ -137,7 +137,6 @@ test.each(seeds(10))("ordinary changes during sleep need no list: seed %i", asyn
   const { device, model } = await synced(6);
   for (let round = 0; round < 10; round++) {
     for (let count = random(12); count > 0; count--) change(model, random, true);
-    if (random(3) === 0) await device.restart();
     expect((await device.wake()).filter((path) => path !== "/v1/users")).toEqual([BLOCKS]);
     await device.expectCurrent(`round ${round}`);
   }

@@ -26,9 +26,10 @@ const REFRESHED_AT = "refreshed_at";
 export class ListSync {
   /** When the last refresh started. It is 0 if every page of the thread list must be requested. */
   #refreshedAt = 0;
-  #isSettled = false;
+  /** The first connection always refreshes, which also reveals membership changes that a node did not announce. */
+  #isRefreshDue = true;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Whether the profiles were requested since the engine started. */
+  /** Whether the profiles were requested since the last refresh. */
   #hasProfiles = false;
   /** Whether the blocks and the followed reply threads were requested on this connection. */
   #hasBlocks = false;
@@ -48,7 +49,7 @@ export class ListSync {
     this.disconnected();
     this.#hasBlocks = this.#hasFollowed = false;
     this.#timer = setTimeout(() => {
-      this.#isSettled = true;
+      this.#isRefreshDue = true;
       this.start();
     }, SETTLED_MS);
     this.start();
@@ -102,7 +103,7 @@ export class ListSync {
     const { engine } = this;
     const { people } = engine;
     const isCaughtUp = engine.connection === "online";
-    if (this.#isSettled || Math.abs(Date.now() - this.#refreshedAt) > REFRESH_MS) await this.#refresh();
+    if (this.#isRefreshDue || Math.abs(Date.now() - this.#refreshedAt) > REFRESH_MS) await this.#refresh();
     else if (isCaughtUp && this.#some(({ doubts }) => doubts)) await this.list();
     const hasUnreadReply = this.#some(({ followed = {} }) => Object.values(followed).some(({ unread }) => unread));
     if (isCaughtUp && !this.#hasFollowed && (this.#hasReply || hasUnreadReply)) this.#follow();
@@ -122,7 +123,7 @@ export class ListSync {
   async #refresh(): Promise<void> {
     const isComplete = this.#refreshedAt === 0;
     this.disconnected();
-    this.#isSettled = this.#hasProfiles = false;
+    this.#isRefreshDue = this.#hasProfiles = false;
     // The time is set first, so that `doubtAll` can reset it while the requests run.
     this.#refreshedAt = Date.now();
     await this.list(isComplete).catch((error: unknown) => {
