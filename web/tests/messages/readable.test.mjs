@@ -61,7 +61,7 @@ async function writeReadably(page, person) {
 }
 
 /** Ann and Ben have a chat of each kind. */
-const signUpUsers = shared(async () => {
+async function newUsers() {
   const [ann, ben] = [await signUp(all, "Ann Smith"), await signUp(all, "Ben Okafor")];
   await writeTo(ann.page, ben);
   await send(ann.page, "the secret harbour");
@@ -69,7 +69,8 @@ const signUpUsers = shared(async () => {
   const secret = await threadOf(ann.page);
   await writeReadably(ann.page, ben);
   return { ann, ben, secret, open: await threadOf(ann.page), ask: await programOf(all, ben) };
-});
+}
+const signUpUsers = shared(newUsers);
 
 test("a readable chat is labelled, and has replies, reactions, edits, files and voice messages", async () => {
   const { ann, ben, open, secret, ask } = await signUpUsers();
@@ -221,7 +222,8 @@ test("an encrypted message keeps its earlier texts on the devices that decrypted
 });
 
 test("a server that presents an encrypted chat as readable gets no plain text, and its content is not shown", async () => {
-  const { ann, ben, secret } = await signUpUsers();
+  // The shared users have a second device, whose warning is more urgent than the one that is expected here.
+  const { ann, ben, secret } = await newUsers();
   const { page } = ann;
   const lie = (text) => JSON.stringify(JSON.parse(text), (_key, value) => {
     if (value?.id === secret && "encryption" in value) return { ...value, encryption: "server" };
