@@ -32,6 +32,8 @@ macro_rules! query_table {
             820 => Stream($crate::streams::StreamQuery) -> Stream($crate::streams::StoredStream), Streams, message;
             40 => Privacy(PrivacyQuery) -> Privacy(PrivacyAnswer), Core, for_shard, |query| query.users.len() * ITEM;
             1040 => PresenceMembers($crate::privacy::PresenceMembersQuery) -> PresenceMembers($crate::privacy::PresenceMembers), PresenceMembers, for_shard, |query| query.threads.len() * ITEM;
+            1041 => UserState($crate::user_state::UserStateQuery) -> UserState(Box<$crate::user_state::UserStateAnswer>), ConnectQueries, user;
+            1042 => Wake($crate::user_state::WakeQuery) -> Wake($crate::user_state::WakeAnswer), ConnectQueries, for_shard, |query| query.resume.threads.len() * ITEM;
             20 => Devices(DevicesQuery) -> Devices(DevicesAnswer), Core, user;
             202 => DeviceList(DeviceListQuery) -> DeviceList(DeviceList), DeviceLists, thread;
             21 => KeyCounts(KeyCountsQuery) -> KeyCounts(KeyCounts), Core, user;

@@ -274,7 +274,7 @@ impl Connection {
         self.replay.retry(&mut self.session, now);
         self.send_out()?;
         let idle = self.wire.is_clear() && self.session.pending() == 0;
-        self.replay.start(&self.node, &mut self.session, &self.mailbox, idle, &mut self.work);
+        self.replay.start(&self.node, &mut self.session, &self.mailbox, &self.hints.prefetch, idle, &mut self.work);
         if self.session.is_caught_up()
             && self.wire.wants_presence()
             && let Some(greeting) = self.hints.begin_greeting()
@@ -380,11 +380,14 @@ impl Connection {
         match done {
             Done::Probed => self.replay.gaps.is_probing = false,
             Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
-            Done::Indexed(state) => self.indexed(*state, now),
+            Done::Indexed(state) => self.indexed(state, now),
             Done::Listed => self.session.hold_caught_up(false),
             Done::Listening(threads) => self.replay.listening(&mut self.session, threads),
             Done::Turn(turn) => self.replay.admitted(Some(turn)),
-            Done::Resumed(answered) => self.replay.resumed(&mut self.session, answered, now),
+            Done::Resumed(answered, contacts) => {
+                self.hints.prefetch.add(contacts);
+                self.replay.resumed(&mut self.session, answered, now);
+            }
             Done::Greeted(greeting, found) => self.hints.greet(&mut self.session, greeting, found),
             Done::Completed(greeting, found) => self.hints.complete(&mut self.session, greeting, &found),
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),

@@ -24,9 +24,9 @@ const TOLD_MAX: usize = 16;
 /// Reads the user's threads, blocks and device status, once the subscription to their changes is active.
 pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
     node.hub().listen(vec![Topic::User(user.clone())], &mailbox).await;
-    let state = sessions::user_state(node.router(), &user, &device, node.now(), deadline()).await;
-    node.unavailable().note(node.shard_of_user(&user), state.index.as_ref().err());
-    Done::Indexed(Box::new(state))
+    let state = sessions::user_state(node.router(), user.clone(), device, node.now(), deadline()).await;
+    node.unavailable().note(node.shard_of_user(&user), state.as_ref().err());
+    Done::Indexed(state)
 }
 
 /// Adds a new device to its user's list.

@@ -25,6 +25,7 @@ use messenger_proto::rpc::{
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::{Extent, ExtentAnswer, SlotTable, Split};
+use messenger_proto::user_state::WakeQuery;
 use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
@@ -194,7 +195,7 @@ impl Shared {
             }
             ShardCall::Query(query) => {
                 self.queries.fetch_add(1, Ordering::SeqCst);
-                if let Query::Resume(resume) = &query {
+                if let Query::Resume(resume) | Query::Wake(WakeQuery { resume, .. }) = &query {
                     self.resumed.lock().unwrap().extend(resume.threads.iter().map(|from| from.thread));
                     self.resumes.fetch_add(1, Ordering::SeqCst);
                     self.storage.subscribe().wait_for(|open| *open).await.unwrap();

@@ -20,7 +20,7 @@ async fn connecting_costs_a_few_queries_per_shard_and_none_per_thread() {
     }
     assert_eq!(cluster.shared.resumes.load(Ordering::SeqCst), 2 * u64::from(SHARDS));
     let queries = cluster.shared.queries.load(Ordering::SeqCst) / 2;
-    assert!(queries <= 30, "{queries} queries per device");
+    assert!(queries <= 15, "{queries} queries per device");
 }
 
 #[tokio::test]

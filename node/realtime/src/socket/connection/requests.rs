@@ -170,7 +170,8 @@ impl Connection {
     pub(super) fn greet(&mut self, greeting: u32) {
         // Later lookups follow a change of blocks or privacy settings on a live connection.
         let priority = crate::turns::priority(greeting > 1);
-        let lookup = greeting::greet(self.node.clone(), self.identity.user.clone(), self.presence_threads(), priority);
+        let (user, prefetched) = (self.identity.user.clone(), self.hints.prefetch.end());
+        let lookup = greeting::greet(self.node.clone(), user, self.presence_threads(), prefetched, priority);
         self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
     }
 
