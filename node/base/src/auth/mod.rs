@@ -59,6 +59,8 @@ pub enum Scope {
     Write,
     /// Manage webhooks. Only an API key can have it.
     Webhooks,
+    /// Delete any message, and list and resolve reports. Only an API key can have it.
+    Moderation,
     /// Provision users and groups. Only an API key can have it.
     Scim,
 }
@@ -71,6 +73,7 @@ impl Scope {
             Self::Read => "chat.read",
             Self::Write => "chat.write",
             Self::Webhooks => "webhooks",
+            Self::Moderation => "moderation",
             Self::Scim => "scim",
         }
     }
@@ -83,23 +86,30 @@ pub struct Scopes {
     read: bool,
     write: bool,
     webhooks: bool,
+    moderation: bool,
     scim: bool,
 }
 
 impl Scopes {
     /// Everything that a token can have.
-    pub const ALL: Self = Self { read: true, write: true, webhooks: false, scim: false };
+    pub const ALL: Self = Self { read: true, write: true, webhooks: false, moderation: false, scim: false };
 
     /// These alone.
     #[must_use]
     pub fn of(read: bool, write: bool) -> Self {
-        Self { read, write, webhooks: false, scim: false }
+        Self { read, write, ..Self::default() }
     }
 
     /// The same scopes, with or without [`Scope::Webhooks`].
     #[must_use]
     pub fn with_webhooks(self, webhooks: bool) -> Self {
         Self { webhooks, ..self }
+    }
+
+    /// The same scopes, with or without [`Scope::Moderation`].
+    #[must_use]
+    pub fn with_moderation(self, moderation: bool) -> Self {
+        Self { moderation, ..self }
     }
 
     /// The same scopes, with or without [`Scope::Scim`].
@@ -126,6 +136,7 @@ impl Scopes {
             Scope::Read => self.read,
             Scope::Write => self.write,
             Scope::Webhooks => self.webhooks,
+            Scope::Moderation => self.moderation,
             Scope::Scim => self.scim,
         }
     }

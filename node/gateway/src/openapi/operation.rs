@@ -140,6 +140,8 @@ impl Operation {
             described["x-alternative-scope"] = json!("chat.write");
         } else if self.programs == Programs::WebhookKeys {
             described["x-alternative-scope"] = json!("webhooks");
+        } else if self.programs == Programs::ModerationKeys {
+            described["x-alternative-scope"] = json!("moderation");
         }
         if let Some(body) = &self.body {
             let content = json!({ "schema": schemas::of(body.shape), "example": (body.example)() });

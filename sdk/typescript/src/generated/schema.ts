@@ -7279,7 +7279,7 @@ export interface components {
             expires_in_seconds?: number | null;
             name?: string | null;
             /** @description `scim` cannot be combined with another scope. */
-            scopes: ("chat.read" | "chat.write" | "webhooks" | "scim")[];
+            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "scim")[];
             /** @description The owner. */
             user_id: components["schemas"]["UserId"];
         };
