@@ -116,7 +116,7 @@ impl KeyStore {
     /// readable or the user deleted the message for themselves.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn receive_readable(&self, message: &Message, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let key = message_key(message.thread_id, message.id);
@@ -153,7 +153,7 @@ impl KeyStore {
     /// its thread is not pinned as readable.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn edited_readable(&self, frame: &EditFrame, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let key = message_key(frame.thread_id, frame.id);
@@ -198,7 +198,7 @@ impl KeyStore {
     /// Returns the queued plain-text messages of all threads, oldest first.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn waiting_readable(&self) -> Result<Vec<Outgoing>, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<OutgoingRow>(READABLE_OUTBOX, b""))?;
         let outgoing = rows.into_iter().filter_map(|(key, row)| {
@@ -211,7 +211,7 @@ impl KeyStore {
     /// Removes a message from the queue of plain text.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn give_up_readable(&self, number: ClientSeq) -> Result<(), StoreError> {
         self.store.write(|tx| tx.delete(READABLE_OUTBOX, &outgoing_key(number)))
     }
