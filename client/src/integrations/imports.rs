@@ -31,7 +31,7 @@ impl Rest {
     /// Starts the import of an uploaded archive. The user must be an admin.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn import(&self, archive: AssetId, options: &ImportOptions, key: &str) -> Result<Task, ClientError> {
         let users: Vec<_> =
             options.users.iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()})).collect();

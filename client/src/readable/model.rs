@@ -42,9 +42,9 @@ pub struct ListedThread {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct ThreadList {
-    /// Latest activity first.
+    /// The threads, most recently active first.
     pub threads: Vec<ListedThread>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -147,7 +147,7 @@ fn attachment_of(file: &MessageFile) -> Value {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FullMessage {
-    /// The members that both kinds have.
+    /// The fields that encrypted and readable messages have in common.
     pub message: Message,
     /// `None` in an encrypted thread.
     pub readable: Option<Readable>,
@@ -199,7 +199,7 @@ impl<'de> Deserialize<'de> for FullMessage {
 pub struct FullMessagePage {
     /// Newest first, or oldest first after `since`.
     pub messages: Vec<FullMessage>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -210,7 +210,7 @@ pub struct FullMessagePage {
 pub struct TextDraft {
     /// The idempotency key.
     pub key: String,
-    /// The device's own number, unique within the thread.
+    /// A sequence number that the sending device chooses. A device must not use a number twice in a thread.
     pub client_seq: ClientSeq,
     /// Up to [`CONTENT_MAX`](super::CONTENT_MAX) bytes. It may be empty only if there are files.
     pub content: String,
@@ -353,7 +353,7 @@ pub struct DirectQuery {
     pub after_id: Option<MessageId>,
     /// The page size, from 1 to 100.
     pub limit: Option<u32>,
-    /// Continues an earlier page.
+    /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -368,7 +368,7 @@ pub struct DirectMessages {
     pub encryption: Encryption,
     /// Newest first, or oldest first after `after_id`.
     pub messages: Vec<FullMessage>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
