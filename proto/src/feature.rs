@@ -177,6 +177,8 @@ features! {
         MergedImports: "An import merges a public channel into the existing one of the same name.",
         AccessChanges: "Owners are notified of relinks and can undo them, and admins review the relinks and password resets of a former admin.",
         Succession: "A group or channel without an active admin gets a successor, including existing ones.",
+        SystemMessages: "API keys with the `system` scope can post system messages.",
+        WebhookAuthors: "A new post of an incoming webhook notifies the webhook's creator, and counts as unread for that user.",
         PassiveMembers: "Receipt counts do not wait for bots, or for deactivated or suspended members.",
         ZoneWitnesses: "Between regions, a read through a node without a replica of the shard saves a round trip.",
         KeyRelease: "Creating a one-to-one thread takes fewer round trips between nodes.",

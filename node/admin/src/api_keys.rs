@@ -94,7 +94,7 @@ fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewAp
     if scopes.is_empty() || scopes.iter().any(|scope| KeyScope::parse(scope).is_none()) {
         errors.push(FieldError::new(
             "scopes",
-            "must be one or more of chat.read, chat.write, act, webhooks, moderation, scim",
+            "must be one or more of chat.read, chat.write, act, webhooks, moderation, system, scim",
         ));
     }
     let parsed: Result<Vec<Network>, _> = networks.iter().map(|network| network.parse()).collect();

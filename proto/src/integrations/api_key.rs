@@ -37,6 +37,8 @@ crate::wire_code! {
         45 [ModerationKeys] => Moderation = "moderation",
         /// Provision users and groups through SCIM. A key with this scope has no other. Requires version 9.
         5 [Scim] => Scim = "scim",
+        /// Post, edit and delete system messages in any server-readable thread.
+        40 [SystemMessages] => System = "system",
     }
 }
 

@@ -17,6 +17,7 @@ pub mod own_deletions;
 pub mod pins;
 pub mod polls;
 pub mod replies;
+pub mod system_messages;
 pub mod unread;
 pub mod unread_messages;
 pub mod url_text;

@@ -29,6 +29,10 @@ macro_rules! command_table {
                     + of_text(op.card.as_ref()) + of_text(op.slack_source.as_ref())
             };
             13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
+            2100 => EditSystemMessage($crate::system_messages::EditSystemMessage) -> MessageReply, SystemMessages, message, |op| {
+                op.text.len() + of_text(op.card.as_ref()) + of_text(op.reason.as_ref())
+            };
+            2101 => DeleteSystemMessage($crate::system_messages::DeleteSystemMessage) -> Done, SystemMessages, message;
             14 => React(React) -> Option<MessageReply>, Core, message;
             15 => Pin(PinMessage) -> Option<PinsReply>, Core, thread;
             640 => Vote($crate::polls::Vote) -> MessageReply, Polls, message;

@@ -12,6 +12,7 @@ macro_rules! query_table {
             1 => Thread(ThreadQuery) -> Thread(Thread), Core, thread;
             2 => Message(MessageQuery) -> Message(Message), Core, message;
             245 => Edits($crate::edit_history::EditsQuery) -> Edits($crate::edit_history::EditsAnswer), EditHistory, message;
+            2100 => SystemMessage($crate::system_messages::SystemMessageQuery) -> SystemMessage($crate::system_messages::SystemMessageAnswer), SystemMessages, message;
             3 => Recipients(RecipientsQuery) -> Recipients(RecipientsAnswer), Core, message;
             4 => History(HistoryQuery) -> Messages(MessagesAnswer), Core, thread;
             5 => UserThreads(UserThreadsQuery) -> UserThreads(UserThreadsAnswer), Core, user;

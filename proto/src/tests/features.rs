@@ -61,7 +61,7 @@ fn a_key_with_the_webhooks_scope_needs_version_8() {
         Op::CreateApiKey(CreateApiKey { user, device, key: key.into() }).since()
     };
     assert_eq!([KeyScope::Act, KeyScope::Webhooks, KeyScope::Scim].map(create), [7, 8, 9].map(Version));
-    assert_eq!(create(KeyScope::Moderation), Version(11));
+    assert_eq!([KeyScope::Moderation, KeyScope::System].map(create), [Version(11); 2]);
 }
 
 #[test]

@@ -149,17 +149,21 @@ mod tests {
         ] {
             assert_eq!(callers.each_ref().map(|who| check(who, programs).is_ok()), admitted, "{programs:?}");
         }
+        let system = callers.clone().map(|who| Identity { scopes: Scopes::default().with_system(true), ..who });
         let [_, key, acting, ..] =
             callers.map(|who| Identity { scopes: Scopes::default().with_moderation(true), ..who });
         let allowed = |who: &Identity| {
             let guarded = routes::all().filter(|operation| !matches!(operation.access, Access::Open | Access::Anyone));
-            let allowed = guarded.filter(|operation| crate::middleware::limited::check_scope(who, operation).is_ok());
+            let allowed =
+                guarded.filter(|operation| crate::middleware::limited::check_route_scope(who, operation).is_ok());
             let mut ids: Vec<&str> = allowed.map(|operation| operation.id).collect();
             ids.sort_unstable();
             ids
         };
         assert_eq!(allowed(&key), ["listReports", "moderateMessage", "reopenReport", "resolveReport"]);
         assert_eq!(allowed(&acting), [""; 0]);
+        assert_eq!(allowed(&system[1]), ["deleteMessage", "editMessage", "sendMessage", "sendMessages"]);
+        assert_eq!(system.each_ref().map(|who| allowed(who).is_empty()), [true, false, true, true, true]);
     }
 
     /// Whoever adds an operation decides here whether a third party's program may do it.

@@ -45,6 +45,7 @@ request! {
         /// Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and
         /// clients that do not display cards, and is derived from the card if it is omitted.
         card: Option<Card>,
+        /// `system` requires an API key with the `system` scope, whose owner need not be a participant.
         content_type: Option<ContentType>,
         attachments: Option<List<Attachment, 0, ATTACHMENTS_MAX>>,
         /// Shorthand for a single attachment with this id. Cannot be combined with `attachments`.

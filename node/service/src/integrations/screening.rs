@@ -16,6 +16,7 @@ use messenger_proto::bot_commands::Invocation;
 use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, MessageId, ThreadId, UserId};
+use messenger_proto::model::ContentType;
 use messenger_proto::query::MessageQuery;
 use messenger_proto::replies::Audience;
 use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
@@ -40,10 +41,11 @@ fn invocation_in(content: &Sealed) -> Option<Invocation<'_>> {
     (content.ciphertext.first() == Some(&b'/')).then(|| text_of(content).and_then(Invocation::parse)).flatten()
 }
 
-/// Whether a message must pass through [`screen`].
-pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, content: &Sealed) -> bool {
-    content.readable
-        && (hook.is_configured() || invocation_in(content).is_some())
+/// Whether a message must pass through [`screen`]. A system message comes from the operator's own back end, and invokes no command.
+pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, draft: &Draft) -> bool {
+    draft.content.readable
+        && draft.content_type != ContentType::System
+        && (hook.is_configured() || invocation_in(&draft.content).is_some())
         && actor.router.has(Feature::BotCommands)
 }
 
@@ -72,7 +74,7 @@ pub(crate) async fn screen(
     let mut results: Vec<Screened> = vec![Ok(None); drafts.len()];
     let mut reviews = Vec::new();
     for (index, ((_, draft), id)) in drafts.iter_mut().zip(ids).enumerate() {
-        if repeats.get(index) == Some(&true) || !is_needed(actor, hook, &draft.content) {
+        if repeats.get(index) == Some(&true) || !is_needed(actor, hook, draft) {
             continue;
         }
         match &refusal {
@@ -160,7 +162,7 @@ pub(crate) async fn screen_edit(
     let (sender, device) = (&actor.identity.user, &actor.identity.device);
     let message = actor.ask(MessageQuery { id, viewer: sender.clone(), device: device.clone() }).await?;
     // None of these facts can change back, so the shard is certain to reject the edit.
-    if message.sender != *sender || message.deleted || !message.readable {
+    if message.sender != *sender || message.is_system() || message.deleted || !message.readable {
         return Ok(content);
     }
     let proposed = Proposed {

@@ -14,6 +14,7 @@ pub mod own_deletions;
 pub mod pins;
 pub mod polls;
 pub mod replies;
+pub mod system_messages;
 pub mod unread;
 pub mod unread_messages;
 
@@ -92,7 +93,7 @@ pub(crate) async fn send_from(
     thread: ThreadId,
     draft: Draft,
 ) -> Result<Replied<MessageReply>, Refusal> {
-    let (header, op) = if screening::is_needed(actor, hook, &draft.content) {
+    let (header, op) = if screening::is_needed(actor, hook, &draft) {
         // Boxed, so that the future of an ordinary send does not grow.
         let mut prepared = Box::pin(prepare_from(actor, (hook, source), thread, vec![(key.cloned(), draft)])).await;
         prepared.pop().unwrap_or_else(no_result)?
@@ -157,7 +158,7 @@ async fn prepare_from(
     mut drafts: Vec<(Option<IdempotencyKey>, Draft)>,
 ) -> Vec<Result<(CommandHeader, SendMessage), Refusal>> {
     let begun = Instant::now();
-    let is_screened = drafts.iter().any(|(_, draft)| screening::is_needed(actor, hook, &draft.content));
+    let is_screened = drafts.iter().any(|(_, draft)| screening::is_needed(actor, hook, draft));
     let screened = if is_screened {
         Box::pin(screening::screen(actor, (hook, source), thread, &mut drafts)).await
     } else {
@@ -192,6 +193,12 @@ async fn prepare(
         mut extras,
         body_hash,
     } = draft;
+    system_messages::check_send(actor, content_type)?;
+    let is_system = content_type == ContentType::System;
+    if is_system {
+        // This also confirms the key.
+        Box::pin(actor.refuse_guest()).await?;
+    }
     if extras.is_some() {
         actor.require(Feature::Replies)?;
     }
@@ -208,7 +215,7 @@ async fn prepare(
     if content.slack_source.is_some() {
         extras.get_or_insert_default().slack_source = content.slack_source;
     }
-    if let Some(extras) = extras.as_mut().filter(|extras| !extras.audience.groups.is_empty()) {
+    if let Some(extras) = extras.as_mut().filter(|extras| !is_system && !extras.audience.groups.is_empty()) {
         Box::pin(crate::organization::groups::mentions::resolve(actor, thread, &mut extras.audience)).await?;
     }
     // Before, such ids are names that other programs give.
@@ -330,6 +337,9 @@ pub(crate) async fn edit_within(
     if reason.is_some() {
         actor.require(Feature::EditHistory)?;
     }
+    if system_messages::authorize_change(actor, id).await? {
+        return system_messages::edit(actor, id, content, reason).await;
+    }
     if content.readable && hook.is_configured() {
         content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
     }
@@ -367,6 +377,9 @@ pub async fn edits(actor: Actor<'_>, id: MessageId) -> Result<EditsAnswer, Refus
 /// # Errors
 /// The shard's refusal.
 pub async fn delete(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
+    if system_messages::authorize_change(actor, id).await? {
+        return system_messages::delete(actor, id).await;
+    }
     let cluster_limits = thread_limits::for_command(actor).await?;
     actor
         .do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: false, cluster_limits })

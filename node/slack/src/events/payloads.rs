@@ -20,7 +20,8 @@ pub(super) fn command<'a>(app: &'a App, name: &str) -> Option<&'a SlashCommand> 
 }
 
 fn is_command(app: &App, message: &Message) -> bool {
-    message.content().and_then(Invocation::parse).is_some_and(|invocation| command(app, &invocation.name).is_some())
+    let typed = message.content().filter(|_| !message.is_system() && message.incoming_webhook().is_none());
+    typed.and_then(Invocation::parse).is_some_and(|invocation| command(app, &invocation.name).is_some())
 }
 
 /// Rules out, without a query, the new messages that an app does not want. Most apps want only their mentions.

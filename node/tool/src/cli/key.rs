@@ -25,7 +25,8 @@ const CREATE_EXAMPLES: &str = "Examples:
 
 Prints the key once; it is not stored and cannot be shown again. The `act` scope allows acting on behalf of other
 users. The `webhooks` scope allows managing webhooks, which receive the events of the owner's threads. The
-`moderation` scope allows deleting any message, and listing and resolving reports.";
+`moderation` scope allows deleting any message, and listing and resolving reports. The `system` scope allows
+posting system messages into any server-readable thread.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
@@ -73,7 +74,7 @@ struct CreateArgs {
     /// Specify the owner by user id, without a name lookup; the user need not exist yet
     #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
     id: Option<UserId>,
-    /// Scopes of the key: chat.read, chat.write, act, webhooks, moderation; or scim alone
+    /// Scopes of the key: chat.read, chat.write, act, webhooks, moderation, system; or scim alone
     #[arg(long, value_delimiter = ',', required = true, value_parser = scope)]
     scopes: Vec<KeyScope>,
     /// Addresses or networks allowed to use the key, comma-separated, such as 10.0.0.7 or 10.0.0.0/8 [default: any]

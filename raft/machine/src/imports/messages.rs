@@ -34,7 +34,7 @@ use messenger_proto::import::{
     IMPORT_BATCH_MAX, IMPORT_DEVICE, ImportMessages, ImportStatus, ImportStatusQuery, ImportedMessage, StoredImport,
 };
 use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, THREAD_MEMBERS_MAX};
-use messenger_proto::model::{Message, ReceiptKind};
+use messenger_proto::model::{ContentType, Message, ReceiptKind};
 use messenger_proto::pins::Pin;
 use messenger_proto::replies::{Audience, MENTIONS_MAX};
 use messenger_proto::slot::Slot;
@@ -84,6 +84,7 @@ impl Rule for ImportMessages {
 fn check(step: &Step<'_>, thread: ThreadId, head: &HeadRow, message: &ImportedMessage) -> Result<(), Stop> {
     let is_valid = message.id.slot() == Slot::of_thread(thread)
         && step.get(&MessageIdKey { id: message.id })?.is_none()
+        && message.content_type != ContentType::System
         && message.text.len() <= CIPHERTEXT_MAX
         && !(message.text.is_empty() && message.attachments.is_empty())
         && message.attachments.len() <= ATTACHMENTS_MAX
@@ -91,7 +92,10 @@ fn check(step: &Step<'_>, thread: ThreadId, head: &HeadRow, message: &ImportedMe
         && message.reactions.iter().all(|reaction| !reaction.by.is_empty())
         && message.reactions.iter().map(|reaction| reaction.by.len()).sum::<usize>() <= MESSAGE_REACTIONS_MAX;
     if !is_valid {
-        return refuse(ErrorCode::InvalidRequest, "an imported message has an invalid id, text, mention or reaction");
+        return refuse(
+            ErrorCode::InvalidRequest,
+            "an imported message has an invalid id, type, text, mention or reaction",
+        );
     }
     if message.id.created_at() >= step.now {
         return refuse(ErrorCode::Unavailable, "an imported message is not older than the shard's clock");
@@ -132,6 +136,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
             control: false,
             notify: None,
             streamed: false,
+            author: None,
             audience: (audience != Audience::default()).then(|| Box::new(audience)),
         },
         device: number.device.clone(),

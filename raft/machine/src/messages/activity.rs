@@ -32,7 +32,9 @@ fn is_member(step: &Step<'_>, thread: ThreadId, user: &UserId) -> Result<bool, T
 fn mention_feeds(meta: &MessageMeta) -> Vec<Feed> {
     match &meta.audience {
         Some(audience) if audience.everyone => vec![Feed::Everyone],
-        Some(audience) => audience.users().filter(|user| **user != meta.sender).cloned().map(Feed::Mentions).collect(),
+        Some(audience) => {
+            audience.users().filter(|user| !meta.is_written_by(user)).cloned().map(Feed::Mentions).collect()
+        }
         None => Vec::new(),
     }
 }
@@ -67,14 +69,15 @@ fn reaction_key(thread: ThreadId, meta: &MessageMeta, (by, emoji): (&UserId, &Em
     ActivityKey { thread, feed: Feed::Reactions(meta.sender.clone()), id }
 }
 
-/// Lists a reaction that this step has added, for the sender of its message.
+/// Lists a reaction that this step has added, for the user who wrote its message.
 pub(crate) fn reacted(
     step: &mut Step<'_>,
     MessageKey { thread, seq }: MessageKey,
     meta: &MessageMeta,
     (by, emoji): (&UserId, &Emoji),
 ) -> Result<(), Stop> {
-    if !step.has(Feature::Inbox) || *by == meta.sender || !is_member(step, thread, &meta.sender)? {
+    let is_for_sender = meta.author.is_none() && *by != meta.sender;
+    if !step.has(Feature::Inbox) || !is_for_sender || !is_member(step, thread, &meta.sender)? {
         return Ok(());
     }
     let row = ActivityRow { seq, by: Some(by.clone()), emoji: Some(emoji.clone()) };

@@ -62,12 +62,22 @@ impl Rule for EditMessage {
     }
 }
 
-/// Replaces what a message says.
+/// Executes a member's edit.
 fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
-    let (key, mut row) = message::find(&step.rows, op.id, &op.actor)?;
+    let (key, row) = message::find(&step.rows, op.id, &op.actor)?;
     access::check(step, key.thread, &op.actor)?;
     check_sender(&row, &op.actor)?;
     crate::threads::thread_policy::permits_edit(step, key.thread, op)?;
+    replace(step, op, key, row)
+}
+
+/// Replaces the content of a message that the actor may edit.
+pub(super) fn replace(
+    step: &mut Step<'_>,
+    op: &EditMessage,
+    key: MessageKey,
+    mut row: MessageRow,
+) -> Result<Outcome, Stop> {
     crate::channels::check_open(&step.rows, key.thread, &step.head(key.thread)?)?;
     check_present(step, &row)?;
     streams::check_editable(&row)?;
@@ -85,7 +95,8 @@ fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
             None => !row.enveloped,
         };
     // A retry may come late, to find that its first try did it.
-    if !(same && row.edited_at.is_some()) {
+    let is_retry = same && row.edited_at.is_some();
+    if !is_retry && !row.meta.is_system() {
         let window_s = thread_limits::effective(step, key.thread, op.cluster_limits)?.edit_s;
         thread_limits::check_window(row.meta.id, window_s, step.now, "editing")?;
     }
@@ -100,7 +111,7 @@ fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
             None => None,
         };
         preserved::keep(step, key, &row, None)?;
-        if step.hides_changes() {
+        if step.hides_changes() && !row.meta.is_system() {
             versions::keep(step, key, &mut row)?;
         }
         edit_history::keep(step, key, &mut row, op.reason.clone())?;
@@ -134,7 +145,7 @@ fn edit(step: &mut Step<'_>, op: &EditMessage) -> Result<Outcome, Stop> {
 /// answer sends again.
 #[must_use]
 pub fn says_again(op: &Op, result: &CommandResult) -> bool {
-    if !matches!(op, Op::SendMessage(_) | Op::SendMessages(_) | Op::EditMessage(_)) {
+    if !matches!(op, Op::SendMessage(_) | Op::SendMessages(_) | Op::EditMessage(_) | Op::EditSystemMessage(_)) {
         return false;
     }
     match result {
@@ -167,6 +178,8 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
     };
     let (reason, in_time) = if moderates {
         (DeletionReason::Moderator, Ok(()))
+    } else if row.meta.is_system() {
+        return refuse(ErrorCode::Forbidden, "participants cannot delete a system message");
     } else if row.meta.sender == op.actor {
         let window_s = thread_limits::effective(step, key.thread, op.cluster_limits)?.delete_s;
         (DeletionReason::Sender, thread_limits::check_window(row.meta.id, window_s, step.now, "deleting"))
@@ -271,6 +284,9 @@ fn clear(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow) -> Result<(
 }
 
 fn check_sender(row: &MessageRow, actor: &UserId) -> Result<(), Stop> {
+    if row.meta.is_system() {
+        return refuse(ErrorCode::Forbidden, "participants cannot change a system message");
+    }
     if row.meta.sender == *actor {
         return Ok(());
     }
@@ -353,6 +369,7 @@ fn blockers(
     let sender = &row.meta.sender;
     match body {
         _ if !step.hides_changes() => Ok(Vec::new()),
+        ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) if row.meta.is_system() => Ok(Vec::new()),
         ThreadEventBody::Edited(_) => blocks::keeping_away(&step.rows, head, thread, sender),
         ThreadEventBody::Previews(_) => {
             let mut users = blocks::keeping_away(&step.rows, head, thread, sender)?;

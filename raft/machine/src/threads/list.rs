@@ -263,9 +263,9 @@ pub(crate) struct UnreadCount {
     pub(crate) rows: u32,
 }
 
-/// Whether a message is from another user and has content that the viewer sees.
+/// Whether a message is from another author and has content that the viewer sees.
 pub(crate) fn is_incoming(view: &View<'_>, viewer: &UserId, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
-    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control;
+    let is_news = !meta.is_written_by(viewer) && !meta.deleted && !meta.control;
     Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
 }
 

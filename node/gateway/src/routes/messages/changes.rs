@@ -34,7 +34,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Edit a message",
         about: "Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). \
             Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The \
-            previous version stays in the edit history. An edit without `card` removes the message's card.",
+            previous version stays in the edit history. An edit without `card` removes the message's card. \
+            A system message can be edited at any time, but only by a key of its sender with the `system` scope.",
         query: MAY_DIFFER,
         body: body::<MessageChange>(|| json!({ "ciphertext": A_CIPHERTEXT })),
         successes: &[success::<MessageView>(200, "The updated message.")],
@@ -59,7 +60,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Delete a message",
         about: "The sender can delete a message within the thread's `delete_seconds` (15 minutes by default), and \
             group admins can delete the messages of others at any time. The content is removed, but the message keeps \
-            its position in the thread and its recipients. Deleting it again returns 204.",
+            its position in the thread and its recipients. Deleting it again returns 204. A system message can be \
+            deleted at any time, but only by a key of its sender with the `system` scope.",
         successes: DONE,
         errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::ChangeWindowClosed],
         ..PROGRAM_WRITE

@@ -70,7 +70,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be \
             reused with a different body. With `device_list_version`, every device without an envelope receives \
             `ciphertext`, and the request returns 409 `device_mismatch` if the thread's device list has changed. If the \
-            cluster has a send hook, it can change `content`, or reject the message with 403 `forbidden`.",
+            cluster has a send hook, it can change `content`, or reject the message with 403 `forbidden`. An API key \
+            with the `system` scope can post `content_type: \"system\"` into any server-readable thread.",
         query: MAY_DIFFER,
         key: Key::Required,
         body: body::<NewMessage>(|| json!({ "client_seq": 1, "ciphertext": A_CIPHERTEXT, "ttl_seconds": 3600 })),
@@ -209,7 +210,11 @@ pub(crate) async fn one(
     let mut params = Params::of(&uri)?;
     let viewer = backup_device::viewer(viewer, &mut params)?;
     params.finish()?;
-    let message = messages::one(state.actor(&viewer), id).await?;
+    let actor = state.actor(&viewer);
+    let message = match messages::system_messages::own(actor, id).await? {
+        Some(message) => message,
+        None => messages::one(actor, id).await?,
+    };
     json(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
 }
 

@@ -213,7 +213,7 @@ impl Interactions {
         let seals = self.seals()?;
         let message = read_message(bot, thread, id).await?;
         let not_invoked = || Refusal::new(ErrorCode::Forbidden, "The message is not one of your slash commands.");
-        let is_typed = message.edited_at.is_none() && message.incoming_webhook().is_none();
+        let is_typed = message.edited_at.is_none() && message.incoming_webhook().is_none() && !message.is_system();
         let invocation = message.content().filter(|_| is_typed).and_then(Invocation::parse).ok_or_else(not_invoked)?;
         // The command is resolved as it was for its sender, so a member who registers another bot's command gets no token.
         let sender = Identity { user: message.sender.clone(), ..bot.identity.clone() };

@@ -98,13 +98,13 @@ struct GrantedScope(KeyScope);
 impl FromJson for GrantedScope {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
         let scope = KeyScope::parse(&text(value)?).filter(|scope| *scope != KeyScope::Act);
-        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, scim".into())
+        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
     }
 }
 
 impl JsonSchema for GrantedScope {
     inline_schema!("GrantedScope", _generator => {
-        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "scim"] })
+        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim"] })
     });
 }
 
