@@ -30,6 +30,7 @@ pub mod model;
 pub mod moderation;
 mod notifications;
 mod organization;
+pub mod precondition;
 pub mod query;
 pub mod reach;
 pub mod request;
@@ -58,7 +59,7 @@ pub use messages::{
     activity, custom_emoji, edit_history, emoji, expiry, later, mention_text, message_batch, own_deletions, pins,
     replies, unread, unread_messages,
 };
-pub use messages::{link_previews, polls, system_messages, url_text};
+pub use messages::{link_previews, message_update, polls, system_messages, url_text};
 pub use moderation::{administration, audit, compliance, preserved, retention};
 pub use notifications::{decision, digest, keywords, mail, message_filter, push, wake};
 pub use organization::guests;

@@ -22,12 +22,10 @@ macro_rules! command_table {
             1210 => ReleaseKey($crate::command::ReleaseKey) -> Done, KeyRelease, for_shard;
             11 => UpdateThread(UpdateThread) -> ThreadReply, Core, thread, |op| {
                 of_change(op.title.as_ref()) + of_change(op.description.as_ref()) + of_change(op.picture.as_ref())
-                    + $crate::metadata::size_of(op.metadata.as_ref())
+                    + $crate::metadata::size_of(op.metadata.as_ref()) + $crate::precondition::weight(op.if_match.as_ref())
             };
-            12 => EditMessage(EditMessage) -> MessageReply, Core, message, |op| {
-                op.ciphertext.len() + of_sealed(op.envelopes.as_ref()) + of_text(op.reason.as_ref())
-                    + of_text(op.card.as_ref()) + of_text(op.slack_source.as_ref())
-            };
+            12 => EditMessage(EditMessage) -> MessageReply, Core, message, $crate::weight::of_edit;
+            2120 => UpdateMessage($crate::message_update::UpdateMessage) -> MessageReply, MetadataUpdates, message, $crate::message_update::UpdateMessage::weight;
             13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
             2100 => EditSystemMessage($crate::system_messages::EditSystemMessage) -> MessageReply, SystemMessages, message, |op| {
                 op.text.len() + of_text(op.card.as_ref()) + of_text(op.reason.as_ref())

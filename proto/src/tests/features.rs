@@ -24,6 +24,7 @@ fn what_the_first_release_has_is_told_from_what_it_lacks() {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     };
     assert_eq!(Op::UpdateThread(title.clone()).since(), Version::FIRST);
     assert_eq!(Op::UpdateThread(UpdateThread { picture: change, ..title }).since(), Version::SEVEN);

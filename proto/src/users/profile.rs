@@ -140,6 +140,8 @@ crate::wire_struct! {
         35 [Metadata] => metadata: Option<crate::metadata::Metadata>,
         /// Since version 9.
         620 [Status] => status: Option<Box<StatusChange>>,
+        /// The update applies only if the profile is in one of these states.
+        45 [MetadataUpdates] => if_match: Option<crate::precondition::Precondition>,
     }
 }
 

@@ -52,8 +52,10 @@ macro_rules! frame {
     };
 }
 
+mod metadata;
 mod streams;
 
+pub use self::metadata::MetadataFrame;
 pub use self::streams::{AppendedFrame, ChunkFrame};
 
 /// What the client called its frame: a string or a number, as it came.

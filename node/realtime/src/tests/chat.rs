@@ -357,6 +357,7 @@ async fn a_new_title_is_told_and_replayed_alike() {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     };
     cluster.command(slot, Op::UpdateThread(update)).await.unwrap();
     let live = bob.expect("thread").await;

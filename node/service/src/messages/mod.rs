@@ -17,8 +17,11 @@ pub mod replies;
 pub mod system_messages;
 pub mod unread;
 pub mod unread_messages;
+mod updates;
 
 pub use content::Sealed;
+pub(crate) use updates::edit_within;
+pub use updates::{MessageUpdate, update};
 
 use crate::access::rates::Rates;
 use crate::actor::Actor;
@@ -28,7 +31,7 @@ use crate::integrations::screening::{self, Source};
 use crate::integrations::send_hook::SendHook;
 use crate::threads::thread_limits;
 use messenger_proto::asset::AssetId;
-use messenger_proto::command::{DeleteMessage, EditMessage, MarkRead, MessageReply, React, SendMessage};
+use messenger_proto::command::{DeleteMessage, MarkRead, MessageReply, React, SendMessage};
 use messenger_proto::edit_history::{EditsAnswer, EditsQuery};
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -120,14 +123,20 @@ pub async fn send_each(
     thread: ThreadId,
     drafts: Vec<(Option<IdempotencyKey>, Draft)>,
 ) -> Vec<Result<Replied<MessageReply>, Refusal>> {
-    let (mut outcomes, mut run) = (Vec::with_capacity(drafts.len()), Vec::with_capacity(drafts.len()));
+    let mut outcomes = Vec::with_capacity(drafts.len());
+    let mut run: Vec<(CommandHeader, SendMessage)> = Vec::with_capacity(drafts.len());
     // Preparing a message attaches its files.
     let (prepared, effect) = effects::observe(|| prepare_each(actor, hook, thread, drafts)).await;
     for prepared in prepared {
         outcomes.push(prepared.map(|prepared| run.push(prepared)));
     }
     let routed = tokio::time::Instant::now();
-    let mut sent = actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await;
+    let has_picked_number = run.iter().any(|(_, op)| op.client_seq.is_picked());
+    let mut sent = if has_picked_number && !actor.router.has(Feature::PickedNumbers) {
+        Box::pin(run_one_by_one(actor, run)).await
+    } else {
+        actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await
+    };
     rates.record_sends(&sent, routed);
     for outcome in &mut sent {
         actor.conceal_in(outcome).await;
@@ -135,6 +144,15 @@ pub async fn send_each(
     let mut sent = sent.into_iter();
     let outcomes = outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result)));
     outcomes.map(|outcome| outcome.map_err(|refusal| refusal.after(effect))).collect()
+}
+
+/// Preserves the order of sends whose numbers the server picked, which a leader before version 11 would sort by those numbers.
+async fn run_one_by_one(actor: Actor<'_>, run: Vec<(CommandHeader, SendMessage)>) -> Vec<message_batch::Outcome> {
+    let mut sent = Vec::with_capacity(run.len());
+    for (header, op) in run {
+        sent.push(actor.router.run(header, op, actor.deadline).await);
+    }
+    sent
 }
 
 fn no_result<T>() -> Result<T, Refusal> {
@@ -309,57 +327,6 @@ pub async fn mark_read(actor: Actor<'_>, origin: Origin, thread: ThreadId, up_to
     hash.bytes(&up_to.0.to_be_bytes());
     let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
     Ok(actor.run(origin, hash.finish(), MarkRead { thread, user, up_to, device }).await?.replayed)
-}
-
-/// Replaces the content of a message.
-///
-/// # Errors
-/// The refusal of the send hook or of the shard.
-pub async fn edit(
-    actor: Actor<'_>,
-    hook: &SendHook,
-    id: MessageId,
-    content: Sealed,
-    reason: Option<String>,
-) -> Result<Message, Refusal> {
-    edit_within(actor, hook, id, (content, reason), thread_limits::Window::Normal).await
-}
-
-pub(crate) async fn edit_within(
-    actor: Actor<'_>,
-    hook: &SendHook,
-    id: MessageId,
-    (mut content, reason): (Sealed, Option<String>),
-    window: thread_limits::Window,
-) -> Result<Message, Refusal> {
-    content.check_version(actor.router.version())?;
-    let reason = reason.filter(|reason| !reason.is_empty());
-    if reason.is_some() {
-        actor.require(Feature::EditHistory)?;
-    }
-    if system_messages::authorize_change(actor, id).await? {
-        return system_messages::edit(actor, id, content, reason).await;
-    }
-    if content.readable && hook.is_configured() {
-        content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
-    }
-    let Sealed { ciphertext, envelopes, readable, card, slack_source } = content;
-    let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
-    let cluster_limits = window.apply(thread_limits::for_command(actor).await?);
-    let op = EditMessage {
-        id,
-        actor: user,
-        ciphertext,
-        envelopes,
-        device,
-        readable,
-        reason,
-        cluster_limits,
-        card,
-        slack_source,
-    };
-    let reply = actor.do_once(op).await?;
-    Ok(actor.redact_edited(reply.message))
 }
 
 /// Returns the versions of a message that the actor's device may see.

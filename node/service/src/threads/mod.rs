@@ -32,6 +32,7 @@ use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::{USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
 use messenger_proto::member_snapshot::KnownAccess;
 use messenger_proto::model::{Encryption, TextChange, Thread, ThreadKind};
+use messenger_proto::precondition::{self, Precondition};
 use messenger_proto::query::{ThreadCapacityAnswer, ThreadCapacityQuery, ThreadQuery};
 use messenger_proto::request::Replied;
 use messenger_proto::slot::Slot;
@@ -258,6 +259,8 @@ pub struct ThreadChange {
     pub picture: Option<TextChange>,
     /// Replaces the metadata.
     pub metadata: Option<messenger_proto::metadata::Metadata>,
+    /// The states of the thread in which the change applies.
+    pub if_match: Option<Precondition>,
 }
 
 /// Changes what a group is called, and its picture.
@@ -266,7 +269,9 @@ pub struct ThreadChange {
 /// [`ErrorCode::InvalidRequest`] for a file that is no picture of the actor's; the shard's refusal.
 pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) -> Result<Thread, Refusal> {
     actor.refuse_guest().await?;
-    let ThreadChange { title, description, mut picture, metadata } = change;
+    let ThreadChange { title, description, mut picture, metadata, if_match } = change;
+    let read = async move { one(actor, thread).await.map(|current| precondition::of_thread(&current)) };
+    let if_match = actor.precondition(if_match, read).await?;
     if metadata.is_some() {
         actor.require(Feature::Metadata)?;
     }
@@ -292,6 +297,7 @@ pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) ->
         picture,
         metadata,
         name_permit: None,
+        if_match,
     };
     let title = op.title.as_ref().and_then(|title| title.to.as_deref());
     let run = |name_permit| actor.do_once(UpdateThread { name_permit, ..op.clone() });

@@ -15,7 +15,7 @@ use super::readable::Form;
 use super::resend;
 use super::rows::event::{EventKey, EventRow};
 use super::rows::message::{MessageKey, MessageRow};
-use super::{link_previews, polls, reply_counts};
+use super::{link_previews, polls, reply_counts, updates};
 use crate::devices::access;
 use crate::devices::envelopes::{self, Viewer};
 use crate::engine::apply::Outcome;
@@ -145,7 +145,8 @@ pub(super) fn replace(
 /// answer sends again.
 #[must_use]
 pub fn says_again(op: &Op, result: &CommandResult) -> bool {
-    if !matches!(op, Op::SendMessage(_) | Op::SendMessages(_) | Op::EditMessage(_) | Op::EditSystemMessage(_)) {
+    let is_edit = matches!(op, Op::EditMessage(_) | Op::EditSystemMessage(_) | Op::UpdateMessage(_));
+    if !is_edit && !matches!(op, Op::SendMessage(_) | Op::SendMessages(_)) {
         return false;
     }
     match result {
@@ -256,6 +257,7 @@ pub(crate) fn erase(
     row.guarded = Vec::new();
     if let Some(extras) = &mut row.extras {
         (extras.forwarded, extras.metadata, extras.previews) = (false, None, None);
+        extras.metadata_changed = None;
         (extras.webhook_name, extras.persona, extras.broadcast) = (None, None, false);
     }
     polls::forget(step, key, &mut row)?;
@@ -283,7 +285,7 @@ fn clear(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow) -> Result<(
     Ok(())
 }
 
-fn check_sender(row: &MessageRow, actor: &UserId) -> Result<(), Stop> {
+pub(super) fn check_sender(row: &MessageRow, actor: &UserId) -> Result<(), Stop> {
     if row.meta.is_system() {
         return refuse(ErrorCode::Forbidden, "participants cannot change a system message");
     }
@@ -342,6 +344,7 @@ pub(crate) fn tell(
     }
     match &mut body {
         ThreadEventBody::Poll(changed) => changed.poll = row.extras.as_ref().and_then(|extras| extras.poll.clone()),
+        ThreadEventBody::Metadata(changed) => changed.current = Some(updates::of(row)),
         ThreadEventBody::Previews(changed) => {
             changed.current = link_previews::stored(row).map(|stored| CurrentPreviews {
                 previews: stored.list.clone(),
@@ -369,8 +372,14 @@ fn blockers(
     let sender = &row.meta.sender;
     match body {
         _ if !step.hides_changes() => Ok(Vec::new()),
-        ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) if row.meta.is_system() => Ok(Vec::new()),
-        ThreadEventBody::Edited(_) => blocks::keeping_away(&step.rows, head, thread, sender),
+        ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) | ThreadEventBody::Metadata(_)
+            if row.meta.is_system() =>
+        {
+            Ok(Vec::new())
+        }
+        ThreadEventBody::Edited(_) | ThreadEventBody::Metadata(_) => {
+            blocks::keeping_away(&step.rows, head, thread, sender)
+        }
         ThreadEventBody::Previews(_) => {
             let mut users = blocks::keeping_away(&step.rows, head, thread, sender)?;
             // Previews reveal the latest edit, which remains hidden after the block ends.

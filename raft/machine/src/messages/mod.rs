@@ -27,6 +27,7 @@ pub(crate) mod senders;
 pub(crate) mod system_messages;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod updates;
 pub(crate) mod watermarks;
 
 use crate::devices::envelopes::{self, Viewer};

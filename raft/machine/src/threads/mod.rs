@@ -183,7 +183,13 @@ fn made(step: &Step<'_>, op: &CreateThread) -> Result<bool, Stop> {
 
 impl Rule for UpdateThread {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        update(step, self)
+        let Some(if_match) = &self.if_match else { return update(step, self) };
+        step.require(Feature::MetadataUpdates)?;
+        let before = View::open(&step.rows, self.thread, &self.actor)?.thread()?;
+        // Every other error takes precedence. A refusal discards the update.
+        let outcome = update(step, self)?;
+        if_match.check(&[messenger_proto::precondition::of_thread(&before)])?;
+        Ok(outcome)
     }
 
     fn replay(&self, step: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {

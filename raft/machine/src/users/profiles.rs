@@ -153,6 +153,10 @@ impl Rule for UpdateProfile {
         // A new status must not inherit the parts of an expired one.
         profile.expire_status(step.now);
         check_managed(&step.rows, self, &profile)?;
+        if let Some(if_match) = &self.if_match {
+            step.require(Feature::MetadataUpdates)?;
+            if_match.check(&[messenger_proto::precondition::of_profile(&self.user, &profile)])?;
+        }
         rename(&mut profile.display_name, self.display_name.as_ref());
         rename(&mut profile.first_name, self.first_name.as_ref());
         rename(&mut profile.last_name, self.last_name.as_ref());

@@ -115,9 +115,9 @@ const REFUSED: &[&str] = &[
 #[rustfmt::skip]
 const SCOPED_FIELDS: &[&str] = &[
     "me", "user", "conversations", "conversation", "channel", "message", "searchUsers", "searchMessages",
-    "sendMessage", "editMessage", "editEncryptedMessage", "deleteMessage", "addReaction", "removeReaction", "markRead",
-    "markUnread", "deleteMessagesForMe", "followReplyThread", "unfollowReplyThread", "createConversation",
-    "leaveConversation", "updatePresence", "setTyping",
+    "sendMessage", "editMessage", "editEncryptedMessage", "updateMessageMetadata", "deleteMessage", "addReaction",
+    "removeReaction", "markRead", "markUnread", "deleteMessagesForMe", "followReplyThread", "unfollowReplyThread",
+    "createConversation", "leaveConversation", "updatePresence", "setTyping",
     "messageAdded", "messageUpdated", "presenceChanged", "typingIndicator",
 ];
 

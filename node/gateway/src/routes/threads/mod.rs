@@ -15,10 +15,11 @@ pub(crate) mod thread_limits;
 pub(crate) mod thread_list;
 
 use super::channels::is_server_admin;
+use super::etag::{self, IF_MATCH};
 use super::operation::{
     Key, OF_THREAD, Operation, PROGRAM_READ, PROGRAM_WRITE, UNCHANGED, Verb, body, located, success,
 };
-use super::respond::{self, json_done, json_tagged, replayed};
+use super::respond::{self, json_done, json_editable, json_updated, replayed};
 use crate::GatewayState;
 use crate::parse::body::{parse_with, read_with};
 use crate::parse::extract::{Caller, ThreadPath, idempotency_key, json_body};
@@ -40,6 +41,7 @@ use messenger_proto::ids::UserId;
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
 use messenger_proto::membership_log::LOG_ENTRY_MAX;
 use messenger_proto::model::{Encryption, Thread, ThreadKind};
+use messenger_proto::precondition;
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
 use messenger_service::actor::idempotency::IdempotencyKey;
@@ -101,9 +103,18 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         about: "By default, only admins can change the title, description, picture and metadata; see the thread's \
             `rules`. In a one-to-one thread, either participant can change the metadata and nothing else. Omitted fields are unchanged, and \
             null clears a field.",
+        headers: IF_MATCH,
         body: body::<ThreadChange>(|| json!({ "title": "Dinner", "description": null })),
         successes: &[success::<ThreadView>(200, "The updated thread.")],
-        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::NotAGroup, E::AssetProcessing, E::ChannelNameTaken],
+        errors: &[
+            E::NotFound,
+            E::NotAMember,
+            E::Forbidden,
+            E::NotAGroup,
+            E::AssetProcessing,
+            E::ChannelNameTaken,
+            E::PreconditionFailed,
+        ],
         ..PROGRAM_WRITE
     },
 ];
@@ -192,7 +203,7 @@ pub(crate) async fn one(
 ) -> Result<Response, ApiError> {
     let thread = path.id()?;
     let thread = threads::one(state.actor(&viewer), thread).await?;
-    json_tagged(&state, &headers, &ThreadView::of(&thread), size_hint(&thread))
+    json_editable(&state, &headers, precondition::of_thread(&thread), &ThreadView::of(&thread), size_hint(&thread))
 }
 
 /// `PATCH /v1/threads/{id}`: members that are left out stay as they are, null takes them away.
@@ -202,6 +213,7 @@ pub(crate) async fn update(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
+    let if_match = etag::if_match(request.headers());
     let (thread, ThreadChange { title, description, picture, metadata }) =
         read_with(&state, request, |object| path.beside(object).zip(ThreadChange::take(object))).await?;
     let change = threads::ThreadChange {
@@ -209,9 +221,10 @@ pub(crate) async fn update(
         description: description.text(|Bounded(text)| text),
         picture: picture.text(|Picture(url)| url),
         metadata: metadata.metadata(),
+        if_match,
     };
     let thread = threads::update(state.actor(&actor), thread, change).await?;
-    answer_done(&state, StatusCode::OK, &thread)
+    json_updated(&state, &actor, precondition::of_thread(&thread), &ThreadView::of(&thread), size_hint(&thread))
 }
 
 /// Reads a thread to be made by this user.

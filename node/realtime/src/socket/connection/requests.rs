@@ -122,7 +122,7 @@ impl Connection {
             return;
         }
         let (bytes, until) = (request.size(), self.until());
-        let draft = request.into_draft();
+        let draft = request.numbered(&self.identity.user, thread, key.as_ref()).into_draft();
         self.sends.enter(Send {
             thread,
             request_id,

@@ -337,10 +337,11 @@ impl Interactions {
             attachments: &[],
             reply_to: None,
             poll_options: &[],
+            metadata: None,
             card: card.as_deref(),
             edit: None,
         };
-        let replacement = self.0.hook.review(&proposed, bot.deadline).await?;
+        let replacement = self.0.hook.review(&proposed, bot.deadline).await?.content;
         Ok(replacement.map_or(content, |content| Content { content, card: None }))
     }
 }

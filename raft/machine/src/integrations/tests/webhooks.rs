@@ -251,6 +251,7 @@ fn a_user_s_events_are_numbered() {
             status_message,
             metadata: None,
             status: None,
+            if_match: None,
         }
         .into(),
         FileReport {

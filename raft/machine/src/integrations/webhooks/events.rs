@@ -214,6 +214,7 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
     };
     let actor = match op {
         Op::EditMessage(op) => Some(&op.actor),
+        Op::UpdateMessage(op) => Some(&op.actor),
         Op::WriteStream(op) => op.actor.as_ref(),
         Op::DeleteMessage(op) => Some(&op.actor),
         Op::EditSystemMessage(op) => Some(&op.sender),
@@ -227,7 +228,7 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
             ..about(EventType::MessageCreated, Some(&message.sender))
         },
         Body::Edited(edited) if edited.stream.is_some_and(StreamStatus::is_open) => return None,
-        Body::Edited(_) => about(EventType::MessageUpdated, actor),
+        Body::Edited(_) | Body::Metadata(_) => about(EventType::MessageUpdated, actor),
         Body::Deleted(deleted) => {
             WebhookEvent { reason: Some(deleted.reason), ..about(EventType::MessageDeleted, actor) }
         }

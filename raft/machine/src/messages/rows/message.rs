@@ -80,6 +80,8 @@ messenger_proto::wire_struct! {
         2 => metadata: Option<Metadata>,
         3 => reply_number: u64,
         4 => replies: Option<ReplySummary>,
+        /// The event that last replaced `metadata`.
+        45 [MetadataUpdates] => metadata_changed: Option<Seq>,
         /// Since version 9.
         640 => poll: Option<Box<Poll>>,
         /// Since version 9.
@@ -312,6 +314,7 @@ impl MessageRow {
             metadata,
             reply_number,
             replies,
+            metadata_changed,
             poll,
             previews,
             card,
@@ -341,6 +344,7 @@ impl MessageRow {
             sent,
             reply_number,
             replies,
+            has_changed_metadata: metadata_changed.is_some(),
             poll,
             link_previews,
             notify: self.meta.notify,

@@ -128,7 +128,7 @@ impl Visibility {
         Ok(may_hide && in_force(tables, self.thread, by, &self.viewer, at)?)
     }
 
-    /// [`Self::hides_change`] for an edit of a message, or for its previews.
+    /// [`Self::hides_change`] for an edit of a message, its previews or its metadata.
     pub(crate) fn hides_edit(&self, tables: &dyn Tables, message: &MessageMeta, at: Seq) -> Result<bool, TableError> {
         Ok(!message.is_system() && self.hides_change(tables, &message.sender, at)?)
     }
@@ -151,7 +151,9 @@ impl Visibility {
             return Ok(true);
         }
         match &event.body {
-            ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) => self.hides_edit(tables, &meta, at),
+            ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) | ThreadEventBody::Metadata(_) => {
+                self.hides_edit(tables, &meta, at)
+            }
             ThreadEventBody::Reacted(reacted) => {
                 reacted.since.map_or(Ok(false), |since| self.hides_change(tables, &reacted.by, since))
             }
@@ -168,6 +170,7 @@ impl Visibility {
         mut row: MessageRow,
     ) -> Result<Message, TableError> {
         self.hide_reactions(tables, &mut row)?;
+        crate::messages::updates::hide_blocked(tables, self, &mut row)?;
         crate::messages::polls::add_own_vote(tables, key, &mut row, &self.viewer)?;
         let Some((seen, text)) = versions::seen_by(tables, self, key, &row)? else {
             let mut message = [row.into_message(key)];

@@ -28,6 +28,7 @@ fn update(who: &str) -> UpdateProfile {
         status_message,
         metadata: None,
         status: None,
+        if_match: None,
     }
 }
 
