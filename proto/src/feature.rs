@@ -187,6 +187,7 @@ features! {
         PickedNumbers: "Pipelined and batched sends without a `client_seq` are stored together.",
         ReplyCounts: "A new reply thread stores its number of deleted replies.",
         WebhookPages: "Webhook events and successful deliveries are stored in pages, which reduces the writes of each message.",
+        WebhookRecovery: "A disabled webhook keeps its events for a replay, and changing a webhook's URL retries its deliveries immediately.",
         PresenceMembers: "A connecting device looks up its contacts with one query per shard instead of one per thread.",
         ConnectQueries: "A connecting device sends one query to its user's shard, and one to each shard of its threads.",
         UnfollowedReads: "Reading a reply thread clears its mentions of everyone, even for a member who does not follow it.",

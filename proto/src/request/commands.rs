@@ -196,6 +196,7 @@ macro_rules! command_table {
             1870 => PutAppHome($crate::app_home::PutAppHome) -> Done, AppSurfaces, user, |op| op.home.view.len();
             840 => PutSlackApp($crate::slack_app::PutSlackApp) -> Done, SlackApps, webhooks, |op| op.webhook.weight();
             841 => NoteSlackApp($crate::slack_app::NoteSlackApp) -> Done, SlackApps, webhooks, |op| BASE + of_text(op.verified_url.as_ref());
+            2180 => ReplayEvents($crate::webhook::ReplayEvents) -> Done, WebhookRecovery, webhooks;
             252 => DeleteWebhook($crate::webhook::DeleteWebhook) -> Done, Webhooks, webhooks;
             253 => CopyWebhooks($crate::webhook::CopyWebhooks) -> Done, Webhooks, for_shard, |op| {
                 op.registry.webhooks.iter().map($crate::webhook::Webhook::weight).sum()

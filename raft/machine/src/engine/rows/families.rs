@@ -163,7 +163,7 @@ families! {
     integrations::webhook::WebhookKey => Copied, // one per webhook, in every shard
     integrations::webhook_filters::WebhookFiltersKey => Copied, // one, if there has been a webhook
     integrations::delivery_queue::DeliveryQueueKey => Corrected, // one per webhook, until a deleted one has no deliveries left
-    integrations::delivery::DeliveryKey => Derived(division::delivery_id), // one per delivery that waits, is dead, or recently succeeded
+    integrations::delivery::DeliveryKey => Derived(division::delivery_id), // one per delivery that waits, is dead, was missed, or recently succeeded
     integrations::delivery_due::DeliveryDueKey => Derived(division::retry_id), // one per delivery that will be retried
     integrations::delivery_response::DeliveryResponseKey => Prefix, // one per delivery about a message that had a response body
     integrations::event_sequence::EventSequenceKey => Prefix, // one per user that had a webhook event

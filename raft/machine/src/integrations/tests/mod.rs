@@ -7,6 +7,7 @@ pub(crate) mod bots;
 pub(crate) mod deliveries;
 mod feed;
 mod feed_model;
+mod recovery;
 pub(crate) mod slack_apps;
 pub(crate) mod streams;
 pub(crate) mod tasks;

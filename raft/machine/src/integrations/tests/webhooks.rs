@@ -41,6 +41,8 @@ pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         password_mark: None,
         issuer: None,
         slack: None,
+        url_revision: None,
+        replay: None,
     }
 }
 

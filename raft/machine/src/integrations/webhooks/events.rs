@@ -7,7 +7,7 @@
 
 use super::feed::{self, Feed};
 use super::queue::Queue;
-use super::workspace;
+use super::{recovery, workspace};
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
 use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
@@ -168,6 +168,11 @@ pub(super) fn queue(
     let mut feed = if has_feed { Feed::load(&step.rows)? } else { Feed::default() };
     for filter in filters {
         let Some(mut queue) = Queue::open(&step.rows, filter.webhook)? else { continue };
+        if filter.kept_since.is_some() {
+            recovery::keep_missed(step, &mut queue, filter, &event);
+            queue.save(step)?;
+            continue;
+        }
         let mut is_changed = !has_feed;
         for &version in &filter.versions {
             if queue.is_full(&feed) {
