@@ -173,6 +173,8 @@ pub const WEBHOOK_BREAKER_TRIPS: &str = "messenger_webhook_breaker_trips_total";
 pub const WEBHOOK_BACKLOG: &str = "messenger_webhook_backlog";
 /// Dead letters in the cluster.
 pub const WEBHOOK_DEAD_LETTERS: &str = "messenger_webhook_dead_letters";
+/// Events that occurred while their webhook was disabled, and can be replayed.
+pub const WEBHOOK_MISSED_EVENTS: &str = "messenger_webhook_missed_events";
 /// Webhooks for which at least 90% of recent attempts failed.
 pub const WEBHOOKS_FAILING: &str = "messenger_webhooks_failing";
 /// Webhooks that recently dropped events because their backlog was full.
@@ -231,6 +233,11 @@ pub fn describe() {
     describe_counter!(WEBHOOK_BREAKER_TRIPS, Unit::Count, "Times a webhook's circuit breaker opened on this node");
     describe_gauge!(WEBHOOK_BACKLOG, Unit::Count, "Webhook deliveries that are waiting in the cluster");
     describe_gauge!(WEBHOOK_DEAD_LETTERS, Unit::Count, "Webhook dead letters in the cluster");
+    describe_gauge!(
+        WEBHOOK_MISSED_EVENTS,
+        Unit::Count,
+        "Events that disabled webhooks missed and that can be replayed"
+    );
     describe_gauge!(WEBHOOKS_FAILING, Unit::Count, "Webhooks for which at least 90% of recent attempts failed");
     describe_gauge!(WEBHOOKS_OVERFLOWING, Unit::Count, "Webhooks that recently dropped events at their backlog limit");
     describe_counter!(PUSHES, Unit::Count, "Push notification attempts, by platform and result");

@@ -90,6 +90,17 @@ void test("integrations: a webhook is managed, and its events are verified", asy
   assert.deepEqual((await verifyWebhook(request, rotated.secret)).data, { webhook_id: id });
   await until("the replay is logged", async () => (await webhooks.delivery(id, replayed?.delivery_id ?? "")).state === "delivered");
   assert.ok((await webhooks.resend(id, replayed?.delivery_id ?? "")).delivery_id);
+
+  await webhooks.update(id, { enabled: false });
+  await until("an event is missed", async () => {
+    await client.sendBatch(thread, [{ client_seq: ++clientSeq, content: "meanwhile" }]);
+    return ((await webhooks.get(id)).status?.missed ?? 0) > 0;
+  });
+  const missed: string[] = [];
+  for await (const delivery of webhooks.deliveries(id, { state: "missed" })) missed.push(delivery.event_id);
+  await webhooks.update(id, { enabled: true });
+  await webhooks.replayEvents(id);
+  await until("the missed event arrives", async () => (await events(secret)).some((event) => event.id === missed[0]));
   await webhooks.delete(id);
   await assert.rejects(webhooks.get(id), { code: "not_found" });
 });

@@ -4697,6 +4697,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/webhooks/{webhook_id}/replay": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Replay missed events */
+        post: operations["replayWebhookEvents"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/webhooks/{webhook_id}/requests": {
         parameters: {
             query?: never;
@@ -9796,6 +9813,9 @@ export interface components {
             dropped: number;
             /** @description False if part of the cluster did not respond, in which case the numbers may be too low. */
             is_complete: boolean;
+            is_replaying: boolean;
+            missed: number;
+            oldest_missed_at: components["schemas"]["Time"] | null;
             last_dropped_at: components["schemas"]["Time"] | null;
             last_success_at: components["schemas"]["Time"] | null;
             /** @description When the oldest of them was queued. */
@@ -18078,7 +18098,7 @@ export interface operations {
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
                 /** @description Return only deliveries in this state. */
-                state?: "pending" | "retrying" | "delivered" | "dead";
+                state?: "pending" | "retrying" | "delivered" | "dead" | "missed";
             };
             header?: never;
             path: {
@@ -18206,6 +18226,33 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+        };
+    };
+    replayWebhookEvents: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The webhook id. */
+                webhook_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": { dead_letters?: boolean | null; since?: string | null };
+            };
+        };
+        responses: {
+            /** @description The replay has started. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
+                };
             };
         };
     };

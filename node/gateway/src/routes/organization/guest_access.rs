@@ -105,7 +105,7 @@ const REFUSED: &[&str] = &[
     "listIncomingWebhooks", "createIncomingWebhook", "revokeIncomingWebhook", "setCommands",
     "createWebhook", "listWebhooks", "getWebhook", "updateWebhook", "deleteWebhook", "rotateWebhookSecret",
     "testWebhook", "listWebhookDeliveries", "getWebhookDelivery", "resendWebhookDelivery", "listWebhookDeadLetters",
-    "replayWebhookDeadLetters", "pollWebhookRequests", "reportWebhookResults",
+    "replayWebhookDeadLetters", "replayWebhookEvents", "pollWebhookRequests", "reportWebhookResults",
     "respondToInteraction", "updateForm", "sendPrivateMessage", "createCommandToken",
     "createUsers", "beginImport",
     "listUserGroups", "getUserGroup", "listUserGroupMembers",
