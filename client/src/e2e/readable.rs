@@ -23,7 +23,7 @@ use crate::files::Files;
 use crate::frames::EditFrame;
 use crate::marks::root_of;
 use crate::model::Message;
-use crate::readable::{CONTENT_MAX, Extras, Readable, TextDraft};
+use crate::readable::{Author, CONTENT_MAX, Extras, Readable, TextDraft};
 use crate::rest::Rest;
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
@@ -54,16 +54,16 @@ pub(crate) fn readable_record(message: &Message, readable: &Readable) -> Record 
 /// Erases the mentions, the metadata and the card of a message that is being deleted. It stays in its reply thread.
 pub(super) fn erase_extras(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
     let key = message_key(record.thread, record.id);
-    let root_id = match tx.get::<Extras>(EXTRAS, &key)? {
-        Some(extras) => extras.root_id,
+    let kept = match tx.get::<Extras>(EXTRAS, &key)? {
+        Some(extras) => extras.erased(),
         None if record.kind == RecordKind::Encrypted => {
             let Some(root) = root_of(&record.text, beside(tx, &key)?.0) else { return Ok(()) };
             tx.delete(REPLIES, &key)?;
-            Some(root)
+            Extras { root_id: Some(root), ..Extras::default() }
         }
         None => return Ok(()),
     };
-    tx.put(EXTRAS, &key, &Extras { root_id, ..Extras::default() })
+    tx.put(EXTRAS, &key, &kept)
 }
 
 /// See [`KeyStore::queue_readable`].
@@ -94,6 +94,14 @@ impl KeyStore {
     /// Returns the root and the mentions of a readable message.
     pub(crate) fn extras(&self, thread: ThreadId, id: MessageId) -> Result<Extras, StoreError> {
         Ok(self.store.read(|view| view.get(EXTRAS, &message_key(thread, id)))?.unwrap_or_default())
+    }
+
+    /// Returns who wrote a stored message.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub fn author(&self, record: &Record) -> Result<Author, StoreError> {
+        Ok(self.extras(record.thread, record.id)?.author(!record.edited_at.is_empty()))
     }
 
     /// Whether a thread is pinned as readable.

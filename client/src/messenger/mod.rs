@@ -75,6 +75,7 @@ mod users;
 
 use crate::marks;
 pub use crate::marks::mention;
+pub use crate::readable::Author;
 use client::Inner;
 pub use client::Messenger;
 pub use devices::DeviceInfo;

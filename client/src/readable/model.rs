@@ -60,8 +60,24 @@ pub struct Readable {
     pub(crate) extras: Extras,
 }
 
+/// Who wrote a message.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Author {
+    /// The user in `sender_id`.
+    #[default]
+    User,
+    /// The application's back end. No participant can write or change a system message.
+    System,
+    /// The incoming webhook with this name. `sender_id` is its creator, who chose the name, so label it as a webhook.
+    IncomingWebhook(String),
+}
+
+/// The name of a webhook whose post is deleted, or older than cluster version 10.
+const UNNAMED_WEBHOOK: &str = "Incoming webhook";
+
 messenger_proto::wire_struct! {
-    /// The reply thread of a message, the users that it mentions, whether it was forwarded, its metadata, card and stream.
+    /// The reply thread of a message, the users that it mentions, whether it was forwarded, its metadata, card, stream and author.
     #[derive(Default)]
     pub(crate) struct Extras {
         1 => root_id: Option<MessageId>,
@@ -75,6 +91,9 @@ messenger_proto::wire_struct! {
         /// The state of a streamed message; empty for others.
         7 => stream_state: String,
         8 => stream_offset: u64,
+        40 => is_system: bool,
+        /// The name of the incoming webhook that posted the message.
+        41 => webhook: Option<String>,
     }
 }
 
@@ -92,7 +111,26 @@ impl Extras {
             card: object("card"),
             stream_state: message["stream"]["state"].as_str().unwrap_or_default().to_owned(),
             stream_offset: message["stream"]["offset"].as_u64().unwrap_or_default(),
+            is_system: message["content_type"] == "system",
+            webhook: message
+                .get("incoming_webhook")
+                .map(|it| it["name"].as_str().unwrap_or(UNNAMED_WEBHOOK).to_owned()),
         }
+    }
+
+    /// The author of the message. A webhook cannot edit, so its creator wrote any later version.
+    pub(crate) fn author(&self, is_edited: bool) -> Author {
+        match &self.webhook {
+            _ if self.is_system => Author::System,
+            Some(name) if !is_edited => Author::IncomingWebhook(name.clone()),
+            _ => Author::User,
+        }
+    }
+
+    /// What remains after a deletion: the reply thread, and the kind of author.
+    pub(crate) fn erased(self) -> Self {
+        let webhook = self.webhook.map(|_| UNNAMED_WEBHOOK.to_owned());
+        Self { root_id: self.root_id, is_system: self.is_system, webhook, ..Self::default() }
     }
 
     /// Whether this is an earlier state of a streamed message than `known`. Checkpoints have no edit time to compare.

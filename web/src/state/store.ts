@@ -115,6 +115,7 @@ export const ui = computed(() => {
 });
 
 export const nameOf = (user: string): string => ui.value.nameOf(user);
+export const authorOf = (message: Pick<Message, "sender" | "system" | "webhook">): string => ui.value.authorOf(message);
 export const partner = (thread: Thread): string | null => ui.value.partner(thread);
 export const titleOf = (thread: Thread): string => ui.value.titleOf(thread);
 export const isBlocked = (thread: Thread): boolean => ui.value.isBlocked(thread);

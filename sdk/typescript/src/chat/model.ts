@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, NotificationPreferences, StreamState, SuggestedPrompt } from "../index.js";
+import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, PostingWebhook, NotificationPreferences, StreamState, SuggestedPrompt } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -138,6 +138,10 @@ export interface Message extends Extras {
   /** The thread's event number; 0 while it is to be sent. */
   seq: number;
   sender: string;
+  /** Set if the application's back end posted it. `sender` then owns the API key, and need not be a member. */
+  system?: boolean | undefined;
+  /** The incoming webhook that wrote it. `sender` created the webhook and chose its name, so label the name as a webhook's. */
+  webhook?: PostingWebhook | undefined;
   /** The same before and after it was sent. */
   key: string;
   at: Millis;
@@ -506,8 +510,14 @@ export function unreadReplies(thread: Thread | undefined): number {
   return Object.values(thread?.followed ?? {}).reduce((sum, { unread }) => sum + unread, 0);
 }
 
-export function isMentioned({ sender, mentions, groupMentions = [], mentionAll }: Message, user: string | undefined): boolean {
-  return sender !== user && (mentionAll === true || groupMentions.some(({ own }) => own) || mentions?.includes(user ?? "") === true);
+/** Whether a user wrote a message. A system message and the post of an incoming webhook are incoming even for their sender. */
+export function isWrittenBy({ sender, system, webhook }: Pick<Message, "sender" | "system" | "webhook">, user: string | undefined): boolean {
+  return sender === user && !system && !webhook;
+}
+
+export function isMentioned(message: Message, user: string | undefined): boolean {
+  const { mentions, groupMentions = [], mentionAll } = message;
+  return !isWrittenBy(message, user) && (mentionAll === true || groupMentions.some(({ own }) => own) || mentions?.includes(user ?? "") === true);
 }
 
 /** The other user of a direct conversation. */

@@ -5818,7 +5818,7 @@ export interface components {
             from: "everyone" | "known" | "nobody";
         };
         /** @enum {string} */
-        ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref";
+        ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref" | "system";
         /** @description A new API key. */
         CreatedApiKey: {
             device_id: components["schemas"]["DeviceId"];

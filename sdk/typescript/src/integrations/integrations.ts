@@ -12,6 +12,7 @@ import { tokensOf } from "../token.js";
 import { streamEvents, type EventsOptions, type StreamFrame } from "./event-stream.js";
 import { IncomingWebhooks } from "./incoming-webhooks.js";
 import type { BodyOf } from "./request.js";
+import { SystemMessages } from "./system-messages.js";
 import { Tasks } from "./tasks.js";
 import { Webhooks } from "./webhooks.js";
 
@@ -56,6 +57,7 @@ export class Integrations {
   readonly api: Api;
   readonly webhooks: Webhooks;
   readonly incomingWebhooks: IncomingWebhooks;
+  readonly systemMessages: SystemMessages;
   readonly tasks: Tasks;
 
   /** Accepts credentials, or the `api` of a signed-in `Messenger`. */
@@ -68,6 +70,7 @@ export class Integrations {
     }
     this.webhooks = new Webhooks(this.api);
     this.incomingWebhooks = new IncomingWebhooks(this.api);
+    this.systemMessages = new SystemMessages(this.api);
     this.tasks = new Tasks(this.api);
   }
 

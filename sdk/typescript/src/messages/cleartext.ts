@@ -298,7 +298,7 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
       const { card, stream, edited_at: editedAt } = frame;
       // The checkpoints and the end of a stream do not count as edits.
       const version = stream ? { stream } : { editedAt };
-      return isNewer(message, version) ? message : { ...without(message, ["card", "stream"]), ...read(frame), ...version, ...(card && { card }) };
+      return isNewer(message, version) ? message : { ...without(message, ["card", "stream", "webhook"]), ...read(frame), ...version, ...(card && { card }) };
     }
     case "del":
       return { ...without(message, CONTENT), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
@@ -337,6 +337,9 @@ export function textOf(message: Message): KeptMessage {
     seq: message.seq,
     senderId: message.sender_id,
     senderDeviceId: message.sender_device_id,
+    ...(message.content_type === "system" && { system: true }),
+    // A webhook cannot edit, so its creator wrote any later version.
+    ...(message.incoming_webhook && !message.edited_at && { webhook: message.incoming_webhook }),
     clientSeq: message.client_seq,
     createdAt: message.created_at,
     ...(message.edited_at === null || message.stream ? {} : { editedAt: message.edited_at }),

@@ -3,7 +3,7 @@ import type { Api } from "../api.js";
 import { call, pageOf, route } from "./json-calls.js";
 
 export type ServerRole = "user" | "moderator" | "admin";
-export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "scim";
+export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim";
 /** A system that provisions accounts. */
 export type DirectorySource = "scim" | "ldap" | "saml";
 

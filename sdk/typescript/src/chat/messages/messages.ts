@@ -61,6 +61,8 @@ export function messageOf(kept: KeptMessage, expires: Millis | null = null): Mes
     thread: kept.threadId,
     seq: kept.seq,
     sender: kept.senderId,
+    ...(kept.system && { system: true }),
+    ...(kept.webhook && { webhook: kept.webhook }),
     key: keyOf(kept.senderDeviceId, kept.clientSeq),
     at: Date.parse(kept.createdAt),
     content: isOver ? "expired" : kept.kind,
