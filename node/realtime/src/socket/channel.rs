@@ -359,6 +359,6 @@ impl Drop for Member {
     fn drop(&mut self) {
         let Self { node, identity, mailbox, id, .. } = self;
         node.registrations().detach(*id);
-        node.hub().forget([Topic::User(identity.user.clone())], mailbox);
+        node.hub().release([Topic::User(identity.user.clone())], mailbox);
     }
 }

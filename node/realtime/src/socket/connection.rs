@@ -428,6 +428,6 @@ impl Drop for Connection {
         let Self { node, identity, mailbox, session, .. } = self;
         node.acks().hasten(&identity.user, &identity.device, session.known());
         let threads = session.take_heard().into_iter().map(Topic::Thread);
-        node.hub().forget(threads.chain([Topic::User(identity.user.clone())]), mailbox);
+        node.hub().release(threads.chain([Topic::User(identity.user.clone())]), mailbox);
     }
 }

@@ -81,7 +81,7 @@ impl Listener {
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        self.node.hub().forget(self.topics.drain(..), &self.mailbox);
+        self.node.hub().release(self.topics.drain(..), &self.mailbox);
     }
 }
 
