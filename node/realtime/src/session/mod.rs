@@ -71,6 +71,7 @@ pub struct Session {
     began: bool,
     /// `caught_up` also waits for a step outside the session.
     is_held: bool,
+    is_replay_acked: bool,
 }
 
 impl Session {
@@ -94,6 +95,7 @@ impl Session {
             replaying: None,
             began: false,
             is_held: false,
+            is_replay_acked: false,
         }
     }
 

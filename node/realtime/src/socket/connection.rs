@@ -50,7 +50,7 @@ const ANSWERS_MAX: usize = 256;
 const ANSWER_BYTES_MAX: usize = 256 * 1024;
 /// Futures under way beyond which the socket is not read.
 const WORK_MAX: usize = 128;
-/// The entries that an empty queue keeps after a ping, so that occasional messages need no allocation.
+/// The entries that an empty queue keeps after the replay and after a ping, so that occasional messages need no allocation.
 const IDLE_SPARE: usize = 4;
 
 pub(super) struct Connection {
@@ -81,6 +81,7 @@ pub(super) struct Connection {
     last_strike: Instant,
     /// The node's lapses when it was last made sure that the device may go on.
     lapses: u64,
+    is_replay_trimmed: bool,
 }
 
 #[allow(clippy::large_enum_variant)] // one at a time, and never kept
@@ -132,6 +133,7 @@ impl Connection {
             strikes: 0,
             last_strike: now,
             lapses: 0,
+            is_replay_trimmed: false,
             address,
             identity,
             node,
@@ -272,7 +274,7 @@ impl Connection {
         self.begin_sends();
         let now = Instant::now();
         self.replay.retry(&mut self.session, now);
-        self.send_out()?;
+        self.send_out();
         let idle = self.wire.is_clear() && self.session.pending() == 0;
         self.replay.start(&self.node, &mut self.session, &self.mailbox, &self.hints.prefetch, idle, &mut self.work);
         if self.session.is_caught_up()
@@ -284,6 +286,10 @@ impl Connection {
         if let Some(greeting) = self.hints.begin_completion() {
             self.complete_greeting(greeting);
         }
+        if idle && !self.is_replay_trimmed && self.session.is_caught_up() && self.work.is_empty() {
+            self.is_replay_trimmed = true;
+            self.trim();
+        }
         if !self.wire.is_duplex() {
             self.timers.pong(now);
         }
@@ -292,24 +298,30 @@ impl Connection {
             Due::Nothing => Ok(()),
             Due::Close(close) => Err(Over(Some(close))),
             Due::Ping => {
-                self.session.trim(IDLE_SPARE);
-                self.mailbox.trim(IDLE_SPARE);
+                self.trim();
                 self.session.push(encode::ping());
-                self.send_out()
+                self.send_out();
+                Ok(())
             }
         }
     }
 
+    fn trim(&mut self) {
+        self.session.trim(IDLE_SPARE);
+        self.mailbox.trim(IDLE_SPARE);
+        self.wire.trim();
+    }
+
     /// Hands frames to the socket as long as it takes them, and mail to the session as long as frames are short.
-    fn send_out(&mut self) -> Result<(), Over> {
+    fn send_out(&mut self) {
         self.held = None;
         if !self.wire.is_clear() {
-            return Ok(());
+            return;
         }
         let (mut handed, mut telling, mut took_mail, now) = (0, None, false, Instant::now());
         while handed < BURST {
             if let Some(frame) = self.session.next_frame() {
-                handed += self.wire.send(&frame, &mut self.session).ok_or(Over(None))?;
+                handed += self.wire.send(&frame, &mut self.session);
                 if let Some(stop) = self.typists.stopped_by(&frame.body, now) {
                     self.session.push(stop);
                 }
@@ -372,7 +384,6 @@ impl Connection {
         if took_mail && handed > 0 {
             self.pace.wrote(now, handed >= BURST);
         }
-        Ok(())
     }
 
     fn done(&mut self, done: Done) {

@@ -323,7 +323,7 @@ async fn first_frame(
     if let Some(error) = error {
         let members = encode::error(None, &error, node.now());
         let frame = Frame { seq: FrameSeq(1), body: FrameBody::Plain(members) };
-        wire.hand_over(encode::text(&frame));
+        wire.hand_over(&encode::text(&frame));
     }
     if wire.start_close(close) {
         let _ = tokio::time::timeout(node.tuning().close, poll_fn(|cx| wire.poll_closed(cx))).await;
