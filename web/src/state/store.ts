@@ -1,7 +1,7 @@
 // The stores of the account that this tab has open, and its notices.
 
 import { batch, computed, signal, type ReadonlySignal } from "@preact/signals";
-import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat, type Store, type Thread } from "messenger-sdk/chat";
+import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat, type Message, type Store, type Thread } from "messenger-sdk/chat";
 import { createUi } from "#react/shared/context";
 import { chatOf } from "../account";
 import type { AccountCalls } from "../account/calls";
