@@ -575,6 +575,7 @@ export class Engine {
       case "del":
       case "reaction":
       case "poll":
+      case "metadata":
       case "link_previews": {
         await this.pin(frame.thread_id);
         // The message may have been counted as unread, or as a mention.

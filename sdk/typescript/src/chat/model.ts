@@ -167,6 +167,8 @@ export interface Message extends Extras {
   /** The poll whose question is `text`. */
   poll?: Poll | undefined;
   linkPreviews?: readonly LinkPreview[] | undefined;
+  /** The application's own data, which the sender can change. Readable threads only. */
+  metadata?: Readonly<Record<string, unknown>> | undefined;
   /** Structured content to display in place of `text`, or below it if the message has `stream`. */
   card?: Card | undefined;
   /** The server's copies of the pictures that `card` names by URL. */

@@ -5203,7 +5203,7 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
@@ -6878,6 +6878,19 @@ export interface components {
             t: "link_previews";
             thread_id: components["schemas"]["ThreadId"];
         };
+        /** @description The metadata of a message was replaced, and is empty if it was removed. */
+        MetadataFrame: {
+            at: components["schemas"]["Time"];
+            frame_seq: number;
+            id: components["schemas"]["MessageId"];
+            metadata: {
+                [key: string]: unknown;
+            };
+            seq: number;
+            /** @enum {string} */
+            t: "metadata";
+            thread_id: components["schemas"]["ThreadId"];
+        };
         /** @description When a person from a directory receives an existing account. */
         LinkRule: "never" | "username" | "verified_email";
         /** @description A signed request. Forward it unchanged with the POST method. */
@@ -7450,7 +7463,7 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
@@ -8669,7 +8682,7 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
@@ -8773,7 +8786,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];

@@ -6,7 +6,8 @@
 import { Api, freshKey, type Answer, type CallOptions } from "../api.js";
 import { MessengerError } from "../errors.js";
 import { upload } from "../files/upload.js";
-import type { Task, ThreadCommand } from "../generated/schema.js";
+import type { Message, Task, Thread, ThreadCommand } from "../generated/schema.js";
+import { writeMetadata, type MetadataUpdate } from "../messages/metadata.js";
 import { problemOf } from "../problem.js";
 import { tokensOf } from "../token.js";
 import { streamEvents, type EventsOptions, type StreamFrame } from "./event-stream.js";
@@ -95,6 +96,21 @@ export class Integrations {
   /** Returns the slash commands of a thread's other members. */
   async threadCommands(threadId: string): Promise<ThreadCommand[]> {
     return (await this.api.get("/v1/threads/{thread_id}/commands", { path: { thread_id: threadId } })).commands;
+  }
+
+  /** Sends a message. It needs no `client_seq`. Set `key` if your program may send it again itself, such as after a restart. */
+  send(threadId: string, message: BodyOf<"post", "/v1/threads/{thread_id}/messages">, options: CallOptions = {}): Promise<Message> {
+    return this.api.post("/v1/threads/{thread_id}/messages", { ...options, path: { thread_id: threadId }, body: message });
+  }
+
+  /** Replaces the metadata of one of the user's own messages, at any time and without marking it as edited. */
+  setMessageMetadata(messageId: string, metadata: MetadataUpdate): Promise<Message> {
+    return writeMetadata(this.api, `/v1/messages/${encodeURIComponent(messageId)}`, metadata);
+  }
+
+  /** Replaces a thread's metadata. */
+  setThreadMetadata(threadId: string, metadata: MetadataUpdate): Promise<Thread> {
+    return writeMetadata(this.api, `/v1/threads/${encodeURIComponent(threadId)}`, metadata);
   }
 
   /** Sends up to 100 messages, and returns a result for each. With `atomic`, either all are sent or none is. */

@@ -12,7 +12,7 @@ import type { LiveFrame } from "../realtime/live.js";
 import { fieldsOf } from "./marks.js";
 import type { Storage } from "../storage/types.js";
 
-export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | "link_previews" }> | PollChange;
+export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | "link_previews" | "metadata" }> | PollChange;
 /** A `poll` frame, or the part of a response that is newer than the frames. */
 type PollChange = Pick<PollFrame, "t" | "id" | "thread_id"> & { poll: Partial<Poll> };
 
@@ -306,12 +306,19 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
       return message.poll ? { ...message, poll: { ...message.poll, ...frame.poll } } : message;
     case "link_previews":
       return { ...message, linkPreviews: frame.link_previews, ...(frame.card_pictures && { cardPictures: frame.card_pictures }) };
+    case "metadata":
+      return withMetadata(message, frame.metadata);
     case "reaction": {
       const others = message.reactions.filter(({ emoji, by }) => emoji !== frame.emoji || by !== frame.by);
       if (frame.op !== "added") return { ...message, reactions: others };
       return others.length < message.reactions.length ? message : { ...message, reactions: [...others, { emoji: frame.emoji, by: frame.by }] };
     }
   }
+}
+
+/** Replaces a message's metadata. An empty object removes it. */
+export function withMetadata(message: KeptMessage, metadata: KeptMessage["metadata"] = {}): KeptMessage {
+  return Object.keys(metadata).length > 0 ? { ...message, metadata } : without(message, ["metadata"]);
 }
 
 /** The members that a deletion erases. */

@@ -227,17 +227,17 @@ export class Administration {
     return call(this.#api, "DELETE", route`/v1/admin/invites/${created_by}/${id}`);
   }
 
-  /** Lists reports, oldest first. Moderators can call it. */
+  /** Lists reports, oldest first. Moderators and API keys with the `moderation` scope can call it. */
   reports(status?: "open" | "resolved", cursor: string | null = null): Promise<AdminPage<AbuseReport>> {
     return this.#page("/v1/moderation/reports", "reports", cursor, { status });
   }
 
-  /** Moderators can call it. */
+  /** Moderators and API keys with the `moderation` scope can call it. */
   setResolved({ reporter, report_id }: Pick<AbuseReport, "reporter" | "report_id">, resolved: boolean): Promise<undefined> {
     return call(this.#api, resolved ? "PUT" : "DELETE", route`/v1/admin/reports/${reporter}/${report_id}/resolution`);
   }
 
-  /** Deletes a message in any thread. Moderators can call it. */
+  /** Deletes a message in any thread. Moderators and API keys with the `moderation` scope can call it. */
   deleteMessage(message: string): Promise<undefined> {
     return call(this.#api, "DELETE", route`/v1/moderation/messages/${message}`);
   }
