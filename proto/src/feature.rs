@@ -190,6 +190,7 @@ features! {
         WebhookRecovery: "A disabled webhook keeps its events for a replay, and changing a webhook's URL retries its deliveries immediately.",
         PresenceMembers: "A connecting device looks up its contacts with one query per shard instead of one per thread.",
         ConnectQueries: "A connecting device sends one query to its user's shard, and one to each shard of its threads.",
+        UserRevisions: "A reconnecting client receives revisions of its user's data, and requests only what has changed.",
         UnfollowedReads: "Reading a reply thread clears its mentions of everyone, even for a member who does not follow it.",
     }
 }

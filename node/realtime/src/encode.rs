@@ -20,7 +20,7 @@ use super::session::{Frame, FrameBody};
 use bytes::Bytes;
 use messenger_base::api::frames::{
     AssetFrame, CaughtUpFrame, ChangedFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame,
-    PrekeysLowFrame, ReadFrame, ReplyThreadFrame, UserFrame,
+    PrekeysLowFrame, ReadFrame, ReplyThreadFrame, RevisionsView, UserFrame,
 };
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, ReplyThreadView, Text, Told};
@@ -204,7 +204,7 @@ pub fn text(frame: &Frame) -> String {
             [&encoded, &[], &[]]
         }
         FrameBody::CaughtUp => {
-            encoded = members(&CaughtUpFrame {});
+            encoded = caught_up(None);
             [&encoded, &[], &[]]
         }
     };
@@ -239,6 +239,12 @@ pub fn hello(identity: &Identity, connection: ConnectionId, now: Millis, ping_in
         server_time: Rfc3339(now),
         ping_interval_s,
     })
+}
+
+/// The frame that ends the replay.
+#[must_use]
+pub fn caught_up(revisions: Option<RevisionsView>) -> Bytes {
+    members(&CaughtUpFrame { revisions })
 }
 
 /// A read in a channel, for the reader's other devices.

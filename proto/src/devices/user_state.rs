@@ -1,6 +1,6 @@
 //! The queries of a connecting device, each of which combines several others on one view of a shard.
 //!
-//! Owns: those queries and their responses.
+//! Owns: those queries and their responses, and the command that sets a device's resume id.
 //! Must not know: sessions, or how a shard executes the parts.
 
 use crate::ids::{DeviceId, Millis, UserId};
@@ -29,7 +29,29 @@ crate::wire_struct! {
         3 => privacy: PrivacyAnswer,
         /// Present if the query named a device.
         4 => status: Option<DeviceStatus>,
+        /// Present if the query named a device, and the shard counts changes.
+        65 => revisions: Option<Revisions>,
     }
+}
+
+crate::wire_struct! {
+    /// Counters that increase with each change of a user's data that is not replayed. They are comparable only while a device's
+    /// resume id stays the same.
+    #[derive(Copy)]
+    pub struct Revisions {
+        /// Every [`crate::changed::Collection`].
+        1 => collections: u64,
+        /// The account, the profile, the devices and the blocks.
+        2 => account: u64,
+        3 => private_data: u64,
+        /// The last value of [`SetResumeId`] for the device.
+        4 => resume_id: Option<u64>,
+    }
+}
+
+crate::wire_struct! {
+    /// Records which client acknowledges a device's events from now on. `None` stands for a client that has no resume id.
+    pub struct SetResumeId { 1 => user: UserId, 2 => device: DeviceId, 3 => id: Option<u64> }
 }
 
 crate::wire_struct! {

@@ -66,6 +66,7 @@ macro_rules! command_table {
             21 => TakePrekeys(TakePrekeys) -> Bundles, Core, user;
             22 => DeleteDevice(DeleteDevice) -> Done, Core, user;
             23 => ListDevice(ListDevice) -> Done, KeylessDevices, user;
+            2200 => SetResumeId($crate::user_state::SetResumeId) -> Done, UserRevisions, user;
             24 => UpdateMemberSnapshot(UpdateMemberSnapshot) -> Done, Core, for_shard, |op| {
                 op.threads.len() * ITEM + of_member_snapshot(&op.snapshot)
             };

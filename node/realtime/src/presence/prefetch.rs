@@ -114,6 +114,7 @@ mod tests {
             blocks: BlocksAnswer { users: Vec::new(), version: 0 },
             privacy: PrivacyAnswer { hidden: Vec::new(), partly_hidden: Vec::new() },
             status: None,
+            revisions: None,
         }
     }
 

@@ -17,6 +17,7 @@ use super::inbound::RequestId;
 use super::notices::Told;
 use super::pace::Pace;
 use super::replay::Replay;
+use super::resumption::Resumption;
 use super::sends::Sends;
 use super::timers::{Due, Timers};
 use super::transport::Transport;
@@ -62,6 +63,7 @@ pub(super) struct Connection {
     mailbox: Arc<Mailbox>,
     session: Session,
     replay: Replay,
+    pub(super) resumption: Resumption,
     wire: Transport,
     work: Work,
     sends: Sends,
@@ -118,6 +120,7 @@ impl Connection {
             mailbox: Arc::new(Mailbox::of(Owner { user: user.clone(), device: device.clone() }, Proof::of(&identity))),
             session: Session::new(user.clone(), device.clone()),
             replay: Replay::new(user, device, last_seen, node.unavailable().clone()),
+            resumption: Resumption::default(),
             wire,
             work: Work::new(),
             sends: Sends::default(),
@@ -320,7 +323,8 @@ impl Connection {
         }
         let (mut handed, mut telling, mut took_mail, now) = (0, None, false, Instant::now());
         while handed < BURST {
-            if let Some(frame) = self.session.next_frame() {
+            if let Some(mut frame) = self.session.next_frame() {
+                self.resumption.complete(&self.node, &mut frame);
                 handed += self.wire.send(&frame, &mut self.session);
                 if let Some(stop) = self.typists.stopped_by(&frame.body, now) {
                     self.session.push(stop);

@@ -30,12 +30,11 @@ pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox:
 }
 
 /// Adds a new device to its user's list.
-pub(super) async fn list(node: Realtime, identity: Arc<Identity>) -> Done {
+pub(super) async fn list(node: Realtime, identity: Arc<Identity>) {
     let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
     if let Err(refusal) = sessions::list_device(node.router(), identity.user.clone(), bearer, deadline()).await {
         tracing::debug!(%refusal, "failed to record a device; retrying when it reconnects");
     }
-    Done::Listed
 }
 
 /// Which changes were told.

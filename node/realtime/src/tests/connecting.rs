@@ -68,3 +68,24 @@ async fn a_storm_delays_new_replays_but_not_sends_or_the_repair_of_a_live_device
         assert!(replay.iter().any(|frame| frame["thread_id"] == json!(id.to_string())), "{replay:?}");
     }
 }
+
+#[tokio::test]
+async fn a_resume_id_is_confirmed_until_another_client_uses_the_device() {
+    let cluster = Cluster::start(1).await;
+    cluster.group("alice", &["bob"]).await;
+    let revisions = async |device: &str, id: Option<&str>| {
+        let params = id.map(|id| format!("?resume_id={id}")).unwrap_or_default();
+        cluster.connect(1, "bob", device, &params).await.expect("caught_up").await.get("revisions").cloned()
+    };
+    let resume = async |id: &str| revisions("phone", Some(id)).await.unwrap()["resume_id"].as_str().unwrap().to_owned();
+    let first = resume("new").await;
+    assert_eq!(revisions("laptop", None).await, None);
+    assert_eq!(resume(&first).await, first);
+
+    assert_eq!(revisions("phone", None).await, None);
+    let second = resume(&first).await;
+    assert_ne!(second, first, "a client without a resume id has used the device");
+    assert_eq!(resume(&second).await, second);
+    resume("new").await;
+    assert_ne!(resume(&second).await, second, "a client with another resume id has used the device");
+}

@@ -15,7 +15,7 @@ use messenger_proto::limits::DEPARTURE_RETENTION;
 use messenger_proto::query::{PrivacyQuery, ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsQuery};
 use messenger_proto::request::{CommandHeader, ShardQuery};
 use messenger_proto::slot::Slot;
-use messenger_proto::user_state::{UserStateAnswer, UserStateQuery, WakeAnswer, WakeQuery};
+use messenger_proto::user_state::{SetResumeId, UserStateAnswer, UserStateQuery, WakeAnswer, WakeQuery};
 use messenger_router::{Group, Router};
 use tokio::time::Instant;
 
@@ -67,7 +67,7 @@ async fn read_separately(
         router.ask_at(Slot::of_user(&user), PrivacyQuery { users: vec![user.clone()], viewer: None }, deadline),
         status
     )?;
-    Ok(Box::new(UserStateAnswer { index, blocks, privacy, status }))
+    Ok(Box::new(UserStateAnswer { index, blocks, privacy, status, revisions: None }))
 }
 
 /// Returns whether a device is listed, deleted or suspended.
@@ -89,6 +89,22 @@ pub async fn device_status(
 /// The shard's refusal.
 pub async fn list_device(router: &Router, user: UserId, bearer: Bearer, deadline: Instant) -> Result<(), Refusal> {
     let op = ListDevice { user, device: bearer.device.clone() };
+    let header = CommandHeader { id: Origin::minted().id, bearer: Some(bearer), ..CommandHeader::INTERNAL };
+    router.run(header, op, deadline).await.map(drop)
+}
+
+/// Sets or clears the resume id of the bearer's device.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn set_resume_id(
+    router: &Router,
+    user: UserId,
+    bearer: Bearer,
+    id: Option<u64>,
+    deadline: Instant,
+) -> Result<(), Refusal> {
+    let op = SetResumeId { user, device: bearer.device.clone(), id };
     let header = CommandHeader { id: Origin::minted().id, bearer: Some(bearer), ..CommandHeader::INTERNAL };
     router.run(header, op, deadline).await.map(drop)
 }

@@ -144,7 +144,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
         return refuse(ErrorCode::InvalidRequest, &format!("cannot read a row of the backup: {error}"));
     }
     match key.first().copied() {
-        // What is told anew, and what may have been handed out.
+        // Rows that are rebuilt, keys that may have been handed out, and resume ids, which must not outlast their cluster.
         Some(
             OutboxRowKey::TAG
             | MemberSnapshotDueKey::TAG
@@ -157,6 +157,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | MemberAccessKey::TAG
             | ColdShardKey::TAG
             | PrekeyKey::TAG
+            | rows::revisions::RevisionsKey::TAG
             | SpentKey::TAG,
         ) => {}
         Some(ShardKey::TAG) => go_on(&mut step.shard, rows::decode::<ShardKey>(value)?),

@@ -6,6 +6,7 @@
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
+use crate::users::revisions;
 use messenger_proto::ids::Millis;
 use messenger_proto::keys::DeviceStatusQuery;
 use messenger_proto::privacy::PresenceMembersQuery;
@@ -17,9 +18,12 @@ impl Lookup for UserStateQuery {
         let user = || self.user.clone();
         let index = UserThreadsQuery { user: user(), left_since: self.left_since, accepted: self.accepted };
         let status = self.device.clone().map(|device| DeviceStatusQuery { user: user(), device, holder: None });
+        let blocks = BlocksQuery { user: user() }.look_up(tables, now)?;
+        let revisions = self.device.as_ref().map(|device| revisions::of(tables, &self.user, device, blocks.version));
         Ok(Box::new(UserStateAnswer {
+            revisions: revisions.transpose()?.flatten(),
             index: index.look_up(tables, now)?,
-            blocks: BlocksQuery { user: user() }.look_up(tables, now)?,
+            blocks,
             privacy: PrivacyQuery { users: vec![user()], viewer: None }.look_up(tables, now)?,
             status: status.map(|query| query.look_up(tables, now)).transpose()?,
         }))

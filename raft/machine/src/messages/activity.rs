@@ -15,11 +15,11 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::MemberKey;
+use crate::users::revisions;
 use messenger_proto::activity::{MarkReactionsSeen, ReactionsSeen, ReactionsSeenQuery};
-use messenger_proto::changed::{Changed, Collection};
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::emoji::Emoji;
-use messenger_proto::event::Event;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use xxhash_rust::xxh3::xxh3_64;
@@ -127,7 +127,7 @@ impl Rule for MarkReactionsSeen {
         let (key, up_to) = (ReactionsSeenKey { user: self.user.clone() }, Some(self.up_to));
         if step.get(&key)?.unwrap_or_default().up_to < up_to {
             step.put(&key, &ReactionsSeen { up_to });
-            step.emit_event(Event::Changed(Changed { user: key.user, what: Collection::Inbox }));
+            revisions::collection_changed(step, &self.user, Collection::Inbox)?;
         }
         Ok(Outcome::done(None))
     }

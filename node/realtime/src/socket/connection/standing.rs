@@ -8,6 +8,8 @@ use crate::encode;
 use crate::mailbox::CloseReason;
 use crate::socket::notices;
 use crate::socket::wire::Close;
+use crate::socket::work::Done;
+use futures_util::future::{OptionFuture, join};
 use messenger_base::auth::AuthError;
 use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
@@ -58,11 +60,18 @@ impl Connection {
         if self.wire.wants_presence() {
             self.hints.prefetch.begin(&state);
         }
-        let UserStateAnswer { index, status, blocks, .. } = *state;
+        let UserStateAnswer { index, status, blocks, revisions, .. } = *state;
         self.session.keep_away(blocks.users, blocks.version);
-        if status.as_ref().is_some_and(|status| status.unlisted) && self.node.router().has(Feature::KeylessDevices) {
+        let is_unlisted =
+            status.as_ref().is_some_and(|status| status.unlisted) && self.node.router().has(Feature::KeylessDevices);
+        let listing = is_unlisted.then(|| notices::list(self.node.clone(), Arc::clone(&self.identity)));
+        let storing = self.resumption.begin(&self.node, &self.identity, revisions);
+        if listing.is_some() || storing.is_some() {
             self.session.hold_caught_up(true);
-            self.work.push(Box::pin(notices::list(self.node.clone(), Arc::clone(&self.identity))));
+            self.work.push(Box::pin(async move {
+                join(OptionFuture::from(listing), OptionFuture::from(storing)).await;
+                Done::Listed
+            }));
         }
         self.replay.indexed(&mut self.session, Ok(index), now);
         if let Some(status) = status {

@@ -126,6 +126,7 @@ families! {
     search::directory_name::DirectoryNameKey => Derived(division::listed_user), // one per user in the people directory
     channels::channel_claim::ChannelClaimKey => Prefix, // one per name that was claimed for a public channel
     channels::name_epoch::NameEpochKey => Prefix, // one per channel that was renamed, or whose claim was contested
+    users::revisions::RevisionsKey => Prefix, // one per user who has changed their data, or has a device with a resume id
     messages::vote::VoteKey => Prefix, // one per poll and voter
     messages::voted_poll::VotedPollKey => Prefix, // one per poll and voter
     messages::deleted_poll::DeletedPollKey => Prefix, // one per deleted poll whose votes are not erased yet

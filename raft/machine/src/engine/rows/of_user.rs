@@ -55,6 +55,7 @@ families! {
     begun_thread: BegunThreadKey,
     reactions_seen: ReactionsSeenKey,
     sidebar: SidebarKey,
+    revisions: RevisionsKey,
     app_home: AppHomeKey,
     export: ExportKey,
     saved_message: SavedMessageKey,

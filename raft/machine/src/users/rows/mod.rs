@@ -13,6 +13,7 @@ pub mod export;
 pub mod member_blocks;
 pub mod privacy;
 pub mod profile;
+pub mod revisions;
 pub mod seen_version;
 pub mod sidebar;
 pub mod thread_view;

@@ -1,0 +1,103 @@
+//! The resume id of a connection, and the revisions in its `caught_up` frame.
+//!
+//! A device's positions are shared by all clients that use its id, so a client that keeps its state must know whether it was the last
+//! to acknowledge. It presents the resume id of its last connection. If the device still has that id, nothing is written. Otherwise
+//! the client gets a new one. A client that presents none clears the device's id.
+//!
+//! Owns: that decision, and the frame's revisions.
+//! Must not know: what the revisions count, or what a client loads.
+//! Invariants: the decision is made once per connection. A new id that cannot be stored only makes its client reload once more.
+
+use super::replay::deadline;
+use crate::session::{Frame, FrameBody};
+use crate::{Realtime, encode};
+use messenger_base::api::frames::RevisionsView;
+use messenger_base::auth::Identity;
+use messenger_proto::command::Bearer;
+use messenger_proto::thread_limits::Limits;
+use messenger_proto::user_state::Revisions;
+use messenger_service::devices::sessions;
+use messenger_service::threads::thread_limits;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+
+/// The cluster's limits are reported up to this age, and are read again after half of it.
+const LIMITS_MAX_AGE: Duration = Duration::from_secs(10);
+
+/// The progress of a connection.
+#[derive(Debug, Default)]
+pub(super) enum Resumption {
+    /// The client passed no `resume_id`.
+    #[default]
+    NotRequested,
+    /// The client passed this id, or a value that is no id.
+    Requested(Option<u64>),
+    /// `caught_up` will have these revisions.
+    Pending(Box<RevisionsView>),
+    Finished,
+}
+
+impl Resumption {
+    /// Handles the response of the user's shard. Returns the task that changes the device's id, if one is needed. It outlasts the
+    /// connection, whose acknowledgements are stored too.
+    pub(super) fn begin(
+        &mut self,
+        node: &Realtime,
+        identity: &Arc<Identity>,
+        stored: Option<Revisions>,
+    ) -> Option<JoinHandle<()>> {
+        let presented = match *self {
+            Self::NotRequested => None,
+            Self::Requested(id) => Some(id),
+            Self::Pending(_) | Self::Finished => return None,
+        };
+        *self = Self::Finished;
+        let stored = stored?;
+        let id = presented.map(|id| id.filter(|id| stored.resume_id == Some(*id)).unwrap_or_else(rand::random));
+        if let Some(id) = id {
+            *self = Self::Pending(Box::new(RevisionsView {
+                resume_id: id.to_string(),
+                collections: stored.collections.to_string(),
+                account: stored.account.to_string(),
+                private_data: stored.private_data.to_string(),
+                limits: None,
+            }));
+            if recent_limits(node, LIMITS_MAX_AGE / 2).is_none() {
+                // The replay does not wait, because the shard of the limits may be unavailable.
+                messenger_erased::spawn(read_limits(node.clone(), Arc::clone(identity)));
+            }
+        }
+        (id != stored.resume_id).then(|| messenger_erased::spawn(store(node.clone(), Arc::clone(identity), id)))
+    }
+
+    /// Adds the revisions to a `caught_up` frame.
+    pub(super) fn complete(&mut self, node: &Realtime, frame: &mut Frame) {
+        if matches!(frame.body, FrameBody::CaughtUp)
+            && let Self::Pending(revisions) = std::mem::replace(self, Self::Finished)
+        {
+            let limits = recent_limits(node, LIMITS_MAX_AGE);
+            let limits = limits.map(|Limits { edit_s, delete_s, pins }| format!("{edit_s}.{delete_s}.{pins}"));
+            frame.body = FrameBody::Plain(encode::caught_up(Some(RevisionsView { limits, ..*revisions })));
+        }
+    }
+}
+
+fn recent_limits(node: &Realtime, max_age: Duration) -> Option<Limits> {
+    let (limits, read_at) = node.router().last_cluster_limits()?;
+    (read_at.elapsed() < max_age).then_some(limits)
+}
+
+/// The router keeps the result.
+async fn read_limits(node: Realtime, identity: Arc<Identity>) {
+    if let Err(refusal) = thread_limits::of_cluster(node.actor(&identity, deadline())).await {
+        tracing::debug!(%refusal, "failed to read the cluster's limits for a connection");
+    }
+}
+
+async fn store(node: Realtime, identity: Arc<Identity>, id: Option<u64>) {
+    let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
+    if let Err(refusal) = sessions::set_resume_id(node.router(), identity.user.clone(), bearer, id, deadline()).await {
+        tracing::debug!(%refusal, "failed to change a device's resume id");
+    }
+}
