@@ -78,14 +78,17 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     database,
     isInMemory,
     isProtected,
-    push,
+    push(changes) {
+      // The first connection reports this change too.
+      if (changes.some((it) => it.t === "changed" && it.what === "account") && engine.encryption?.isPersistent) preparing.start();
+      push(changes);
+    },
     holdForVerified: true,
     openEncryption: (options) => openEncryption({ ...options, startWorker }),
     forgetEncryption: async (...ids) => (await import("#sdk/encryption/keep")).forgetKeptDevice(...ids),
     onState(state) {
       // Unsent messages are most likely without a connection, when this module could not be loaded.
       if (state.state === "online") import("#sdk/chat/devices/sign-out").catch(() => undefined);
-      if (state.state === "online" && engine.encryption?.isPersistent) preparing.start();
       else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : REVOKED);
     },
   });

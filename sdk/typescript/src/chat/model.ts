@@ -437,8 +437,8 @@ export interface KeyNews {
   at: Millis;
 }
 
-/** A per-user list on the server whose changes are announced by a `changed` frame. */
-export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox";
+/** Per-user data on the server whose changes are announced. A change of the `account` is announced only by the next connection. */
+export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "account";
 
 export type Change =
   /** What was known when this device was last open, for as long as the engine starts. */

@@ -5518,6 +5518,7 @@ export interface components {
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            revisions?: components["schemas"]["Revisions"];
             /** @enum {string} */
             t: "caught_up";
         };
@@ -6370,6 +6371,13 @@ export interface components {
         GuestInvite: {
             expires_at: components["schemas"]["Time"] | null;
             thread_ids: components["schemas"]["ThreadId"][];
+        };
+        Revisions: {
+            account: string;
+            collections: string;
+            limits?: string;
+            private_data: string;
+            resume_id: string;
         };
         /** @description The first frame of a connection. */
         HelloFrame: {
@@ -9943,6 +9951,7 @@ export type CardPickerKind = components['schemas']['CardPickerKind'];
 export type CardPicture = components['schemas']['CardPicture'];
 export type CardPictureSource = components['schemas']['CardPictureSource'];
 export type CardTextKind = components['schemas']['CardTextKind'];
+export type Revisions = components['schemas']['Revisions'];
 export type CaughtUpFrame = components['schemas']['CaughtUpFrame'];
 export type ChangedFrame = components['schemas']['ChangedFrame'];
 export type ChangeSelection = components['schemas']['ChangeSelection'];
