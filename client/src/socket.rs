@@ -147,16 +147,29 @@ impl Socket {
     /// # Errors
     /// Returns [`ClientError`] if the server rejects the connection, is unreachable or does not respond in time.
     pub async fn connect(config: &SocketConfig) -> Result<Self, ClientError> {
-        timeout(config.limit, Self::handshake(config)).await.map_err(|_| ClientError::TimedOut(config.limit))?
+        Self::connect_resuming(config, None).await
     }
 
-    async fn handshake(config: &SocketConfig) -> Result<Self, ClientError> {
+    /// Like [`Socket::connect`]. With a `resume_id`, which is `new` at first, the text of the `caught_up` frame has `revisions`.
+    ///
+    /// # Errors
+    /// The same as [`Socket::connect`].
+    pub async fn connect_resuming(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
+        let handshake = Self::handshake(config, resume_id);
+        timeout(config.limit, handshake).await.map_err(|_| ClientError::TimedOut(config.limit))?
+    }
+
+    async fn handshake(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
         let unreachable = |reason| ClientError::Unreachable { server: config.server.to_string(), reason };
         let mut url = format!("ws://{}/v1/realtime?device_id=", config.server.authority());
         encode_query(config.device.as_str(), &mut url);
         if let Some(id) = config.last_seen {
             url.push_str("&last_seen_id=");
             url.push_str(&id.to_string());
+        }
+        if let Some(id) = resume_id {
+            url.push_str("&resume_id=");
+            encode_query(id, &mut url);
         }
         let mut request = url.into_client_request().map_err(|e| ClientError::Protocol(e.to_string()))?;
         request.headers_mut().insert(AUTHORIZATION, bearer(&config.token)?);
