@@ -1,14 +1,14 @@
 //! System messages: messages that a back end posts into a server-readable thread without being a participant.
 //!
-//! A system message is sent with [`crate::command::SendMessage`] and [`ContentType::System`]. Its sender is the owner of an API key.
+//! A system message is sent with [`crate::command::SendMessage`] and [`ContentType::System`]. Its sender is the owner of an API key,
+//! who changes it with [`crate::message_update::UpdateMessage`].
 //!
-//! Owns: the requests that read and change a system message, and the kinds of author that are not users.
-//! Must not know: scopes. A node proposes these commands, and a send with that content type, only for a key that has the scope.
+//! Owns: the requests that read and delete a system message, and the kinds of author that are not users.
+//! Must not know: scopes. A node proposes these requests, and a send with that content type, only for a key that has the scope.
 //! Invariants: a message's content type never changes, so it is a system message from its send on, or never.
 
 use crate::ids::{MessageId, UserId};
 use crate::model::{ContentType, Message};
-use bytes::Bytes;
 
 crate::wire_code! {
     /// An author that is not a user. Its message is incoming for every member, including the user who is named as the sender.
@@ -20,19 +20,6 @@ impl Message {
     #[must_use]
     pub fn is_system(&self) -> bool {
         self.content_type == ContentType::System
-    }
-}
-
-crate::wire_struct! {
-    /// Replaces the text and the card of a system message of `sender`.
-    pub struct EditSystemMessage {
-        1 => id: MessageId,
-        2 => sender: UserId,
-        /// UTF-8.
-        3 => text: Bytes,
-        /// The JSON of the new card. `None` removes the card.
-        4 => card: Option<String>,
-        5 => reason: Option<String>,
     }
 }
 

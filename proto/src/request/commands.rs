@@ -27,9 +27,6 @@ macro_rules! command_table {
             12 => EditMessage(EditMessage) -> MessageReply, Core, message, $crate::weight::of_edit;
             2120 => UpdateMessage($crate::message_update::UpdateMessage) -> MessageReply, MetadataUpdates, message, $crate::message_update::UpdateMessage::weight;
             13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
-            2100 => EditSystemMessage($crate::system_messages::EditSystemMessage) -> MessageReply, SystemMessages, message, |op| {
-                op.text.len() + of_text(op.card.as_ref()) + of_text(op.reason.as_ref())
-            };
             2101 => DeleteSystemMessage($crate::system_messages::DeleteSystemMessage) -> Done, SystemMessages, message;
             14 => React(React) -> Option<MessageReply>, Core, message;
             15 => Pin(PinMessage) -> Option<PinsReply>, Core, thread;

@@ -5,13 +5,12 @@
 //! Invariants: every send of every API passes [`check_send`]. A thread's shard does not know the devices of a non-member, so the
 //! node confirms the key before each write. A key with the `system` scope and without `chat.write` changes no other message.
 
-use super::Sealed;
 use crate::actor::Actor;
 use messenger_base::auth::Scope;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::MessageId;
 use messenger_proto::model::{ContentType, Message};
-use messenger_proto::system_messages::{DeleteSystemMessage, EditSystemMessage, SystemMessageQuery};
+use messenger_proto::system_messages::{DeleteSystemMessage, SystemMessageQuery};
 
 /// The detail is the scope's name, from which the API builds its message and its challenge.
 fn missing(scope: Scope) -> Refusal {
@@ -54,22 +53,6 @@ pub(super) async fn authorize_change(actor: Actor<'_>, id: MessageId) -> Result<
         return check_ordinary(actor).map(|()| false);
     }
     actor.refuse_guest().await.map(|()| true)
-}
-
-/// Edits a message for which [`authorize_change`] returned true.
-pub(super) async fn edit(
-    actor: Actor<'_>,
-    id: MessageId,
-    content: Sealed,
-    reason: Option<String>,
-) -> Result<Message, Refusal> {
-    if !content.readable {
-        let refusal = Refusal::new(ErrorCode::InvalidRequest, "is required in a system message");
-        return Err(Refusal { field: Some("content".into()), ..refusal });
-    }
-    let (sender, Sealed { ciphertext: text, card, .. }) = (actor.identity.user.clone(), content);
-    let reply = actor.do_once(EditSystemMessage { id, sender, text, card, reason }).await?;
-    Ok(actor.redact_edited(reply.message))
 }
 
 /// Deletes a message for which [`authorize_change`] returned true.

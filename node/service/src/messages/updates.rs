@@ -31,7 +31,7 @@ pub struct MessageUpdate {
     pub if_match: Option<Precondition>,
 }
 
-/// Replaces the content of a message.
+/// Replaces the content of a message that the actor wrote as a participant.
 pub(crate) async fn edit_within(
     actor: Actor<'_>,
     hook: &SendHook,
@@ -40,9 +40,6 @@ pub(crate) async fn edit_within(
     window: Window,
 ) -> Result<Message, Refusal> {
     let (content, reason) = check_version(actor, edit)?;
-    if system_messages::authorize_change(actor, id).await? {
-        return system_messages::edit(actor, id, content, reason).await;
-    }
     let op = prepare_edit(actor, Some(hook), id, (content, reason), (window, None)).await?;
     Ok(actor.redact_edited(actor.do_once(op).await?.message))
 }
@@ -62,13 +59,13 @@ pub async fn update(
     }
     let read = async move { one(actor, id).await.map(|current| precondition::of_message(&current)) };
     let if_match = actor.precondition(if_match, read).await?;
+    let is_system = system_messages::authorize_change(actor, id).await?;
     let edit = match edit {
-        Some(edit) if metadata.is_none() && if_match.is_none() => {
+        Some(edit) if !is_system && metadata.is_none() && if_match.is_none() => {
             return Box::pin(edit_within(actor, hook, id, edit, Window::Normal)).await;
         }
         edit => edit.map(|edit| check_version(actor, edit)).transpose()?,
     };
-    let is_system = system_messages::authorize_change(actor, id).await?;
     // The hook reviews what users write, and no system message.
     let hook = (!is_system && hook.is_configured()).then_some(hook);
     let edit = match edit {

@@ -145,7 +145,7 @@ pub(super) fn replace(
 /// answer sends again.
 #[must_use]
 pub fn says_again(op: &Op, result: &CommandResult) -> bool {
-    let is_edit = matches!(op, Op::EditMessage(_) | Op::EditSystemMessage(_) | Op::UpdateMessage(_));
+    let is_edit = matches!(op, Op::EditMessage(_) | Op::UpdateMessage(_));
     if !is_edit && !matches!(op, Op::SendMessage(_) | Op::SendMessages(_)) {
         return false;
     }

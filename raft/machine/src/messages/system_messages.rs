@@ -1,28 +1,24 @@
 //! System messages.
 //!
-//! Owns: what a system message may contain, and reading, editing and deleting one without membership.
+//! Owns: what a system message may contain, and finding, reading and deleting one without membership. See [`super::updates`] for edits.
 //! Must not know: scopes; the node that proposes a command has checked the key.
-//! Invariants: only these commands edit a system message. Only they, moderators, expiry and erasure delete one. The rules and time
-//! limits of a thread apply to its participants, and so not to system messages.
+//! Invariants: no command of a participant changes or deletes a system message, even if that participant is its sender. The rules and
+//! time limits of a thread apply to its participants, and so not to system messages.
 
 use super::query::{message, receipts};
 use super::rows::message::{MessageKey, MessageRow};
 use super::{changes, disappear};
-use crate::devices::envelopes::Viewer;
 use crate::engine::apply::Outcome;
-use crate::engine::rows::dedupe::Reference;
-use crate::engine::rule::{Lookup, Replay, Rule, reused};
+use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::Tables;
 use crate::threads::rows::head::HeadRow;
-use messenger_proto::command::{Command, EditMessage, SendMessage};
+use messenger_proto::command::{Command, SendMessage};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, UserId};
 use messenger_proto::model::DeletionReason;
-use messenger_proto::system_messages::{
-    DeleteSystemMessage, EditSystemMessage, SystemMessageAnswer, SystemMessageQuery,
-};
+use messenger_proto::system_messages::{DeleteSystemMessage, SystemMessageAnswer, SystemMessageQuery};
 
 /// Validates what is specific to a new system message.
 pub(super) fn validate(step: &Step<'_>, op: &SendMessage, head: &HeadRow) -> Result<(), Stop> {
@@ -42,40 +38,12 @@ pub(super) fn validate(step: &Step<'_>, op: &SendMessage, head: &HeadRow) -> Res
 }
 
 /// Finds a system message of `sender`.
-pub(crate) fn find(tables: &dyn Tables, id: MessageId, sender: &UserId) -> Result<(MessageKey, MessageRow), Stop> {
+pub(super) fn find(tables: &dyn Tables, id: MessageId, sender: &UserId) -> Result<(MessageKey, MessageRow), Stop> {
     let (key, row) = message::at(tables, id)?;
     if row.meta.is_system() && row.meta.sender == *sender {
         return Ok((key, row));
     }
     refuse(ErrorCode::NotFound, "there is no such system message")
-}
-
-impl Rule for EditSystemMessage {
-    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        let (key, row) = find(&step.rows, self.id, &self.sender)?;
-        let Self { id, sender, text, card, reason } = self.clone();
-        let edit = EditMessage {
-            id,
-            actor: sender,
-            ciphertext: text,
-            envelopes: None,
-            device: None,
-            readable: true,
-            reason,
-            cluster_limits: None,
-            card,
-            slack_source: None,
-        };
-        changes::replace(step, &edit, key, row)
-    }
-
-    fn replay(&self, step: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {
-        if !matches!(done, Reference::Message(_)) {
-            return reused();
-        }
-        let (key, row) = find(&step.rows, self.id, &self.sender)?;
-        Ok((changes::answer(step, key, row, Viewer { user: &self.sender, device: None })?.reply.body, None))
-    }
 }
 
 impl Rule for DeleteSystemMessage {

@@ -7,6 +7,7 @@ pub(crate) mod history;
 pub(crate) mod pins;
 pub(crate) mod replies;
 pub(crate) mod senders;
+mod system_messages;
 pub(crate) mod unread;
 
 use super::harness::{admission, serving, world, world_with};

@@ -222,7 +222,6 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
         Op::UpdateMessage(op) => Some(&op.actor),
         Op::WriteStream(op) => op.actor.as_ref(),
         Op::DeleteMessage(op) => Some(&op.actor),
-        Op::EditSystemMessage(op) => Some(&op.sender),
         Op::DeleteSystemMessage(op) => Some(&op.sender),
         _ => None,
     };
