@@ -7,6 +7,8 @@ use crate::ids::{DeviceId, Millis, UserId};
 use crate::keys::DeviceStatus;
 use crate::privacy::ThreadUsers;
 use crate::query::{BlocksAnswer, PrivacyAnswer, ResumeAnswer, ResumeQuery, UserThreadsAnswer};
+use crate::wire::{Wire, WireError};
+use bytes::Bytes;
 
 crate::wire_struct! {
     /// To a user's shard: the user's threads, blocks and presence setting, and optionally the status of a device.
@@ -52,6 +54,16 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// Records which client acknowledges a device's events from now on. `None` stands for a client that has no resume id.
     pub struct SetResumeId { 1 => user: UserId, 2 => device: DeviceId, 3 => id: Option<u64> }
+}
+
+impl Wire for Box<UserStateAnswer> {
+    fn encode_to(&self, buf: &mut Vec<u8>) {
+        UserStateAnswer::encode_to(self, buf);
+    }
+
+    fn decode_from(buf: Bytes) -> Result<Self, WireError> {
+        UserStateAnswer::decode_from(buf).map(Self::new)
+    }
 }
 
 crate::wire_struct! {
