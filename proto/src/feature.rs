@@ -175,6 +175,8 @@ features! {
         WorkspaceSearch: "Search covers public channels that the user has not joined, and accepts filters without a word.",
         ClaimLinks: "Admins can invite imported people with personal links.",
         MergedImports: "An import merges a public channel into the existing one of the same name.",
+        ImportedMetadata: "An import accepts a user map of 100,000 entries, and keeps custom properties as metadata.",
+        ViewNames: "A Slack app can update a view by its `external_id`.",
         AccessChanges: "Owners are notified of relinks and can undo them, and admins review the relinks and password resets of a former admin.",
         Succession: "A group or channel without an active admin gets a successor, including existing ones.",
         SystemMessages: "API keys with the `system` scope can post system messages.",

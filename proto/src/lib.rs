@@ -54,6 +54,7 @@ pub use integrations::app_home;
 pub use integrations::app_post;
 pub use integrations::card;
 pub use integrations::streams;
+pub use integrations::view_names;
 pub use integrations::{api_key, app, bot_commands, delivery, incoming_webhook, send_check, slack_app, task, webhook};
 pub use messages::{
     activity, custom_emoji, edit_history, emoji, expiry, later, mention_text, message_batch, own_deletions, pins,

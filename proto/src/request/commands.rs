@@ -161,7 +161,7 @@ macro_rules! command_table {
             174 => EndWake(EndWake) -> Done, Push, user;
             236 => WithdrawNotification(WithdrawNotification) -> Done, WithdrawnNotifications, user;
             290 => CreateImportedThread($crate::import::CreateImportedThread) -> Done, Imports, thread, |op| {
-                of_text(op.title.as_ref()) + of_text(op.description.as_ref())
+                of_text(op.title.as_ref()) + of_text(op.description.as_ref()) + $crate::metadata::size_of(op.metadata.as_deref())
             };
             291 => PublishImportedThread($crate::import::PublishImportedThread) -> Done, Imports, thread, |op| {
                 (op.members.len() + op.admins.len()) * ITEM
@@ -169,7 +169,10 @@ macro_rules! command_table {
             292 => ImportMessages($crate::import::ImportMessages) -> Done, Imports, thread, |op| {
                 op.messages.iter().map($crate::import::ImportedMessage::weight).sum()
             };
-            293 => ImportAccount($crate::import::ImportAccount) -> Done, Imports, user, |_| BASE;
+            293 => ImportAccount($crate::import::ImportAccount) -> Done, Imports, user, |op| {
+                BASE + $crate::metadata::size_of(op.create.profile.metadata.as_ref())
+            };
+            2160 => ImportProfileMetadata($crate::import::ImportProfileMetadata) -> Done, ImportedMetadata, user, |op| op.metadata.size();
             294 => RecordImportedAuthors($crate::import::RecordImportedAuthors) -> Done, Imports, for_shard, |op| op.users.len() * ITEM;
             540 => AnnounceImport($crate::import::AnnounceImport) -> Done, QuietImports, thread;
             1150 => AddImportedMembers($crate::import::AddImportedMembers) -> Done, MergedImports, thread, |op| op.members.len() * ITEM;
@@ -192,6 +195,7 @@ macro_rules! command_table {
             250 => CreateWebhook($crate::webhook::CreateWebhook) -> Done, Webhooks, webhooks, |op| op.webhook.weight();
             251 => ChangeWebhook($crate::webhook::ChangeWebhook) -> Done, Webhooks, webhooks, |op| BASE + of_text(op.url.as_ref());
             1870 => PutAppHome($crate::app_home::PutAppHome) -> Done, AppSurfaces, user, |op| op.home.view.len();
+            2161 => NameView($crate::view_names::NameView) -> Done, ViewNames, user, |op| op.view.len();
             840 => PutSlackApp($crate::slack_app::PutSlackApp) -> Done, SlackApps, webhooks, |op| op.webhook.weight();
             841 => NoteSlackApp($crate::slack_app::NoteSlackApp) -> Done, SlackApps, webhooks, |op| BASE + of_text(op.verified_url.as_ref());
             2180 => ReplayEvents($crate::webhook::ReplayEvents) -> Done, WebhookRecovery, webhooks;

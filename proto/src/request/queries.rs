@@ -110,6 +110,7 @@ macro_rules! query_table {
             241 => Partners(PartnersQuery) -> Partners(PartnersAnswer), MutualContacts, for_shard, |query| query.threads.len() * ITEM;
             242 => Accepted(AcceptedQuery) -> Accepted(AcceptedAnswer), MutualContacts, for_shard, |query| query.ids() * ITEM;
             1870 => AppHome($crate::app_home::AppHomeQuery) -> AppHome($crate::app_home::FoundAppHome), AppSurfaces, user;
+            2161 => ViewName($crate::view_names::ViewNameQuery) -> ViewName($crate::view_names::FoundViewName), ViewNames, user;
             840 => SlackApp($crate::slack_app::SlackAppQuery) -> SlackApp($crate::slack_app::FoundSlackApp), SlackApps, webhooks;
             250 => Webhooks($crate::webhook::WebhooksQuery) -> Webhooks($crate::webhook::Registry), Webhooks, webhooks;
             251 => Deliveries($crate::delivery::DeliveriesQuery) -> Deliveries($crate::delivery::Deliveries), Webhooks, for_shard;

@@ -20,10 +20,10 @@ use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow, RowExt
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
 use crate::messages::rows::watermark::Mark;
 use crate::messages::watermarks;
-use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{PinnedMessage, ThreadKey};
+use crate::threads::{membership, thread_policy};
 use crate::users::blocks;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
@@ -34,6 +34,7 @@ use messenger_proto::import::{
     IMPORT_BATCH_MAX, IMPORT_DEVICE, ImportMessages, ImportStatus, ImportStatusQuery, ImportedMessage, StoredImport,
 };
 use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, THREAD_MEMBERS_MAX};
+use messenger_proto::metadata::Metadata;
 use messenger_proto::model::{ContentType, Message, ReceiptKind};
 use messenger_proto::pins::Pin;
 use messenger_proto::replies::{Audience, MENTIONS_MAX};
@@ -97,6 +98,7 @@ fn check(step: &Step<'_>, thread: ThreadId, head: &HeadRow, message: &ImportedMe
             "an imported message has an invalid id, type, text, mention or reaction",
         );
     }
+    super::check_metadata(step, message.metadata.as_deref())?;
     if message.id.created_at() >= step.now {
         return refuse(ErrorCode::Unavailable, "an imported message is not older than the shard's clock");
     }
@@ -117,12 +119,13 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
     let mut audience = message.audience.as_deref().cloned().unwrap_or_default();
     let root = audience.root.map(|parent| root_of(&step.rows, (thread, head), parent)).transpose()?.flatten();
     audience.root = root.as_ref().map(|root| root.id);
-    let mut extras = None;
+    let metadata = message.metadata.as_deref().and_then(Metadata::stored);
+    let mut extras = metadata.map(|metadata| Box::new(RowExtras { metadata: Some(metadata), ..RowExtras::default() }));
     if let Some(root) = root {
         head.has_replies = true;
         let root = MessageKey { thread, seq: root.seq };
-        let reply_number = replies::add_imported(step, root, sender, &LastMessage { id, seq })?;
-        extras = Some(Box::new(RowExtras { reply_number, ..RowExtras::default() }));
+        extras.get_or_insert_default().reply_number =
+            replies::add_imported(step, root, sender, &LastMessage { id, seq })?;
     }
     let (key, number) = (MessageKey { thread, seq }, number(thread, sender, seq));
     let sender = sender.clone();
@@ -276,6 +279,18 @@ impl Lookup for ImportStatusQuery {
         let row = rows::expect(tables, &ThreadKey { thread })?;
         let (pins, awaits_members) = (row.pins.iter().map(|pinned| pinned.pin.message).collect(), head.awaits_members);
         let (channel, accepts_merge) = (row.channel, super::merging::accepts(tables, thread, &row)?);
-        Ok(ImportStatus { exists: true, last, stored, channel, awaits_members, pins, strangers, roots, accepts_merge })
+        let metadata = thread_policy::of(tables, thread, &head)?.and_then(|policy| policy.metadata).map(Box::new);
+        Ok(ImportStatus {
+            exists: true,
+            last,
+            stored,
+            channel,
+            awaits_members,
+            pins,
+            strangers,
+            roots,
+            accepts_merge,
+            metadata,
+        })
     }
 }

@@ -126,7 +126,7 @@ fn create(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
         outbox::post(step, op.thread, seq, user, word);
     }
     step.put(&ThreadKey { thread: op.thread }, &row);
-    crate::threads::thread_policy::created(step, op, &mut head)?;
+    crate::threads::thread_policy::created(step, (op.thread, &mut head), &op.creator, op.metadata.as_ref())?;
     if let Some(entry) = &op.membership {
         membership_log::append(step, op.thread, entry, Role::Admin)?;
     }

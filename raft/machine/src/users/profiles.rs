@@ -9,6 +9,7 @@
 
 use super::blocks;
 use super::privacy;
+use super::rows::imported_metadata::ImportedMetadataKey;
 use super::rows::profile::ProfileKey;
 use super::rows::user::UserKey;
 use crate::engine::apply::Outcome;
@@ -53,6 +54,13 @@ pub(crate) fn put(step: &mut Step<'_>, user: &UserId, profile: Profile) -> Resul
     let updated_at = former.as_ref().map_or(Millis(0), |former| former.updated_at);
     let is_guest = !profile.deleted && guests::is_guest(&step.rows, user)?;
     let mut profile = Profile { updated_at, is_guest, ..profile };
+    if former.is_none() && step.has(Feature::ImportedMetadata) {
+        let waiting = ImportedMetadataKey { user: user.clone() };
+        if let Some(metadata) = step.get(&waiting)? {
+            step.delete(&waiting);
+            profile.metadata = profile.metadata.or(Some(metadata).filter(|_| !profile.deleted));
+        }
+    }
     profile.expire_status(step.now);
     if profile.status_message.is_none() && profile.status_emoji.is_none() {
         profile.clear_status();

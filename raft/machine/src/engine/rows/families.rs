@@ -143,6 +143,9 @@ families! {
     accounts::access_change::AccessChangeKey => Prefix, // one per relink or similar change, up to 32 per account
     users::profile::ProfileKey => Prefix, // one per user that has a profile
     search::name_word::NameWordKey => Derived(division::named_user), // one per word of a user's names, 32 at most
+    integrations::view_name::ViewNameKey => Prefix, // one per external id that an app has recently given to a view
+    integrations::view_name_expiry::ViewNameExpiryKey => Prefix, // the same, in order of expiry
+    users::imported_metadata::ImportedMetadataKey => Prefix, // one per imported user with metadata who has no profile yet
     integrations::api_key::ApiKeyKey => Prefix, // one per API key, 64 of a user at most
     integrations::app::AppKey => Prefix, // one per app of a third party
     users::deleted_user::DeletedUserKey => Prefix, // one per user that was deleted

@@ -1,5 +1,6 @@
 //! Tests of imported history.
 
+mod metadata;
 mod quiet;
 
 use crate::engine::tests::*;
@@ -33,6 +34,7 @@ fn imported(thread: ThreadId, sender: &str, ms: u64) -> ImportedMessage {
         reactions: Vec::new(),
         audience: None,
         pin: None,
+        metadata: None,
     }
 }
 
@@ -44,7 +46,8 @@ fn store(thread: ThreadId, messages: &[(&str, u64)]) -> Op {
 fn open(thread: ThreadId, partner: Option<&str>) -> Op {
     let kind = if partner.is_some() { ThreadKind::OneToOne } else { ThreadKind::Group };
     let (creator, partner, created_at) = (user("ann"), partner.map(user), Millis(50));
-    CreateImportedThread { thread, kind, creator, partner, title: None, description: None, created_at }.into()
+    CreateImportedThread { thread, kind, creator, partner, title: None, description: None, created_at, metadata: None }
+        .into()
 }
 
 fn publish(members: &[&str]) -> Op {

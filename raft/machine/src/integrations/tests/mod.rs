@@ -11,4 +11,5 @@ mod recovery;
 pub(crate) mod slack_apps;
 pub(crate) mod streams;
 pub(crate) mod tasks;
+mod view_names;
 pub(crate) mod webhooks;

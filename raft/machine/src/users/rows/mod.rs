@@ -10,6 +10,7 @@ pub mod contacts;
 pub mod deleted_user;
 pub mod earlier_text;
 pub mod export;
+pub mod imported_metadata;
 pub mod member_blocks;
 pub mod privacy;
 pub mod profile;
