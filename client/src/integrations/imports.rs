@@ -19,6 +19,8 @@ pub struct ImportOptions {
     pub source: Option<String>,
     /// Assigns the export's users, by Slack id, username or email address, to users of the cluster.
     pub users: Vec<(String, UserId)>,
+    /// An uploaded file with up to 100,000 more assignments, for a map that does not fit into a request.
+    pub user_map: Option<AssetId>,
     /// Assigns a user whose address matches no account to the account with the same username.
     pub match_usernames: bool,
     /// Downloads the files that a Slack export only links to.
@@ -35,7 +37,7 @@ impl Rest {
     pub async fn import(&self, archive: AssetId, options: &ImportOptions, key: &str) -> Result<Task, ClientError> {
         let users: Vec<_> =
             options.users.iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()})).collect();
-        let body = json!({
+        let mut body = json!({
             "asset_id": archive.to_string(),
             "source": options.source,
             "users": users,
@@ -43,6 +45,10 @@ impl Rest {
             "download_files": options.download_files,
             "callback_url": options.callback_url,
         });
+        // Earlier releases reject the member.
+        if let Some(file) = options.user_map {
+            body["user_map_asset_id"] = file.to_string().into();
+        }
         from_json(&self.call(post("/v1/imports", key, &body)?).await?)
     }
 }

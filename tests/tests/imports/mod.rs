@@ -1,6 +1,7 @@
 //! Tests of imports from Slack and Mattermost, through real nodes.
 
 mod channels;
+mod migration;
 mod moving;
 mod released;
 pub mod support;

@@ -39,6 +39,8 @@ export type ImportOptions = Omit<BodyOf<"post", "/v1/imports">, "asset_id"> &
   CallOptions & {
     /** Called with the number of bytes that have been uploaded. */
     readonly onUpload?: (sent: number) => void;
+    /** A text or CSV file of up to 100,000 lines, each with a name from the export and a user id. */
+    readonly userMap?: Blob;
   };
 
 type Commands = Answer<"get", "/v1/users/me/commands">["commands"];
@@ -138,9 +140,10 @@ export class Integrations {
   }
 
   /** Starts a task that imports a Slack or Mattermost export, given as a file or as the id of an uploaded one. Requires an admin. */
-  async importArchive(archive: Blob | string, { key = freshKey(), signal, onUpload, ...settings }: ImportOptions = {}): Promise<Task> {
+  async importArchive(archive: Blob | string, { key = freshKey(), signal, onUpload, userMap, ...settings }: ImportOptions = {}): Promise<Task> {
     const id = typeof archive === "string" ? archive : await this.#upload(archive, signal, onUpload);
-    return this.api.post("/v1/imports", { key, ...(signal ? { signal } : {}), body: { ...settings, asset_id: id } });
+    const map = userMap ? { user_map_asset_id: await this.#upload(userMap, signal, undefined) } : {};
+    return this.api.post("/v1/imports", { key, ...(signal ? { signal } : {}), body: { ...settings, ...map, asset_id: id } });
   }
 
   #upload(file: Blob, signal: AbortSignal | undefined, onProgress: ((sent: number) => void) | undefined): Promise<string> {

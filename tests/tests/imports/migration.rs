@@ -1,0 +1,107 @@
+//! Tests of an app's migration: large user maps, custom properties, and the report of what is dropped.
+
+use super::support::{call, cluster, examples, finish, get, ids_of, import, jsonl, skipped, start};
+use http::Method;
+use messenger_tests::cluster::Cluster;
+use messenger_tests::device::{Device, text};
+use messenger_tests::wait::eventually;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+fn people(count: usize) -> Vec<u8> {
+    jsonl(&(0..count).map(|number| ("user", json!({"username": format!("p{number}")}))).collect::<Vec<_>>())
+}
+
+/// A map as a spreadsheet saves it, with ids as long as a UUID.
+fn spreadsheet(count: usize) -> String {
+    let rows: Vec<String> = (0..count).map(|number| format!("p{number};{number:036}")).collect();
+    format!("\u{feff}Username;User ID\r\n{}\r\n", rows.join("\r\n"))
+}
+
+async fn upload(admin: &Device, bytes: impl Into<Vec<u8>>) -> Value {
+    call(admin, Method::POST, "/v1/assets", bytes.into()).await["id"].take()
+}
+
+#[tokio::test]
+async fn an_import_has_a_large_map_and_keeps_or_reports_every_property() {
+    let (cluster, admin) = cluster().await;
+    large_maps(&cluster, &admin).await;
+    let [ann, bob] = ["ann", "bob"].map(|name| cluster.device(1, name, "phone"));
+    let _ = bob.patch("/v1/users/me", &json!({"metadata": {"own": true}})).await.expect(200);
+    let teams = json!([{"name": "t", "channels": [{"name": "shop"}]}]);
+    let person = |name: &str| ("user", json!({"username": name, "teams": teams, "props": {"tier": name}}));
+    let reply = json!({"user": "bob", "message": "Thanks", "create_at": 2, "props": {"rating": 5}});
+    let props = json!({"order": {"id": 42}, "invoice": "x".repeat(5_000)});
+    let archive = jsonl(&[
+        ("channel", json!({"team": "t", "name": "shop", "props": {"listing": 7}})),
+        person("ann"),
+        person("bob"),
+        person("cy"),
+        (
+            "post",
+            json!({"team": "t", "channel": "shop", "user": "ann", "message": "Paid", "create_at": 1, "props": props,
+            "price": 5, "replies": [reply]}),
+        ),
+    ]);
+    let users = json!([{"name": "ann", "user_id": "ann"}, {"name": "bob", "user_id": "bob"}]);
+    let (result, output) = import(&admin, &archive, json!({"users": users})).await;
+    assert_eq!(skipped(&result), json!({"field_dropped": 1, "property_dropped": 2}));
+    assert_eq!(examples(&result, "field_dropped"), json!(["post.price: import.jsonl, line 6"]));
+    let dropped = json!([
+        "post.props.invoice (more than 4,096 bytes in total): import.jsonl, line 6",
+        "bob (its metadata is not replaced)",
+    ]);
+    assert_eq!(examples(&result, "property_dropped"), dropped);
+    assert_eq!(output.iter().filter(|line| line["type"] == "skipped").count(), 3);
+
+    let [thread, cy] = [("thread", "t/shop"), ("user", "cy")].map(|(kind, id)| ids_of(&output, kind, id).remove(0));
+    assert_eq!(ann.thread(&thread).await["metadata"], json!({"listing": 7}));
+    let history = ann.history(&thread).await;
+    assert_eq!(json!([history[0]["metadata"], history[1]["metadata"]]), json!([{"order": {"id": 42}}, {"rating": 5}]));
+    assert_eq!(history[1]["root_id"], history[0]["id"]);
+    assert_eq!(get(&ann, "/v1/users/me").await["metadata"], json!({"tier": "ann"}));
+    assert_eq!(get(&bob, "/v1/users/me").await["metadata"], json!({"own": true}));
+    assert_eq!(get(&ann, &format!("/v1/users/{cy}")).await["metadata"], json!({"tier": "cy"}));
+}
+
+/// Maps beyond 1,000 entries and 64 KiB, through the command and in the request.
+async fn large_maps(cluster: &Cluster, admin: &Device) {
+    std::fs::write(cluster.directory().join("people.jsonl"), people(2)).expect("it is writable");
+    std::fs::write(cluster.directory().join("map.csv"), spreadsheet(1_500)).expect("it is writable");
+    let server = format!("http://{}", cluster.client_addr(1));
+    let arguments = ["import", "people.jsonl", "--user-map", "map.csv", "--output", "json"];
+    let done =
+        cluster.messenger(&[&arguments[..], &["--token", admin.token.as_str(), "--server", server.as_str()]].concat());
+    assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    let result = serde_json::from_slice::<Value>(&done.stdout).expect("JSON")["result"].take();
+    assert_eq!((&result["users_matched"], skipped(&result)), (&json!(2), json!({"mapping_ignored": 1_498})));
+
+    let users: Value =
+        (0..1_500).map(|at| json!({"name": format!("p{at}"), "user_id": format!("{at:~>60}")})).collect();
+    let (_, output) = import(admin, &people(2), json!({"source": "inline", "users": users})).await;
+    assert_eq!(ids_of(&output, "user", "p1"), [text(&users[1], "user_id")]);
+    assert_eq!(output.iter().filter(|line| line["reason"] == "mapping_ignored").count(), 1_498);
+
+    let task = start(admin, &people(2), json!({"user_map_asset_id": upload(admin, "p0 a\np0 b").await})).await;
+    eventually("the import ends", async || (get(admin, &task).await["state"] != "running").then_some(())).await;
+    let detail = text(&get(admin, &task).await["error"], "detail");
+    assert!(detail.contains("line 2: \"p0\" has another user id in line 1"), "{detail}");
+}
+
+#[tokio::test]
+async fn an_import_maps_100_000_users_and_lists_all_of_them() {
+    const COUNT: usize = 100_000;
+    let (_cluster, admin) = cluster().await;
+    let task =
+        start(&admin, &people(COUNT), json!({"user_map_asset_id": upload(&admin, spreadsheet(COUNT)).await})).await;
+    let has_ended = async {
+        while get(&admin, &task).await["state"] == "running" {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(20), has_ended).await.expect("the import ends");
+    let (result, output) = finish(&admin, &task).await;
+    assert_eq!((&result["users_matched"], skipped(&result)), (&json!(COUNT), json!({})));
+    assert_eq!(output.len(), COUNT);
+    assert!(output.iter().enumerate().all(|(number, line)| line["user_id"] == format!("{number:036}")));
+}
