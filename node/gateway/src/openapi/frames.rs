@@ -11,7 +11,7 @@ use crate::parse::said::{
     SendFrame, SubscribeFrame, TypingStateFrame,
 };
 use crate::routes::operation::Shape;
-use messenger_base::api::app_surfaces::{AppHomeFrame, AssistantFrame};
+use messenger_base::api::app_surfaces::{AppHomeFrame, AppPromptsFrame, AssistantFrame};
 use messenger_base::api::frames::{AppendedFrame, ChunkFrame};
 use messenger_base::api::frames::{
     AssetFrame, AuthenticatedFrame, CaughtUpFrame, ChangedFrame, DelFrame, DeliveredFrame, DeviceFrame, EditFrame,
@@ -73,6 +73,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<FormFrame>(),
     frame::<PrivateMessageFrame>(),
     frame::<AppHomeFrame>(),
+    frame::<AppPromptsFrame>(),
     frame::<AssistantFrame>(),
     frame::<SentFrame>(),
     frame::<ErrorFrame>(),

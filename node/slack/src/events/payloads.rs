@@ -122,7 +122,7 @@ fn of_message(
             let mut event = render::message(message, authors);
             event["channel"] = json!(channel);
             // In Slack, every message to an assistant is in a thread, and Bolt ignores any other.
-            if channel_type == "im" && app.manifest.surfaces().assistant.is_some() && event.get("thread_ts").is_none() {
+            if channel_type == "im" && app.manifest.surfaces().requires_threads() && event.get("thread_ts").is_none() {
                 event["thread_ts"] = event["ts"].clone();
             }
             let is_mention = channel_type != "im" && message.sender != app.bot && render::mentions(message, &app.bot);

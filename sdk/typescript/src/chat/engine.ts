@@ -622,6 +622,7 @@ export class Engine {
       case "private_message":
       case "form":
       case "app_home":
+      case "app_prompts":
       case "assistant":
         // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
         return this.loadBots().then((bots) => bots.take(frame), () => undefined);

@@ -455,6 +455,8 @@ export type Change =
   | { t: "assistants"; assistants: readonly AssistantThread[] }
   /** An app has published a new Home tab. */
   | { t: "app_home"; bot: string }
+  /** An app suggests these messages in its direct conversation, outside any reply thread. */
+  | { t: "app_prompts"; thread: string; title: string | null; items: SuggestedPrompt[] }
   | { t: "person"; person: Person }
   | { t: "presence"; user: string; presence: Presence }
   | { t: "typing"; thread: string; user: string; until: Millis }

@@ -10,7 +10,7 @@ use super::clicks::read_message;
 use super::delivery::ACKNOWLEDGE_WITHIN;
 use super::model::{Content, NewForm, Outcome, Sent};
 use super::tokens::{Context, FormId, State, Token};
-use super::{Interactions, expired, invalid, is_blocked, members, membership};
+use super::{Interactions, expired, invalid, is_blocked, members, membership, view_names};
 use crate::actor::{Actor, idempotency};
 use crate::channels::check_open;
 use crate::integrations::bot_commands;
@@ -267,6 +267,7 @@ impl Interactions {
         form: NewForm,
     ) -> Result<Sent, Refusal> {
         check_version(&form.form.blocks, bot.router.version())?;
+        view_names::record(bot, (&context.bot, &context.user), &id, &form).await?;
         let form = self.seals()?.form_view(context.clone(), id.clone(), form, self.now())?;
         let frame = members(&FormFrame { op, form, interaction_id: &interaction.to_string() })?;
         Ok(Sent { id, delivered: self.push(bot, (&context.user, Some(&device)), frame).await? })
