@@ -254,6 +254,18 @@ async fn the_send_hook_rejects_or_changes_text_on_every_path() {
     if let Some(valid) = verify_signatures(&[(HOOK_SECRET, requests.last().expect("the hook was called"))]) {
         assert_eq!(valid, [true]);
     }
+
+    // System messages and their edits bypass the hook.
+    let admin = format!("http://{}", cluster.admin_addr(1));
+    let created = cluster.messenger(&["key", "create", "--id", "shop", "--scopes", "system", "--admin", &admin]);
+    let shop =
+        Device::new(cluster.client_addr(1), "shop", "key", String::from_utf8_lossy(&created.stdout).trim().to_owned());
+    let (path, paid) =
+        (format!("/v1/threads/{thread}/messages"), json!({"content": "/paid 4111", "content_type": "system"}));
+    let sent = shop.post(&path, &[("idempotency-key", "paid")], &paid).await.expect(202);
+    let edited =
+        shop.patch(&format!("/v1/messages/{}", text(&sent, "id")), &json!({"content": "4112"})).await.expect(200);
+    assert_eq!([&sent["content"], &edited["content"]], ["/paid 4111", "4112"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -93,6 +93,15 @@ fn deliver_outbox(shard: &mut Shard) {
 }
 
 #[test]
+fn an_import_cannot_contain_a_system_message() {
+    let mut shard = Shard { version: Version(11), ..Shard::new() };
+    shard.run(open(GROUP, None)).unwrap();
+    let messages = vec![ImportedMessage { content_type: ContentType::System, ..imported(GROUP, "ann", 100) }];
+    let import = ImportMessages { thread: GROUP, run: 5, messages, quiet: false };
+    assert_eq!(shard.refused(import.into()), ErrorCode::InvalidRequest);
+}
+
+#[test]
 fn imports_need_version_8() {
     let mut shard = Shard::seventh();
     for op in [open(GROUP, None), store(GROUP, &[]), publish(&["ann"])] {
