@@ -115,7 +115,8 @@ struct RevokeArgs {
 }
 
 fn scope(text: &str) -> Result<KeyScope, String> {
-    KeyScope::parse(text).ok_or_else(|| "must be chat.read, chat.write, act, webhooks, moderation or scim".to_owned())
+    KeyScope::parse(text)
+        .ok_or_else(|| "must be chat.read, chat.write, act, webhooks, moderation, system or scim".to_owned())
 }
 
 /// Runs the command.
