@@ -163,7 +163,7 @@ export class Conversation {
       if (error instanceof MessengerError && error.code === "missing_scope") return "server";
       throw error;
     });
-    if (kind !== "server") throw mismatch("cards, interactions and streamed messages require a server-readable thread");
+    if (kind !== "server") throw mismatch("cards, interactions, streamed messages and metadata updates require a server-readable thread");
   }
 
   async #commit(message: QueuedMessage): Promise<KeptMessage> {
@@ -252,8 +252,7 @@ export class Conversation {
 
   /** Replaces the metadata of one of the user's own messages, at any time and without marking it as edited. Readable threads only. */
   async setMessageMetadata(messageId: string, metadata: MetadataUpdate): Promise<void> {
-    // The server could read the request even if it rejects it.
-    await requirePlain(this.#parts.kinds, this.id);
+    await this.#requireReadable();
     await writeMetadata(this.#parts.api, `/v1/messages/${encodeURIComponent(messageId)}`, metadata);
   }
 

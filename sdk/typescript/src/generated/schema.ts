@@ -7142,6 +7142,9 @@ export interface components {
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             edit_reason?: string | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
         };
         /** @description A message id (a ULID). Ids increase within a thread. */
         MessageId: string;

@@ -8,7 +8,7 @@ export type SystemMessageInput = Pick<
   "content" | "card" | "attachments" | "metadata" | "notify" | "mentions" | "mention_all" | "reply_to_msg_id" | "root_id" | "ttl_seconds"
 >;
 
-export type SystemMessageChange = Pick<MessageChange, "content" | "card" | "edit_reason">;
+export type SystemMessageChange = Pick<MessageChange, "content" | "card" | "edit_reason" | "metadata">;
 
 export class SystemMessages {
   readonly #api: Api;
@@ -28,7 +28,7 @@ export class SystemMessages {
     });
   }
 
-  /** Replaces the text and the card of a system message that a key of the same user posted. */
+  /** Replaces the text and the card of a system message that a key of the same user posted, its metadata, or both. */
   edit(messageId: string, change: string | SystemMessageChange, { key = freshKey(), ...options }: CallOptions = {}): Promise<Message> {
     const body = typeof change === "string" ? { content: change } : change;
     return this.#api.patch("/v1/messages/{message_id}", { ...options, key, path: { message_id: messageId }, body });

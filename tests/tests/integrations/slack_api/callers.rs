@@ -58,6 +58,7 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
         plain_key,
         key("chat.read,chat.write,act"),
         key("scim"),
+        key("moderation"),
     ];
     for token in &others {
         for method in [

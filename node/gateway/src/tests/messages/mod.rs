@@ -9,6 +9,7 @@ pub(crate) mod replies;
 pub(crate) mod senders;
 mod system_messages;
 pub(crate) mod unread;
+mod workers;
 
 use super::harness::{admission, serving, world, world_with};
 use crate::server::{ServeLimits, serve};

@@ -25,3 +25,4 @@ pub(crate) mod row_counts;
 pub(crate) mod sending;
 mod system_messages;
 pub(crate) mod unread;
+mod updates;

@@ -17,7 +17,7 @@ fn name(text: &str) -> Name {
     Name { text: text.to_owned(), words: text.split(' ').filter_map(NameWord::new).collect(), parts: vec![] }
 }
 
-fn update(who: &str) -> UpdateProfile {
+pub(crate) fn update(who: &str) -> UpdateProfile {
     let (display_name, first_name, last_name, picture, status_message) = (None, None, None, None, None);
     UpdateProfile {
         user: user(who),
