@@ -147,7 +147,7 @@ export function joinLink(origin: string, code: string): string {
   return `${new URL(origin).origin}/#join=${encodeURIComponent(code)}`;
 }
 
-/** Requires an admin's own session, unless a method states that moderators can call it. API keys and apps are rejected. */
+/** Requires an admin's own session, unless a method states that moderators or API keys can call it. */
 export class Administration {
   readonly #api: Api;
 

@@ -36,7 +36,7 @@ async fn the_idempotency_key_alone_identifies_a_send() {
     assert_eq!(again.header("idempotent-replayed"), Some("true"));
     assert_eq!(again.expect(202)["id"], first["id"]);
     alice.post_as("0", &single, &json!({"content": "other"})).await.problem(422, "idempotency_key_reused");
-    assert_eq!(alice.post(&single, &json!({"content": "0"})).await.status, 400);
+    alice.post(&single, &json!({"content": "0"})).await.problem(400, "idempotency_key_required");
 
     for (numbers, atomic) in [(0..6, false), (6..12, true)] {
         let item = |number: u8| json!({"idempotency_key": number.to_string(), "content": number.to_string()});
