@@ -386,6 +386,8 @@ crate::wire_struct! {
         6 [ReadableThreads] => readable: bool,
         /// The thread is a channel. Since version 8.
         30 => channel: bool,
+        /// If set, the membership is unchanged: the thread reports its latest activity to a service account.
+        50 [ServiceAccounts] => active_at: Option<Millis>,
     }
 }
 

@@ -182,6 +182,7 @@ features! {
         SystemMessages: "API keys with the `system` scope can post system messages.",
         WebhookAuthors: "A new post of an incoming webhook notifies the webhook's creator, and counts as unread for that user.",
         PassiveMembers: "Receipt counts do not wait for bots, or for deactivated or suspended members.",
+        ServiceAccounts: "Admins can designate service accounts, which send no message requests and can be in a million threads.",
         ZoneWitnesses: "Between regions, a read through a node without a replica of the shard saves a round trip.",
         KeyRelease: "Creating a one-to-one thread takes fewer round trips between nodes.",
         ModerationKeys: "An API key with the `moderation` scope can delete any message and resolve reports.",

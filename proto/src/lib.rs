@@ -74,7 +74,7 @@ use threads::encryption;
 pub use threads::{
     inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy, thread_update,
 };
-pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, sidebar};
+pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, service_accounts, sidebar};
 
 #[cfg(test)]
 mod tests;

@@ -111,6 +111,7 @@ macro_rules! command_table {
             706 => CreatePeople($crate::people::CreatePeople) -> Done, Provisioning, for_shard, |op| op.people.iter().map(|one| BASE + 2 * one.person.size()).sum::<usize>();
             701 => SetDeactivated($crate::deactivation::SetDeactivated) -> Done, Deactivation, user;
             920 => SetAccountKind($crate::account_kind::SetAccountKind) -> Done, AccountKinds, user;
+            2140 => SetServiceAccount($crate::service_accounts::SetServiceAccount) -> Done, ServiceAccounts, user;
             911 => KeepAccessChange($crate::access_changes::KeepAccessChange) -> Done, AccessChanges, user;
             910 => RepairAccount($crate::repair::RepairAccount) -> Done, AccountRepair, user, |op| BASE + 2 * op.entry_size();
             430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, TwoFactor, user;

@@ -16,6 +16,10 @@ macro_rules! query_table {
             3 => Recipients(RecipientsQuery) -> Recipients(RecipientsAnswer), Core, message;
             4 => History(HistoryQuery) -> Messages(MessagesAnswer), Core, thread;
             5 => UserThreads(UserThreadsQuery) -> UserThreads(UserThreadsAnswer), Core, user;
+            2140 => ServiceAccount($crate::service_accounts::ServiceAccountQuery) -> ServiceAccount($crate::service_accounts::ServiceAccountAnswer), ServiceAccounts, user;
+            2141 => ThreadIndex($crate::service_accounts::ThreadIndexQuery) -> ThreadIndex($crate::service_accounts::ThreadIndex), ServiceAccounts, user;
+            2142 => SharedThreads($crate::service_accounts::SharedThreadsQuery) -> SharedThreads($crate::service_accounts::SharedThreads), ServiceAccounts, user, |query| query.threads.len() * ITEM;
+            2143 => ListedThreads($crate::service_accounts::ListedThreadsQuery) -> ListedThreads($crate::service_accounts::ListedThreads), ServiceAccounts, user;
             6 => Activity(ActivityQuery) -> Activity(ActivityAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
             7 => Summaries(SummariesQuery) -> Summaries(SummariesAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
             8 => Resume(ResumeQuery) -> Resume(ResumeAnswer), Core, for_shard, |query| query.threads.len() * ITEM;

@@ -88,6 +88,8 @@ crate::wire_struct! {
         622 [BotProfiles] => is_bot: bool,
         /// Set while the user is deactivated. Since version 9.
         700 => deactivated_at: Option<Millis>,
+        /// The user is a service account. The shard sets it.
+        50 [ServiceAccounts] => is_service: bool,
     }
 }
 

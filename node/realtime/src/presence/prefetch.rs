@@ -110,7 +110,7 @@ mod tests {
 
     fn state() -> UserStateAnswer {
         UserStateAnswer {
-            index: UserThreadsAnswer { threads: Vec::new(), left: Vec::new() },
+            index: UserThreadsAnswer { threads: Vec::new(), left: Vec::new(), is_partial: false },
             blocks: BlocksAnswer { users: Vec::new(), version: 0 },
             privacy: PrivacyAnswer { hidden: Vec::new(), partly_hidden: Vec::new() },
             status: None,

@@ -20,6 +20,7 @@ use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow, RowExt
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
 use crate::messages::rows::watermark::Mark;
 use crate::messages::watermarks;
+use crate::threads::activity_reports;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{PinnedMessage, ThreadKey};
@@ -159,6 +160,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
         last_edit: None,
         extras,
     };
+    activity_reports::report_message(step, (thread, &*head), seq, sender)?;
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);
     named_assets::name(step, key, &message.assets)?;

@@ -44,6 +44,7 @@ use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
 use crate::notifications::wake;
+use crate::threads::activity_reports;
 use crate::threads::inbox;
 use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
@@ -129,6 +130,7 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
         row.extras.get_or_insert_default().imitates_webhook = true;
     }
     streams::start(step, op, &mut row, command.id)?;
+    activity_reports::report_message(step, (op.thread, &head), seq, &op.sender)?;
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);

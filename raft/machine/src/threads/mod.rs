@@ -5,6 +5,7 @@
 //! Invariants: one id has one thread; a thread has at most [`THREAD_MEMBERS_MAX`] members; its first event is its
 //! creation. A change that changes nothing is no event.
 
+pub(crate) mod activity_reports;
 pub(crate) mod arrival;
 pub(crate) mod backfill;
 pub(crate) mod bans;
@@ -18,6 +19,7 @@ pub(crate) mod member_snapshot;
 pub(crate) mod membership;
 pub(crate) mod membership_log;
 pub(crate) mod memo;
+pub(crate) mod recent;
 pub(crate) mod rows;
 pub(crate) mod succession;
 #[cfg(test)]

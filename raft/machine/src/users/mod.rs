@@ -13,6 +13,7 @@ pub(crate) mod privacy;
 pub(crate) mod profiles;
 pub(crate) mod revisions;
 pub(crate) mod rows;
+pub(crate) mod service_accounts;
 pub(crate) mod sidebar;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -12,6 +12,7 @@ use super::privacy;
 use super::rows::imported_metadata::ImportedMetadataKey;
 use super::rows::profile::ProfileKey;
 use super::rows::user::UserKey;
+use super::service_accounts;
 use crate::engine::apply::Outcome;
 use crate::engine::rows::dedupe::Reference;
 use crate::engine::rows::{self, Nothing};
@@ -53,7 +54,8 @@ pub(crate) fn put(step: &mut Step<'_>, user: &UserId, profile: Profile) -> Resul
     let former = step.get(&key)?;
     let updated_at = former.as_ref().map_or(Millis(0), |former| former.updated_at);
     let is_guest = !profile.deleted && guests::is_guest(&step.rows, user)?;
-    let mut profile = Profile { updated_at, is_guest, ..profile };
+    let is_service = service_accounts::is_service(&step.rows, user)?;
+    let mut profile = Profile { updated_at, is_guest, is_service, ..profile };
     if former.is_none() && step.has(Feature::ImportedMetadata) {
         let waiting = ImportedMetadataKey { user: user.clone() };
         if let Some(metadata) = step.get(&waiting)? {

@@ -150,6 +150,7 @@ families! {
     integrations::app::AppKey => Prefix, // one per app of a third party
     users::deleted_user::DeletedUserKey => Prefix, // one per user that was deleted
     users::export::ExportKey => Prefix, // one per user that asked for an export
+    threads::recent_thread::RecentThreadKey => Prefix, // one per thread of a user who is or was a service account
     devices::private_data::PrivateDataKey => Prefix, // one per entry that a user's devices keep for each other, 256 MiB of a user at most
     devices::private_data_size::PrivateDataSizeKey => Prefix, // one per user with such entries
     notifications::push_target::PushTargetKey => Prefix, // one per device that is reached without a connection, 64 of a user at most

@@ -53,6 +53,7 @@ families! {
     spent: SpentKey,
     departure: DepartureKey,
     begun_thread: BegunThreadKey,
+    recent_thread: RecentThreadKey,
     reactions_seen: ReactionsSeenKey,
     sidebar: SidebarKey,
     revisions: RevisionsKey,

@@ -241,6 +241,7 @@ fn a_recorded_author_can_still_join() {
         requested: false,
         readable: true,
         channel: false,
+        active_at: None,
     };
     shard.run(join.into()).unwrap();
     shard.run(record()).unwrap();
