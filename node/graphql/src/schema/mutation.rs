@@ -194,7 +194,7 @@ impl Mutation {
         let work = async {
             let (key, body) = (key_of(run, input.idempotency_key.as_deref())?, input.body());
             let Replied { replayed, body: reply } =
-                rest::create_thread(&run.api.gateway, &run.client.identity, key, body.as_bytes()).await?;
+                rest::create_thread(&run.api.gateway, &run.client, key, body.as_bytes()).await?;
             let created = Target { thread: Some(reply.thread.id), ..Target::default() };
             let status = if reply.created { 201 } else { 200 };
             Ok(Applied { created, ..Applied::new(Conversation::Plain(Arc::new(reply.thread)), status, replayed) })

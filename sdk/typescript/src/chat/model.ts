@@ -19,6 +19,8 @@ export interface Person {
   deleted?: boolean;
   /** Whether the account belongs to a program. */
   bot?: boolean;
+  /** Whether an admin has designated the account for support or notices. */
+  service?: boolean;
   /** Whether the user can see only the threads that they were added to. */
   guest?: boolean;
   /** Whether the account was deactivated. Its history remains, and it can be reactivated. */

@@ -6307,6 +6307,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
@@ -9564,6 +9566,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
@@ -9611,6 +9615,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             last_name: string | null;
             /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
             metadata?: {

@@ -35,6 +35,7 @@ export interface ManagedAccount {
   readonly deactivated_at?: string | null;
   readonly directories?: readonly DirectorySource[];
   readonly is_bot?: boolean;
+  readonly is_service?: boolean;
   readonly is_guest?: boolean;
   readonly guest_expires_at?: string | null;
 }
@@ -187,6 +188,11 @@ export class Administration {
   /** Deactivation ends all of a user's credentials and keeps their history. Reactivation does not restore the credentials. */
   setDeactivated(user: string, deactivated: boolean): Promise<ManagedAccount> {
     return call(this.#api, deactivated ? "PUT" : "DELETE", route`/v1/admin/users/${user}/deactivation`);
+  }
+
+  /** The new threads of a service account are not message requests, and it can be in 1,000,000 threads. A guest cannot be one. */
+  setServiceAccount(user: string, isService: boolean): Promise<undefined> {
+    return call(this.#api, isService ? "PUT" : "DELETE", route`/v1/admin/users/${user}/service-account`);
   }
 
   /** Makes a member a guest, or replaces a guest's expiry. `null` means that the account does not expire. */

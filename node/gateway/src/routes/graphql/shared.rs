@@ -3,6 +3,7 @@
 //! Owns: typed entry points to those handlers' validation and pagination.
 //! Must not know: the GraphQL schema. The caller has already checked the scope and the rate limit.
 
+use super::Client;
 use crate::GatewayState;
 use crate::parse::body::parse_with;
 use crate::parse::envelopes::MessageChange;
@@ -43,17 +44,17 @@ pub struct Page<T> {
 /// The query parameters of `GET /v1/search/messages`, by name. Those without a value are left out.
 pub type MessageFilter<'a> = &'a [(&'static str, Option<String>)];
 
-/// Creates a thread from the JSON body of `POST /v1/threads`.
+/// Creates a thread from the JSON body of `POST /v1/threads`, and charges a new one to the limit on threads.
 ///
 /// # Errors
 /// Those of that route.
 pub async fn create_thread(
     state: &GatewayState,
-    creator: &Identity,
+    client: &Client,
     key: Option<IdempotencyKey>,
     body: &[u8],
 ) -> Result<Replied<ThreadReply>, ApiError> {
-    threads::create_from(state, creator, Ok(key), body).await
+    threads::create_from(state, (&*client.identity, client.address), Ok(key), body, &mut None).await
 }
 
 /// Updates a message from the JSON body of `PATCH /v1/messages/{id}`. With `expected`, the update applies only if the message's

@@ -22,6 +22,7 @@ export function personOf(user: User | UserFrame): Person {
     ...(expires ? { statusExpires: Date.parse(expires) } : {}),
     ...(user.deleted ? { deleted: true } : {}),
     ...(bot ? { bot } : {}),
+    ...(user.is_service ? { service: true } : {}),
     ...(user.is_guest ? { guest: true } : {}),
     ...(user.is_deactivated ? { deactivated: true } : {}),
   };

@@ -11,6 +11,7 @@ pub(crate) mod compliance;
 pub(crate) mod invites;
 pub(crate) mod keys;
 pub(crate) mod reports;
+pub(crate) mod service_accounts;
 pub(crate) mod storage;
 pub(crate) mod users;
 pub(crate) mod values;
