@@ -112,7 +112,7 @@ pub struct ReadGate {
 impl ReadGate {
     /// Starts the gate of a group on the current runtime; it ends with the last handle.
     #[must_use]
-    pub fn spawn<S: RaftStateMachine<TypeConfig>>(raft: Raft<S>, group: GroupId, links: Links, log: LogEnd) -> Self {
+    pub fn spawn<S: RaftStateMachine<TypeConfig>>(raft: &Raft<S>, group: GroupId, links: Links, log: LogEnd) -> Self {
         let last = Arc::new(LastBarrier { log, settled: Mutex::new(None) });
         let barriers = |spacing: Duration, links: Option<Links>| {
             let (raft, last) = (raft.clone(), Arc::clone(&last));

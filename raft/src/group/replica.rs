@@ -124,7 +124,7 @@ impl Replica {
         let mut proposer =
             Proposer::spawn(raft.clone(), clock.clone(), admission, store.format().clone(), quiescence.clone());
         proposer.blocks = jobs.kinds.blocks.clone();
-        let gate = ReadGate::spawn(raft.clone(), group, links, parts.log_end);
+        let gate = ReadGate::spawn(&raft, group, links, parts.log_end);
         let (stop, stopped) = watch::channel(());
         let replica = Self(Arc::new(Inner {
             group,
