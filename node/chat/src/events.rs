@@ -44,7 +44,7 @@ impl Conversation {
                 self.notice("ignored a plain-text message that the server delivered in this encrypted conversation");
             }
             Event::Ignored { sender_id, was_encrypted: false, .. } => {
-                self.wrote_elsewhere(&sender_id, &Author::User).await
+                self.wrote_elsewhere(&sender_id, &Author::User).await;
             }
             Event::CaughtUp => {
                 let before = std::mem::take(&mut self.before);

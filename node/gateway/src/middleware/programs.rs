@@ -32,7 +32,8 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
     };
     let is_admitted = match (programs, &identity.holder) {
         (Programs::None, _) => false,
-        (Programs::All, _) => true,
+        // The handler of a moderation route checks a person's role.
+        (Programs::All, _) | (Programs::ModerationKeys, Holder::Device) => true,
         (Programs::NoDelegatedApps, holder) => !matches!(holder, Holder::App(app) if identity.user != app.user()),
         (Programs::NoActingKeys, holder) => !matches!(holder, Holder::ActsBy(_)),
         (Programs::OwnKeys, holder) => matches!(holder, Holder::Key { .. }),
@@ -40,8 +41,6 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
         // A webhook delivers messages, so creating or changing one is also a read.
         (Programs::WebhookKeys, Holder::Device) => return require(Scope::Read, ChatScope::Required),
         (Programs::WebhookKeys, _) => return Err(ApiError::missing_scope(Scope::Webhooks.as_str())),
-        // The handler checks a person's role.
-        (Programs::ModerationKeys, Holder::Device) => true,
         (Programs::ModerationKeys, _) if is_moderation_key(identity) => return Ok(ChatScope::Waived),
         (Programs::ModerationKeys, _) => return Err(ApiError::missing_scope(Scope::Moderation.as_str())),
         // No token can have this scope.
