@@ -27,7 +27,7 @@ use crate::readable::{Author, CONTENT_MAX, Extras, Readable, TextDraft};
 use crate::rest::Rest;
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// By thread and message: the [`Extras`] of readable messages that have any, and the roots of deleted replies.
 const EXTRAS: Table = Table::new("extras");
@@ -149,7 +149,7 @@ impl KeyStore {
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;
-            if readable.extras != Extras::default() || extras.has_card_or_stream() {
+            if readable.extras != Extras::default() || extras.has_card_or_stream() || !extras.metadata.is_empty() {
                 tx.put(EXTRAS, &key, &readable.extras)?;
             }
             tx.delete(MISSING, &key)?;
@@ -184,6 +184,30 @@ impl KeyStore {
             }
             let record = Record { text: text.clone(), edited_at, ..known };
             tx.put(HISTORY, &key, &record)?;
+            Ok(Some(Received { record, is_new: false, news: Vec::new() }))
+        })
+    }
+
+    /// Applies a `metadata` frame. Returns `None` if the message is not stored or is deleted, or if its thread is not pinned as
+    /// readable.
+    ///
+    /// # Errors
+    /// Returns [`StoreError`] if the store fails.
+    pub fn metadata_changed(
+        &self,
+        thread: ThreadId,
+        id: MessageId,
+        metadata: &Map<String, Value>,
+    ) -> Result<Option<Received>, StoreError> {
+        let metadata = if metadata.is_empty() { String::new() } else { Value::Object(metadata.clone()).to_string() };
+        self.store.write(|tx| {
+            let key = message_key(thread, id);
+            let Some(record) = tx.get::<Record>(HISTORY, &key)? else { return Ok(None) };
+            if !is_readable(tx, thread)? || record.kind != RecordKind::Plain {
+                return Ok(None);
+            }
+            let before: Extras = tx.get(EXTRAS, &key)?.unwrap_or_default();
+            tx.put(EXTRAS, &key, &Extras { metadata: metadata.clone(), ..before })?;
             Ok(Some(Received { record, is_new: false, news: Vec::new() }))
         })
     }
