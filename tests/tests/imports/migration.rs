@@ -1,24 +1,23 @@
 //! Tests of an app's migration: large user maps, custom properties, and the report of what is dropped.
 
-use super::support::{call, cluster, examples, finish, get, ids_of, import, jsonl, skipped, start};
+use super::support::{call, cluster, examples, get, ids_of, import, jsonl, skipped, start};
 use http::Method;
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, text};
 use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
-use std::time::Duration;
 
-fn people(count: usize) -> Vec<u8> {
+pub(super) fn people(count: usize) -> Vec<u8> {
     jsonl(&(0..count).map(|number| ("user", json!({"username": format!("p{number}")}))).collect::<Vec<_>>())
 }
 
 /// A map as a spreadsheet saves it, with ids as long as a UUID.
-fn spreadsheet(count: usize) -> String {
+pub(super) fn spreadsheet(count: usize) -> String {
     let rows: Vec<String> = (0..count).map(|number| format!("p{number};{number:036}")).collect();
     format!("\u{feff}Username;User ID\r\n{}\r\n", rows.join("\r\n"))
 }
 
-async fn upload(admin: &Device, bytes: impl Into<Vec<u8>>) -> Value {
+pub(super) async fn upload(admin: &Device, bytes: impl Into<Vec<u8>>) -> Value {
     call(admin, Method::POST, "/v1/assets", bytes.into()).await["id"].take()
 }
 
@@ -86,22 +85,4 @@ async fn large_maps(cluster: &Cluster, admin: &Device) {
     eventually("the import ends", async || (get(admin, &task).await["state"] != "running").then_some(())).await;
     let detail = text(&get(admin, &task).await["error"], "detail");
     assert!(detail.contains("line 2: \"p0\" has another user id in line 1"), "{detail}");
-}
-
-#[tokio::test]
-async fn an_import_maps_100_000_users_and_lists_all_of_them() {
-    const COUNT: usize = 100_000;
-    let (_cluster, admin) = cluster().await;
-    let task =
-        start(&admin, &people(COUNT), json!({"user_map_asset_id": upload(&admin, spreadsheet(COUNT)).await})).await;
-    let has_ended = async {
-        while get(&admin, &task).await["state"] == "running" {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_mins(20), has_ended).await.expect("the import ends");
-    let (result, output) = finish(&admin, &task).await;
-    assert_eq!((&result["users_matched"], skipped(&result)), (&json!(COUNT), json!({})));
-    assert_eq!(output.len(), COUNT);
-    assert!(output.iter().enumerate().all(|(number, line)| line["user_id"] == format!("{number:036}")));
 }
