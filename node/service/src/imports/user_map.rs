@@ -31,7 +31,9 @@ pub fn parse(bytes: &[u8]) -> Result<Vec<MappedUser>, String> {
     let text = decode(bytes)?;
     let (mut entries, mut seen) = (Vec::<MappedUser>::new(), BTreeMap::<String, (usize, usize)>::new());
     for (number, line) in (1_usize..).zip(text.lines().flat_map(|line| line.split('\r'))) {
-        let Some(entry) = entry(line).map_err(|why| format!("line {number}: {why}"))? else { continue };
+        let Some(entry) = entry(line, entries.is_empty()).map_err(|why| format!("line {number}: {why}"))? else {
+            continue;
+        };
         let &mut (first, index) = seen.entry(entry.name.to_lowercase()).or_insert((number, entries.len()));
         match entries.get(index) {
             None if entries.len() == ENTRIES_MAX => return Err("the file has more than 100,000 entries".to_owned()),
@@ -82,12 +84,13 @@ fn heading(value: &str) -> String {
     value.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
 }
 
-/// Reads a line. There is no entry in a blank line, a comment, a header, or Excel's `sep=` line.
-fn entry(line: &str) -> Result<Option<MappedUser>, String> {
+/// Reads a line. There is no entry in a blank line, a comment, a header, or Excel's `sep=` line. A header precedes all entries,
+/// because its words can also be names and user ids.
+fn entry(line: &str, may_be_header: bool) -> Result<Option<MappedUser>, String> {
     let (name, user) = match values(line)[..] {
         [] | ["sep="] => return Ok(None),
-        [_, second] if ID_HEADINGS.contains(&heading(second).as_str()) => return Ok(None),
-        [first, _] if heading(first) == "userid" => {
+        [_, second] if may_be_header && ID_HEADINGS.contains(&heading(second).as_str()) => return Ok(None),
+        [first, _] if may_be_header && heading(first) == "userid" => {
             return Err("the name from the export must be the first column, and the user id the second".to_owned());
         }
         [name, user] => (name.strip_prefix('@').unwrap_or(name), user),
@@ -134,6 +137,7 @@ mod tests {
             assert_eq!([pairs(text.as_bytes()), pairs(&wide)], [["U1=ann", "b@c.test=007"]; 2], "{text:?}");
         }
         assert_eq!(pairs("\"Jörg's bot, v2\";ci".as_bytes()), ["Jörg's bot, v2=ci"]);
+        assert_eq!(pairs(b"name,id\nU1,ann\nU2,sub\nuser_id,bob"), ["U1=ann", "U2=sub", "user_id=bob"]);
     }
 
     #[test]
