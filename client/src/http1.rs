@@ -20,8 +20,8 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// Bytes of an answer's body at most.
-const ANSWER_MAX: usize = 32 * 1024 * 1024;
+/// The maximum size of a response body, in bytes. An import's output can have 64 MiB, and a final line that marks it as truncated.
+const ANSWER_MAX: usize = 65 * 1024 * 1024;
 
 /// Why a [`Connection`] received no response.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +77,7 @@ impl Connection {
         self.usable()
     }
 
-    /// Sends a request and reads the complete response, whatever its status. The body is limited to 32 MiB.
+    /// Sends a request and reads the complete response, whatever its status. The body is limited to 65 MiB.
     ///
     /// # Errors
     /// Returns [`TransportError`] if no complete response arrives. Do not reuse the connection after that.

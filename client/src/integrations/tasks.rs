@@ -156,7 +156,7 @@ impl Rest {
         from_json(&self.call(Call::new(Method::DELETE, path(task))).await?)
     }
 
-    /// Downloads a task's output of up to 32 MiB, or returns `None` if it has none.
+    /// Downloads a task's output of up to 65 MiB, or returns `None` if it has none.
     ///
     /// # Errors
     /// Returns [`ClientError`] if the request fails.

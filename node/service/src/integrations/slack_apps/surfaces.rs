@@ -85,7 +85,7 @@ fn check_type((path, value): (&str, &Value), (fits, expected): (fn(&Value) -> bo
 fn assistant(kind: &str, view: &Value, warnings: &mut Vec<String>) -> Option<Assistant> {
     let (path, member) = (format!("{kind}_view"), format!("{kind}_description"));
     check_type((&path, view), (Value::is_object, "an object"), warnings);
-    check_type((&format!("{path}.{member}"), &view[&member]), (Value::is_string, "a text"), warnings);
+    check_type((&format!("{path}.{member}"), &view[&member]), (Value::is_string, "a string"), warnings);
     let suggested_prompts = valid_items(
         (&format!("{path}.suggested_prompts"), &view["suggested_prompts"]),
         (SuggestedPrompt::COUNT_MAX, "a title of up to 300 characters and a message of up to 3000"),
