@@ -130,7 +130,7 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
         row.extras.get_or_insert_default().imitates_webhook = true;
     }
     streams::start(step, op, &mut row, command.id)?;
-    activity_reports::report_message(step, (op.thread, &head), seq, &op.sender)?;
+    activity_reports::report_message(step, (op.thread, &head), seq, (!is_system).then_some(&op.sender))?;
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);

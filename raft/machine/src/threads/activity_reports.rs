@@ -26,17 +26,19 @@ const FIRST_REPORT: Seq = Seq(0);
 /// `present` is false, because the outbox treats such a row as a pending join otherwise.
 const REPORT: OutboxRow = OutboxRow { present: false, requested: false, accepts: false, is_activity: true };
 
-/// Reports the message at `seq`. `head.last` must still be the previous message.
+/// Reports the message at `seq`. `head.last` must still be the previous message. `sender` is `None` for a system message, which no
+/// block hides.
 pub(crate) fn report_message(
     step: &mut Step<'_>,
     (thread, head): (ThreadId, &HeadRow),
     seq: Seq,
-    sender: &UserId,
+    sender: Option<&UserId>,
 ) -> Result<(), TableError> {
     if head.tracked.is_empty() {
         return Ok(());
     }
-    let blockers = blocks::keeping_away(&step.rows, head, thread, sender)?;
+    let blockers =
+        sender.map(|user| blocks::keeping_away(&step.rows, head, thread, user)).transpose()?.unwrap_or_default();
     for user in head.tracked.iter().filter(|user| !blockers.contains(user)) {
         if let Some(last) = &head.last {
             let previous = OutboxRowKey { thread, seq: last.seq, user: user.clone() };

@@ -143,6 +143,22 @@ fn a_blocked_user_does_not_move_a_thread() {
 }
 
 #[test]
+fn a_system_message_moves_a_thread_even_if_its_sender_is_blocked() {
+    let mut shard = with_customers(0);
+    let Op::CreateThread(op) = create(GROUP, ThreadKind::OneToOne, SUPPORT, &["shop"]) else { unreachable!() };
+    shard.run(CreateThread { encryption: messenger_proto::model::Encryption::Server, ..op }.into()).unwrap();
+    settle(&mut shard);
+    shard.run(SetBlock { user: user(SUPPORT), other: user("shop"), present: true }.into()).unwrap();
+    settle(&mut shard);
+    shard.now += 10;
+    let Op::SendMessage(op) = send(GROUP, "shop", 1) else { unreachable!() };
+    shard.run(SendMessage { content_type: ContentType::System, readable: true, ..op }.into()).unwrap();
+    assert_eq!(outbox(&shard).len(), 1);
+    settle(&mut shard);
+    assert_ordered(&shard);
+}
+
+#[test]
 fn a_restore_rebuilds_the_order() {
     let mut shard = with_customers(2);
     shard.send(thread(0), "c0", 1);
