@@ -48,6 +48,7 @@ use messenger_proto::request::Replied;
 use messenger_service::access::rates::{Charged, Class, Standing};
 use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::threads;
+use messenger_service::users::service_accounts;
 use serde_json::json;
 use std::net::IpAddr;
 
@@ -213,7 +214,7 @@ pub(crate) async fn create_from(
     Ok(created)
 }
 
-/// Charges a creation, and returns false if it is exempt instead. That takes a query, so it is checked only when the quota is used up.
+/// Charges a creation, and returns false if it is exempt instead. That takes a query, so it is checked only when the quota runs low.
 async fn charge_new_thread(
     state: &GatewayState,
     (creator, address): (&Identity, Option<IpAddr>),
@@ -225,6 +226,13 @@ async fn charge_new_thread(
     if rates.allows(Class::Threads, creator, address)
         && let Charged { standing: remaining, outcome: Ok(()) } = rates.charge_frame(Class::Threads, creator, address)
     {
+        // Adding participants uses the same quota, so a service account's new threads must not use it up.
+        if remaining.as_ref().is_some_and(Standing::is_mostly_used)
+            && boxed(service_accounts::is_service(state.router(), &creator.user, state.deadline())).await?
+        {
+            rates.refund(Class::Threads, creator, address);
+            return Ok(false);
+        }
         *standing = remaining;
         return Ok(true);
     }

@@ -98,6 +98,19 @@ async fn only_new_threads_of_ordinary_users_count_toward_the_rate_limit() {
 }
 
 #[tokio::test]
+async fn the_new_threads_of_a_service_account_leave_quota_for_adding_participants() {
+    let threads = ClassLimits { window_s: 3_600, per_user: 2, per_device: 2, per_address: 0 };
+    let world = world_limited(&RateLimitsConfig { threads, ..RateLimitsConfig::never_met() });
+    let support = world.client("support");
+    designate(&world, true).await;
+    let group = support.group(&["ann", "bob"]).await;
+    for customer in ["ann", "bob", "cid"] {
+        opens(&support, customer).await.expect(201);
+    }
+    support.post(&format!("/v1/threads/{group}/participants"), &json!({"user_ids": ["cid"]})).await.expect(200);
+}
+
+#[tokio::test]
 async fn a_large_account_pages_in_stored_order_and_shares_presence_with_any_customer() {
     let world = world();
     let (support, ann) = (world.client("support"), world.client("ann"));
