@@ -160,7 +160,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
         last_edit: None,
         extras,
     };
-    activity_reports::report_message(step, (thread, &*head), seq, Some(sender))?;
+    activity_reports::report_message(step, (thread, &*head), seq, Some(&message.sender))?;
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);
     named_assets::name(step, key, &message.assets)?;
