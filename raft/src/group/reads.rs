@@ -4,13 +4,14 @@
 //! acknowledged a command before that. A round of heartbeats shows this. So does a [`Witness`] that arrives with the query, if
 //! the witness and the leader are a majority. A forwarded query then takes one round trip instead of two.
 //!
-//! The leader must also have applied all that it has committed. A barrier requests that position from the consensus core, unless the
-//! log and the vote are unchanged since an earlier barrier; see [`Settled`].
+//! The leader must also have applied all that it has committed. A barrier requests that position from the consensus core. A query that
+//! needs no heartbeats skips the barrier if the log and the vote are unchanged since an earlier one; see [`Settled`].
 //!
 //! Owns: the barriers that the queries of a group share, and which witnesses replace the heartbeats.
 //! Must not know: what is queried.
 //! Invariants: a query never joins a barrier that has already started, so it reads every command that was acknowledged before
-//! it started. A witness counts only for the query that carries it.
+//! it started. A witness counts only for the query that carries it. Heartbeats are sent only after the core has accepted the read:
+//! they postpone elections, so a leader that is transferring its leadership or has stepped down must not send them.
 
 use super::proposer::Raft;
 use crate::store::LogEnd;
@@ -64,7 +65,8 @@ type Passed = Result<Arc<[Witness]>, Readable>;
 struct Settled {
     vote: Vote,
     applied: LogId,
-    configurations: Vec<BTreeSet<u64>>,
+    /// Whether the leader alone is a majority.
+    is_sole_voter: bool,
     witnesses: Arc<[Witness]>,
 }
 
@@ -81,11 +83,6 @@ impl LastBarrier {
         (self.log.vote_and_last()? == (settled.vote, settled.applied)).then_some(settled)
     }
 
-    /// Makes the next barrier consult the core, which fails immediately once it has noticed a lost quorum.
-    fn forget(&self) {
-        *self.settled.lock().unwrap_or_else(PoisonError::into_inner) = None;
-    }
-
     /// Records that the leader with this vote has applied `applied`, if that is the end of its log.
     fn record(&self, vote: Vote, applied: LogId) {
         if self.log.vote_and_last() != Some((vote, applied)) {
@@ -94,7 +91,8 @@ impl LastBarrier {
         // The core's metrics can lag behind the log. If an entry has followed meanwhile, the state is never current.
         let configurations = self.log.applied_voters();
         let witnesses = sufficient_witnesses(vote, &configurations);
-        let settled = Arc::new(Settled { vote, applied, configurations, witnesses });
+        let is_sole_voter = is_majority(&BTreeSet::from([vote.leader_id.node_id]), &configurations);
+        let settled = Arc::new(Settled { vote, applied, is_sole_voter, witnesses });
         *self.settled.lock().unwrap_or_else(PoisonError::into_inner) = Some(settled);
     }
 }
@@ -205,10 +203,7 @@ async fn barrier<S: RaftStateMachine<TypeConfig>>(
     if bug_injection::is(Bug::StaleRead) && raft.is_leader() {
         return Ok(Arc::default());
     }
-    if let Some(links) = &links
-        && let Some(settled) = last.current()
-    {
-        confirm(links, group, settled.vote, &settled.configurations).await.inspect_err(|_| last.forget())?;
+    if let Some(settled) = last.current().filter(|settled| settled.is_sole_voter) {
         return Ok(Arc::clone(&settled.witnesses));
     }
     let linearizer = match raft.get_read_linearizer(LinearizerOption::new(None, true)).await {
@@ -224,24 +219,17 @@ async fn barrier<S: RaftStateMachine<TypeConfig>>(
     let read_index = *linearizer.read_log_id().log_id();
     let vote = Vote::new_committed(linearizer.read_log_id().committed_leader_id().term, *raft.node_id());
     let configurations = raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone();
-    if let Some(links) = &links {
-        confirm(links, group, vote, &configurations).await?;
+    if let Some(links) = links {
+        let deadline = Instant::now() + CONFIRM_WITHIN + links.round_trip();
+        if !still_leads(&links, group, vote, &configurations, deadline).await {
+            return Err(Readable::NotLeader(None));
+        }
     }
     if !matches!(linearizer.try_await_ready(&raft, Some(APPLY_WAIT)).await, Ok(Ok(_))) {
         return Err(Readable::NotLeader(None));
     }
     last.record(vote, read_index);
     Ok(sufficient_witnesses(vote, &configurations))
-}
-
-/// Confirms by heartbeats that a majority still has this vote.
-async fn confirm(links: &Links, group: GroupId, vote: Vote, configurations: &[BTreeSet<u64>]) -> Result<(), Readable> {
-    let deadline = Instant::now() + CONFIRM_WITHIN + links.round_trip();
-    if still_leads(links, group, vote, configurations, deadline).await {
-        Ok(())
-    } else {
-        Err(Readable::NotLeader(None))
-    }
 }
 
 /// The witness of a replica that has this vote; `None` during an election.
