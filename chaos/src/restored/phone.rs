@@ -40,13 +40,13 @@ impl Phone {
         Self(Arc::new(Mutex::new(self.store().clone())))
     }
 
-    /// Connects once. Returns whether the cluster confirmed the resume id, or `None` if the connection failed.
+    /// Connects once. Returns whether the cluster confirmed the resume id, or `None` if the connection failed or received no id.
     pub(super) async fn wake(&self, client: &Device) -> Option<bool> {
         let presented = self.store().resume_id.clone().unwrap_or_else(|| "new".into());
         let receive =
             |message: &Value| self.store().received.extend([(text(message, "thread_id"), number(message, "seq"))]);
         let caught_up = catch_up(client, Some(presented.as_str()), receive).await?;
-        let id = text(&caught_up["revisions"], "resume_id");
+        let id = caught_up["revisions"]["resume_id"].as_str()?.to_owned();
         let is_confirmed = id == presented;
         self.store().resume_id = Some(id);
         Some(is_confirmed)
