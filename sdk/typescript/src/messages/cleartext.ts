@@ -300,8 +300,10 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
       const version = stream ? { stream } : { editedAt };
       return isNewer(message, version) ? message : { ...without(message, ["card", "stream", "webhook"]), ...read(frame), ...version, ...(card && { card }) };
     }
-    case "del":
-      return { ...without(message, CONTENT), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+    case "del": {
+      const webhook = message.webhook && { webhook: { id: message.webhook.id, name: null } };
+      return { ...without(message, CONTENT), ...webhook, kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+    }
     case "poll":
       return message.poll ? { ...message, poll: { ...message.poll, ...frame.poll } } : message;
     case "link_previews":

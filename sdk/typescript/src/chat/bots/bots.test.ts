@@ -166,6 +166,14 @@ test("a metadata frame replaces or removes the metadata, and is not an edit", as
   expect(message()?.metadata).toBeUndefined();
 });
 
+test("a deletion erases the name of the webhook that posted the message", async () => {
+  const { take, message } = await start();
+  await take(msg({ content: "Disk full", incoming_webhook: { id: "hook-1", name: "Alerts" } }));
+  expect(message()?.webhook?.name).toBe("Alerts");
+  await take({ t: "del", thread_id: "town", id: ID, reason: "sender" });
+  expect(message()?.webhook).toEqual({ id: "hook-1", name: null });
+});
+
 test("the server cannot add a chunk, a private message or a form to an encrypted thread", async () => {
   const { take, message, privateTexts, forms } = await start();
   await take(msg(streamed("a")), chunk(1, "b", "secret"), privately("created", "p", { thread_id: "secret" }));
