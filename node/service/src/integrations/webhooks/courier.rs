@@ -131,7 +131,9 @@ impl HttpCourier {
         counter!(WEBHOOK_ATTEMPTS, RESULT => label(verdict)).increment(1);
         histogram!(WEBHOOK_ATTEMPT_SECONDS).record(exchange.duration);
         let outcome = self.sender.outcome(&parcel.delivery, at, &exchange);
-        let is_available = verdict == Verdict::Delivered || outcome.attempt.is_declined();
+        // A 401 concerns the secret and not one event. The breaker keeps the other deliveries from becoming dead letters.
+        let is_declined = outcome.attempt.is_declined() && exchange.status() != Some(401);
+        let is_available = verdict == Verdict::Delivered || is_declined;
         let transition = endpoint.breaker().record(admission, is_available, Instant::now());
         match transition {
             Some(Transition::Opened) => {

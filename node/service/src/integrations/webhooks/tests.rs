@@ -305,9 +305,9 @@ async fn an_open_breaker_uses_up_no_attempts_and_a_new_url_resets_it() {
 }
 
 #[tokio::test]
-async fn declined_events_do_not_open_the_breaker_but_an_overloaded_endpoint_does() {
+async fn declined_events_do_not_open_the_breaker_but_a_wrong_secret_or_an_overload_does() {
     let (endpoint, sender) = (TestEndpoint::start().await, sender("concurrency = 1"));
-    for (status, attempts) in [(400, 12), (401, 12), (403, 12), (404, 12), (422, 12), (408, 10), (429, 10)] {
+    for (status, attempts) in [(400, 12), (403, 12), (404, 12), (422, 12), (401, 10), (408, 10), (429, 10)] {
         let courier = HttpCourier::new(sender.clone(), HybridClock::system());
         let webhook = Arc::new(Webhook { url_revision: Some(3), ..webhook(&endpoint.url(&status.to_string())) });
         let outcomes = courier.deliver(Arc::clone(&webhook), parcels(12)).await;
