@@ -266,6 +266,12 @@ async fn the_send_hook_rejects_or_changes_text_on_every_path() {
     let edited =
         shop.patch(&format!("/v1/messages/{}", text(&sent, "id")), &json!({"content": "4112"})).await.expect(200);
     assert_eq!([&sent["content"], &edited["content"]], ["/paid 4111", "4112"]);
+    let created = cluster.messenger(&["key", "create", "--id", "alice", "--scopes", "system", "--admin", &admin]);
+    let key = String::from_utf8_lossy(&created.stdout).trim().to_owned();
+    let member = Device::new(cluster.client_addr(1), "alice", "key", key);
+    let rejected = member.post(&path, &[("idempotency-key", "unscoped")], &json!({"content": "unscoped"})).await;
+    rejected.expect_problem(403, "missing_scope");
+    assert!(receiver.received(HOOK).iter().all(|request| !request.body.contains("unscoped")));
     hook_reviews_poll_options_and_metadata(&alice, &thread, &receiver).await;
 }
 

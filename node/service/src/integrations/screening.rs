@@ -10,7 +10,7 @@ use super::bot_commands;
 use super::send_hook::{Proposed, Replacement, SendHook};
 use crate::actor::Actor;
 use crate::actor::idempotency::{IdempotencyKey, Origin};
-use crate::messages::{Draft, Sealed};
+use crate::messages::{Draft, Sealed, system_messages};
 use futures_util::future::join_all;
 use messenger_proto::bot_commands::Invocation;
 use messenger_proto::error::Refusal;
@@ -43,11 +43,13 @@ fn invocation_in(content: &Sealed) -> Option<Invocation<'_>> {
 }
 
 /// Whether a message must pass through [`screen`]. A system message comes from the operator's own back end, and invokes no command.
+/// The hook must not receive a message that will be rejected for a missing scope.
 pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, draft: &Draft) -> bool {
     draft.content.readable
         && draft.content_type != ContentType::System
         && (hook.is_configured() || invocation_in(&draft.content).is_some())
         && actor.router.has(Feature::BotCommands)
+        && system_messages::check_send(actor, draft.content_type).is_ok()
 }
 
 /// Screens messages of one thread, and replaces the text of those that the hook changes. Returns one result per message.

@@ -27,7 +27,7 @@ fn check_ordinary(actor: Actor<'_>) -> Result<(), Refusal> {
 }
 
 /// Checks that the actor has the scope for a new message of this type.
-pub(super) fn check_send(actor: Actor<'_>, content_type: ContentType) -> Result<(), Refusal> {
+pub(crate) fn check_send(actor: Actor<'_>, content_type: ContentType) -> Result<(), Refusal> {
     match content_type {
         ContentType::System if actor.identity.is_system_key() => Ok(()),
         ContentType::System => Err(missing(Scope::System)),
