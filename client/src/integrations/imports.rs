@@ -25,6 +25,9 @@ pub struct ImportOptions {
     pub match_usernames: bool,
     /// Downloads the files that a Slack export only links to.
     pub download_files: bool,
+    /// Whether the custom properties of users become profile metadata, which other users can read. `None` stores those of a
+    /// Mattermost export, and omits those of a Slack export.
+    pub profile_properties: Option<bool>,
     /// Receives a signed request when the task ends.
     pub callback_url: Option<String>,
 }
@@ -45,9 +48,12 @@ impl Rest {
             "download_files": options.download_files,
             "callback_url": options.callback_url,
         });
-        // Earlier releases reject the member.
+        // Earlier releases reject these members.
         if let Some(file) = options.user_map {
             body["user_map_asset_id"] = file.to_string().into();
+        }
+        if let Some(is_kept) = options.profile_properties {
+            body["profile_properties"] = is_kept.into();
         }
         from_json(&self.call(post("/v1/imports", key, &body)?).await?)
     }

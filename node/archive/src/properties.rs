@@ -74,11 +74,12 @@ impl Drops {
         }
     }
 
-    /// Keeps the members of the object `path`, except those that the reader has `used`. If not all fit, the largest are dropped.
+    /// Keeps the members of the object `path`, except those that the reader has `used` and those that the product keeps `private`.
+    /// If not all fit, the largest are dropped.
     pub(crate) fn properties(
         &mut self,
         (path, raw): (&str, Option<&RawValue>),
-        used: &[&str],
+        (used, private): (&[&str], &[&str]),
         place: &str,
     ) -> Properties {
         let Some(raw) = raw.filter(|raw| !audit::is_empty(raw)) else { return Properties::default() };
@@ -91,7 +92,9 @@ impl Drops {
         members.sort_by_key(|(key, json)| key.len() + json.len());
         let mut kept = Properties::default();
         for (key, json) in members {
-            let why = if !is_key(&key) {
+            let why = if private.contains(&key.as_str()) {
+                "internal or private"
+            } else if !is_key(&key) {
                 "a key has 1 to 64 characters from A-Z a-z 0-9 _ . -"
             } else if kept.0.len() == METADATA_KEYS_MAX {
                 "more than 32 keys"

@@ -1,6 +1,6 @@
 //! Tests of an app's migration: large user maps, custom properties, and the report of what is dropped.
 
-use super::support::{call, cluster, examples, get, ids_of, import, jsonl, skipped, start};
+use super::support::{call, cluster, examples, file, get, ids_of, import, jsonl, skipped, start, zip};
 use http::Method;
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, text};
@@ -61,6 +61,24 @@ async fn an_import_has_a_large_map_and_keeps_or_reports_every_property() {
     assert_eq!(get(&ann, "/v1/users/me").await["metadata"], json!({"tier": "ann"}));
     assert_eq!(get(&bob, "/v1/users/me").await["metadata"], json!({"own": true}));
     assert_eq!(get(&ann, &format!("/v1/users/{cy}")).await["metadata"], json!({"tier": "cy"}));
+    profile_properties_are_optional(&admin).await;
+}
+
+/// Each import creates another account, because it has another source.
+async fn profile_properties_are_optional(admin: &Device) {
+    let users = json!([{"id": "U1", "name": "dee", "profile": {"fields": {"Xf01": {"value": "Oslo"}}}}]);
+    let slack = zip(&[(b"users.json", file(&users)), (b"channels.json", file(&json!([])))]);
+    let mattermost = jsonl(&[("user", json!({"username": "eli", "props": {"tier": "gold"}}))]);
+    for (source, archive, key, option, expected) in [
+        ("default", &slack, "U1", None, Value::Null),
+        ("requested", &slack, "U1", Some(true), json!({"Xf01": {"value": "Oslo"}})),
+        ("omitted", &mattermost, "eli", Some(false), Value::Null),
+    ] {
+        let (result, output) = import(admin, archive, json!({"source": source, "profile_properties": option})).await;
+        let user = ids_of(&output, "user", key).remove(0);
+        assert_eq!(get(admin, &format!("/v1/users/{user}")).await["metadata"], expected, "{source}");
+        assert_eq!(skipped(&result)["property_dropped"] == 1, expected.is_null(), "{source}");
+    }
 }
 
 /// Maps beyond 1,000 entries and 64 KiB, through the command and in the request.
@@ -81,8 +99,13 @@ async fn large_maps(cluster: &Cluster, admin: &Device) {
     assert_eq!(ids_of(&output, "user", "p1"), [text(&users[1], "user_id")]);
     assert_eq!(output.iter().filter(|line| line["reason"] == "mapping_ignored").count(), 1_498);
 
-    let task = start(admin, &people(2), json!({"user_map_asset_id": upload(admin, "p0 a\np0 b").await})).await;
+    let twice = json!({"source": "twice", "user_map_asset_id": upload(admin, "p0 first\np0 last").await});
+    let (result, output) = import(admin, &people(1), twice).await;
+    assert_eq!(ids_of(&output, "user", "p0"), ["last"]);
+    assert_eq!(skipped(&result), json!({"mapping_ignored": 1}));
+
+    let task = start(admin, &people(2), json!({"user_map_asset_id": upload(admin, "p0 a\np1").await})).await;
     eventually("the import ends", async || (get(admin, &task).await["state"] != "running").then_some(())).await;
     let detail = text(&get(admin, &task).await["error"], "detail");
-    assert!(detail.contains("line 2: \"p0\" has another user id in line 1"), "{detail}");
+    assert!(detail.contains("line 2: expected a name"), "{detail}");
 }

@@ -137,7 +137,8 @@ impl Reader<'_, '_> {
         let place = self.place();
         self.builder.drops.unread(direct, &place);
         self.builder.skipped.add_many(Reason::BookmarkDropped, direct.favorited_by.0.len() as u64, &place);
-        let properties = self.builder.drops.properties(("direct_channel.props", direct.props.as_deref()), &[], &place);
+        let properties =
+            self.builder.drops.properties(("direct_channel.props", direct.props.as_deref()), (&[], &[]), &place);
         self.builder.charge(direct.header.0.len() + properties.size())?;
         let conversation = &mut self.builder.conversations[index];
         (conversation.description, conversation.properties) = (header_text(&direct.header), properties);
@@ -148,7 +149,7 @@ impl Reader<'_, '_> {
         let (name, place) = (self.required(channel.name.filled(), "name")?, self.place());
         self.builder.drops.unread(channel, &place);
         let new = Conversation {
-            properties: self.builder.drops.properties(("channel.props", channel.props.as_deref()), &[], &place),
+            properties: self.builder.drops.properties(("channel.props", channel.props.as_deref()), (&[], &[]), &place),
             title: channel.display_name.filled().or(Some(name)),
             description: crate::slack::description(channel.purpose.filled(), header_text(&channel.header)),
             is_public: channel.kind.0 == "O",
@@ -225,7 +226,8 @@ impl Reader<'_, '_> {
     fn person(&mut self, person: &Audited<Person>, is_bot: bool) -> Result<(), Error> {
         let (username, line) = (self.required(person.username.filled(), "username")?, self.place());
         self.builder.drops.unread(person, &line);
-        let properties = self.builder.drops.properties(("user.props", person.props.as_deref()), &[], &line);
+        let properties =
+            self.builder.drops.properties(("user.props", person.props.as_deref()), (&[], &Person::PRIVATE), &line);
         let full_name = Text(format!("{} {}", person.first_name.0.trim(), person.last_name.0.trim()));
         let status = person.custom_status.iter().flat_map(|status| [&status.text, &status.emoji]);
         if status.chain([&person.position]).any(|field| field.filled().is_some()) {
@@ -323,10 +325,11 @@ impl Reader<'_, '_> {
         for (Reacted { user, create_at, .. }, emoji) in post.reactions.0.iter().zip(emoji) {
             reactions.push(Reaction { emoji, user: self.builder.user(&user.0.to_lowercase())?, at: *create_at });
         }
+        let keys = (&Props::KEYS[..], &Props::PRIVATE[..]);
         let content = Content {
             edited_at: post.edit_at.filter(|at| *at > 0),
             reactions,
-            properties: self.builder.drops.properties(("post.props", post.props.as_deref()), &Props::KEYS, &place),
+            properties: self.builder.drops.properties(("post.props", post.props.as_deref()), keys, &place),
             attachments: post.attachments.0.iter().map(|file| self.attachment(&file.path.0)).collect(),
             ..self.builder.content(body, &place)
         };

@@ -151,6 +151,9 @@ pub(super) struct Props {
 
 impl Props {
     pub(super) const KEYS: [&str; 2] = ["attachments", "override_username"];
+    /// The properties that Mattermost removes or filters before it shows a post. Actions can hold an integration's secrets.
+    pub(super) const PRIVATE: [&str; 4] =
+        ["add_channel_member", "channel_mentions", "force_notification", "mm_blocks_actions"];
 
     pub(super) fn of<R>(post: &Message<R>) -> Self {
         post.props.as_ref().and_then(|raw| serde_json::from_str(raw.get()).ok()).unwrap_or_default()
@@ -167,6 +170,18 @@ pub(super) struct Reacted {
 #[derive(Deserialize)]
 pub(super) struct File {
     pub(super) path: Text,
+}
+
+impl Person {
+    /// The properties in which Mattermost stores a user's settings, statuses and identity on another server.
+    pub(super) const PRIVATE: [&str; 6] = [
+        "OriginalRemoteId",
+        "RemoteEmail",
+        "RemoteUsername",
+        "customStatus",
+        "recentCustomStatuses",
+        "show_last_active",
+    ];
 }
 
 impl Record for Team {

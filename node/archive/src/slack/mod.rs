@@ -182,7 +182,8 @@ impl Reader<'_, '_> {
         let profile = person.profile.as_ref().unwrap_or(&blank);
         self.builder.drops.unread(person, &place);
         self.builder.drops.unread(profile, &place);
-        let properties = self.builder.drops.properties(("user.profile.fields", profile.fields.as_deref()), &[], &place);
+        let properties =
+            self.builder.drops.properties(("user.profile.fields", profile.fields.as_deref()), (&[], &[]), &place);
         let picture = images::picture(self.zip, self.root, &key, profile);
         let user = User { properties, ..described(key, person.name.filled(), profile) };
         let display_name = user.display_name.clone().or_else(|| person.real_name.filled());
@@ -341,7 +342,8 @@ impl Reader<'_, '_> {
             }
         }
         let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
-        let properties = self.builder.drops.properties(("message.metadata", message.metadata.as_deref()), &[], place);
+        let properties =
+            self.builder.drops.properties(("message.metadata", message.metadata.as_deref()), (&[], &[]), place);
         Ok(Content { edited_at, reactions, attachments, properties, ..self.builder.content(body, place) })
     }
 

@@ -42,6 +42,22 @@ fn mattermost_properties_are_kept_and_other_fields_are_named() {
 }
 
 #[test]
+fn the_private_properties_of_mattermost_are_reported_and_not_kept() {
+    let lines = r#"{"type":"version","version":1}
+{"type":"channel","channel":{"team":"t","name":"ops"}}
+{"type":"user","user":{"username":"ann","props":{"tier":"gold","RemoteEmail":"ann@example.org"}}}
+{"type":"post","post":{"team":"t","channel":"ops","user":"ann","message":"a","create_at":1,"props":{"order":42,"mm_blocks_actions":{"go":{"context":"secret"}}}}}"#;
+    let export = read(lines.as_bytes());
+    assert_eq!(object(&export.users[0].properties), json!({"tier": "gold"}));
+    assert_eq!(object(&posts(&export, 0)[0].content.properties), json!({"order": 42}));
+    let expected = [
+        ("post.props.mm_blocks_actions (internal or private): upload.jsonl, line 4", 1),
+        ("user.props.RemoteEmail (internal or private): upload.jsonl, line 3", 1),
+    ];
+    assert_eq!(dropped(&export, Reason::PropertyDropped), expected);
+}
+
+#[test]
 fn slack_metadata_and_profile_fields_are_kept_and_bookkeeping_is_not_reported() {
     let users = r#"[{"id": "U1", "color": "9f69e7", "profile": {"fields": {"Xf01": {"value": "Oslo"}}, "skype": "ann"}},
       {"id": "U2", "profile": {"fields": [ ], "skype": ""}}]"#;
@@ -67,7 +83,7 @@ proptest! {
     ) {
         let given: Value = sizes.iter().map(|(key, size)| (key.clone(), json!("x".repeat(*size)))).collect();
         let (raw, mut drops) = (serde_json::value::to_raw_value(&given).unwrap(), Drops::default());
-        let kept = drops.properties(("props", Some(&*raw)), &[], "here");
+        let kept = drops.properties(("props", Some(&*raw)), (&[], &[]), "here");
         prop_assert!(kept.to_metadata().unwrap_or_default().is_valid());
         let kept = object(&kept);
         let kept = kept.as_object().unwrap();

@@ -73,6 +73,8 @@ messenger_proto::wire_struct! {
         5 => users: Vec<MappedUser>,
         /// An uploaded file with more entries; see [`user_map`]. Those of `users` take precedence.
         55 [ImportedMetadata] => user_map: Option<AssetId>,
+        /// Whether the custom properties of users become their profiles' metadata. `None` depends on the format.
+        56 [ImportedMetadata] => profile_properties: Option<bool>,
     }
 }
 

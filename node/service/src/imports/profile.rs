@@ -8,7 +8,7 @@ use super::{Import, clipped, files};
 use crate::accounts::Username;
 use crate::files::assets;
 use crate::users::profiles;
-use messenger_archive::{Reason, User};
+use messenger_archive::{Format, Reason, User};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
 use messenger_proto::import::ImportProfileMetadata;
@@ -33,6 +33,12 @@ pub(super) fn display_name(person: &User) -> Option<Name> {
     name(person.display_name.as_ref()).or_else(|| name(Some(&person.username)))
 }
 
+/// Whether custom properties are stored in profiles, where other users can read them. A Slack export does not show which fields the
+/// workspace hides, so its fields are stored only on request.
+fn publishes_properties(import: &Import) -> bool {
+    import.options.profile_properties.unwrap_or(import.export.format != Format::Slack)
+}
+
 /// Builds the profile, and uploads its picture.
 pub(super) async fn of(import: &Import, person: &User, user: &UserId, notes: &mut Notes) -> Result<Profile, Refusal> {
     let names = [&person.display_name, &person.first_name, &person.last_name];
@@ -43,7 +49,7 @@ pub(super) async fn of(import: &Import, person: &User, user: &UserId, notes: &mu
         first_name: name(person.first_name.as_ref()),
         last_name: name(person.last_name.as_ref()),
         picture: picture(import, person, user, notes).await?,
-        metadata: import.metadata(&person.properties),
+        metadata: import.metadata(&person.properties).filter(|_| publishes_properties(import)),
         ..Profile::default()
     })
 }
@@ -60,6 +66,11 @@ pub(super) async fn complete(
     }
     let is_described = person.display_name.is_some() || person.picture.is_some();
     notes.skip(Reason::ProfileNotImported, (existing.is_none() && is_described).into(), &person.username);
+    if !publishes_properties(import) {
+        let place = format!("{} (profile_properties is off)", person.username);
+        notes.skip(Reason::PropertyDropped, (!person.properties.is_empty()).into(), &place);
+        return Ok(());
+    }
     match (import.metadata(&person.properties), existing.and_then(|profile| profile.metadata.as_ref())) {
         (Some(metadata), None) => {
             import.run(ImportProfileMetadata { user: user.clone(), metadata }).await?;

@@ -2,12 +2,12 @@
 //!
 //! Owns: their format: a name and a user id per line, as an editor or a spreadsheet saves them.
 //! Must not know: what the names refer to.
-//! Invariants: an assignment is permanent, so a line that can be read in two ways is an error, and every error names its cause.
+//! Invariants: a line of two words is an entry, as in the first release of the format, unless both are headings. Every error names
+//! its cause.
 
 use super::{MappedUser, clipped};
 use messenger_proto::ids::UserId;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 /// The maximum number of entries of a user map.
 pub const ENTRIES_MAX: usize = 100_000;
@@ -19,8 +19,10 @@ const NAME_MAX: usize = 256;
 const QUOTED_MAX: usize = 80;
 /// The headings of the second column, in lower case and without separators.
 const ID_HEADINGS: [&str; 7] = ["userid", "id", "sub", "newid", "newuserid", "messengerid", "messengeruserid"];
+/// The headings of the first column, in the same form.
+const NAME_HEADINGS: [&str; 7] = ["name", "username", "user", "userid", "slackid", "oldid", "email"];
 
-/// Reads the entries of a file.
+/// Reads the entries of a file. A name can have several; the import applies the last, and reports the others.
 ///
 /// # Errors
 /// What is wrong, with the line if there is one.
@@ -29,18 +31,15 @@ pub fn parse(bytes: &[u8]) -> Result<Vec<MappedUser>, String> {
         return Err("the file is larger than 32 MiB".to_owned());
     }
     let text = decode(bytes)?;
-    let (mut entries, mut seen) = (Vec::<MappedUser>::new(), BTreeMap::<String, (usize, usize)>::new());
+    let mut entries = Vec::<MappedUser>::new();
     for (number, line) in (1_usize..).zip(text.lines().flat_map(|line| line.split('\r'))) {
         let Some(entry) = entry(line, entries.is_empty()).map_err(|why| format!("line {number}: {why}"))? else {
             continue;
         };
-        let &mut (first, index) = seen.entry(entry.name.to_lowercase()).or_insert((number, entries.len()));
-        match entries.get(index) {
-            None if entries.len() == ENTRIES_MAX => return Err("the file has more than 100,000 entries".to_owned()),
-            None => entries.push(entry),
-            Some(earlier) if earlier.user == entry.user => {}
-            Some(_) => return Err(format!("line {number}: {:?} has another user id in line {first}", entry.name)),
+        if entries.len() == ENTRIES_MAX {
+            return Err("the file has more than 100,000 entries".to_owned());
         }
+        entries.push(entry);
     }
     Ok(entries)
 }
@@ -72,16 +71,20 @@ fn values(line: &str) -> Vec<&str> {
         values.take_while(|value| !value.starts_with('#')).take(3).collect()
     }
     let words = first_three(line.split(|letter: char| is_padding(letter) || matches!(letter, ',' | ';')));
-    let Some(separator) = ['\t', ';', ','].into_iter().find(|separator| line.contains(*separator)) else {
-        return words;
-    };
-    let cells = first_three(line.split(separator));
-    // `Ann Berg,` is a name without an id, and does not assign Ann to `Berg`.
-    if words.len() > 2 || (cells.len() == 1 && separator != '\t') { cells } else { words }
+    match ['\t', ';', ','].into_iter().find(|separator| line.contains(*separator)) {
+        Some(separator) if words.len() > 2 => first_three(line.split(separator)),
+        _ => words,
+    }
 }
 
 fn heading(value: &str) -> String {
     value.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
+}
+
+/// Whether two values are a header. A single word such as `sub` can also be a user id, so the first value must then be a heading too.
+fn is_header(first: &str, second: &str) -> bool {
+    let has_spaces = first.contains(' ') || second.contains(' ');
+    ID_HEADINGS.contains(&heading(second).as_str()) && (has_spaces || NAME_HEADINGS.contains(&heading(first).as_str()))
 }
 
 /// Reads a line. There is no entry in a blank line, a comment, a header, or Excel's `sep=` line. A header precedes all entries,
@@ -89,8 +92,8 @@ fn heading(value: &str) -> String {
 fn entry(line: &str, may_be_header: bool) -> Result<Option<MappedUser>, String> {
     let (name, user) = match values(line)[..] {
         [] | ["sep="] => return Ok(None),
-        [_, second] if may_be_header && ID_HEADINGS.contains(&heading(second).as_str()) => return Ok(None),
-        [first, _] if may_be_header && heading(first) == "userid" => {
+        [first, second] if may_be_header && is_header(first, second) => return Ok(None),
+        [first, _] if may_be_header && first.contains(' ') && heading(first) == "userid" => {
             return Err("the name from the export must be the first column, and the user id the second".to_owned());
         }
         [name, user] => (name.strip_prefix('@').unwrap_or(name), user),
@@ -131,7 +134,7 @@ mod tests {
             "# map\nU1 ann\n\n  b@c.test\t007 # Bob",
             "\u{feff}\"U1\";\"ann\"\r\n;\r\nb@c.test,007\r\n",
             "sep=,\r\nSlack ID,User Id,\r\nU1, ann,\r\nb@c.test,007,\r\n,,\r\n\u{1a}",
-            "name\tuser_id\r@U1\u{a0}\tann\rb@c.test\t007\ru1\tann\r",
+            "name\tuser_id\r@U1\u{a0}\tann\rb@c.test\t007\r",
         ] {
             let wide: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
             assert_eq!([pairs(text.as_bytes()), pairs(&wide)], [["U1=ann", "b@c.test=007"]; 2], "{text:?}");
@@ -141,17 +144,23 @@ mod tests {
     }
 
     #[test]
+    fn the_lines_that_release_0_4_accepted_have_the_same_entries() {
+        for text in ["U1 ann,", "U1 ann;;", ",U1,,ann", "\"U1 ann\"", "U1 ann\t", "U1, ;\tann"] {
+            assert_eq!(pairs(text.as_bytes()), ["U1=ann"], "{text:?}");
+        }
+        assert_eq!(pairs(b"U1 ann\nu1 bob\nU1 ann"), ["U1=ann", "u1=bob", "U1=ann"]);
+        assert_eq!(pairs(b"U1 sub"), ["U1=sub"]);
+        assert_eq!(pairs(b"user_id,username\nU1,ann"), ["user_id=username", "U1=ann"]);
+    }
+
+    #[test]
     fn an_error_names_the_line_and_the_cause() {
-        let cases: [(&[u8], &str); 9] = [
-            (
-                b"U1 ann\r\nAnn Berg,\r\n",
-                "line 2: expected a name from the export, then a user id, but found only \"Ann Berg\"",
-            ),
+        let cases: [(&[u8], &str); 8] = [
+            (b"U1 ann\r\nU2,\r\n", "line 2: expected a name from the export, then a user id, but found only \"U2\""),
             (b"U1,ann,checked", "line 1: expected a name from the export, then a user id; remove the other columns"),
-            (b"user_id,name\nann,U1", "line 1: the name from the export must be the first column"),
+            (b"User ID,Name\nann,U1", "line 1: the name from the export must be the first column"),
             (b"ann a@b", "line 1: \"a@b\" is not a user id; the second column"),
             (b"U1;1,23457E+12", "line 1: \"1,23457E+12\" is not a user id; a spreadsheet has rounded it"),
-            (b"U1 ann\n\nu1 bob", "line 3: \"u1\" has another user id in line 1"),
             (b"U1 ann\nj\xf6rg bob", "line 2: the text is not UTF-8"),
             (b"U\x001\x00", "line 1: the text is not UTF-8"),
             (b"PK\x03\x04", "the file is a workbook"),

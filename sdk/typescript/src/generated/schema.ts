@@ -7423,6 +7423,7 @@ export interface components {
             callback_url?: string | null;
             download_files?: boolean | null;
             match_usernames?: boolean | null;
+            profile_properties?: boolean | null;
             source?: string | null;
             user_map_asset_id?: string | null;
             users?: components["schemas"]["ImportedUser"][] | null;

@@ -62,6 +62,9 @@ request! {
         match_usernames: Option<bool>,
         /// Whether to download the files that a Slack export only links to.
         download_files: Option<bool>,
+        /// Whether the custom properties of users become the metadata of their profiles, which other users can read. The
+        /// default is true for Mattermost, and false for Slack, whose export does not show which fields are hidden.
+        profile_properties: Option<bool>,
         /// Receives a signed request when the task ends.
         callback_url: Option<CallbackUrl>,
     }
@@ -95,6 +98,7 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         source: new.source.map(|Bounded(source)| source).unwrap_or_default(),
         match_usernames: new.match_usernames.unwrap_or_default(),
         download_files: new.download_files.unwrap_or_default(),
+        profile_properties: new.profile_properties,
         users: users.map(|it| MappedUser { name: it.name.0, user: it.user_id, required: it.required }).collect(),
     };
     let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;

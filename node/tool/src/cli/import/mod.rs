@@ -63,6 +63,9 @@ pub struct ImportArgs {
     /// Have the cluster download the files that a Slack export only links to
     #[arg(long)]
     download_files: bool,
+    /// Store users' custom properties in their profiles, where other users can read them [default: true for Mattermost, false for Slack]
+    #[arg(long, value_name = "BOOL")]
+    profile_properties: Option<bool>,
     /// Follow an import that was started earlier
     #[arg(long, value_name = "TASK_ID", conflicts_with_all = ["archive", "cancel"])]
     follow: Option<String>,
@@ -94,6 +97,7 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     options.users = entries.unwrap_or_default();
     options.source.clone_from(&args.source);
     (options.match_usernames, options.download_files) = (args.match_usernames, args.download_files);
+    options.profile_properties = args.profile_properties;
     let servers = args.server.servers(&args.data)?;
     let device = DeviceId::new("import").map_err(|error| CliError::Failed(error.to_string()))?;
     let who = Whose { name: args.user.as_deref(), device: &device, token: args.token.as_deref(), data: &args.data };
