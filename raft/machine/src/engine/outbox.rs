@@ -15,6 +15,7 @@ use crate::devices::access;
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::{activity_reports, member_snapshot, succession};
+use bytes::Bytes;
 use messenger_proto::command::{Command, IndexMembership, OutboxBarrier, OutboxDelivered, OutboxKey, ThreadBarrier};
 use messenger_proto::ids::{CommandId, Seq, ThreadId, UserId};
 use std::collections::BTreeSet;
@@ -112,8 +113,11 @@ pub fn outbox_pending(tables: &dyn Tables, barrier: &OutboxBarrier) -> Result<bo
         OutboxBarrier::Thread(ThreadBarrier { thread, seq, users }) => {
             let mut prefix = KeyWriter::of::<OutboxRowKey>();
             let (range, mut waits) = (prefix.thread(*thread).numbers(Seq(0), *seq), false);
-            rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, _| {
-                waits = users.is_empty() || users.contains(&key.user);
+            rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, value| {
+                if users.is_empty() || users.contains(&key.user) {
+                    let row = rows::decode::<OutboxRowKey>(Bytes::copy_from_slice(value))?;
+                    waits = !activity_reports::is_of_message(&key, &row);
+                }
                 Ok(if waits { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
             })?;
             Ok(waits)

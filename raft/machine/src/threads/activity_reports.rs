@@ -26,6 +26,11 @@ const FIRST_REPORT: Seq = Seq(0);
 /// `present` is false, because the outbox treats such a row as a pending join otherwise.
 const REPORT: OutboxRow = OutboxRow { present: false, requested: false, accepts: false, is_activity: true };
 
+/// Whether a row is the report of a message. No response waits for those.
+pub(crate) fn is_of_message(key: &OutboxRowKey, row: &OutboxRow) -> bool {
+    row.is_activity && key.seq != FIRST_REPORT
+}
+
 /// Reports the message at `seq`. `head.last` must still be the previous message. `sender` is `None` for a system message, which no
 /// block hides.
 pub(crate) fn report_message(

@@ -10,7 +10,7 @@ use crate::threads::rows::recent_thread::RecentThreadKey;
 use crate::threads::rows::user_thread::{UserThreadKey, UserThreadRow};
 use crate::users::profiles;
 use crate::users::rows::user::{UserKey, UserRow};
-use crate::{member_snapshot_of, member_snapshots_due, outbox_scan, threads_of, threads_told};
+use crate::{member_snapshot_of, member_snapshots_due, outbox_pending, outbox_scan, threads_of, threads_told};
 use messenger_proto::accounts::{Account, CreateAccount};
 use messenger_proto::command::{IndexMembership, OutboxDelivered, OutboxKey, SetBlock};
 use messenger_proto::event::UserEvent;
@@ -131,6 +131,18 @@ fn only_a_message_in_the_thread_of_a_service_account_is_reported() {
     settle(&mut shard);
     shard.send(thread(0), "c0", 2);
     assert!(outbox(&shard).is_empty());
+}
+
+#[test]
+fn a_response_waits_for_a_first_report_but_not_for_that_of_a_message() {
+    let mut shard = with_customers(1);
+    let barrier = crate::engine::outbox::barrier(thread(0), shard.send(thread(0), "c0", 1).seq, &[]);
+    assert!(outbox(&shard).len() == 1 && !outbox_pending(&shard.tables, &barrier).unwrap());
+    for is_service in [false, true] {
+        shard.run(designate(is_service)).unwrap();
+        send_snapshots(&mut shard);
+    }
+    assert!(outbox_pending(&shard.tables, &barrier).unwrap());
 }
 
 #[test]
