@@ -122,22 +122,25 @@ export class ListSync {
 
   async #sync(): Promise<void> {
     const { engine } = this;
-    const { people } = engine;
     const isCaughtUp = engine.connection === "online";
     if (this.#isRefreshDue || Math.abs(Date.now() - this.refreshedAt) > REFRESH_MS) await this.#refresh();
     else if (isCaughtUp && this.#some(({ doubts }) => doubts)) await this.list();
     const hasUnreadReply = this.#some(({ followed = {} }) => Object.values(followed).some(({ unread }) => unread));
     if (isCaughtUp && !this.#hasFollowed && (this.#hasReply || hasUnreadReply)) this.#follow();
-
-    const recent = [...engine.threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
-    people.want([engine.user, ...recent.flatMap(({ group, members }) => (group ? [] : members.map(({ id }) => id)))], !this.#hasProfiles);
-    people.want(recent.flatMap(({ members }) => members.slice(0, 5).map(({ id }) => id)));
-    this.#hasProfiles = true;
+    this.#wantProfiles();
 
     if (!isCaughtUp) return;
     const { blocks, revisions } = engine;
     await revisions.ifChanged("blocks", revisions.of("account"), () => engine.loadBlocks());
     if (engine.blocks !== blocks) this.start();
+  }
+
+  #wantProfiles(): void {
+    const { people, threads, user } = this.engine;
+    const recent = [...threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
+    people.want([user, ...recent.flatMap(({ group, members }) => (group ? [] : members.map(({ id }) => id)))], !this.#hasProfiles);
+    people.want(recent.flatMap(({ members }) => members.slice(0, 5).map(({ id }) => id)));
+    this.#hasProfiles = true;
   }
 
   async #refresh(): Promise<void> {
@@ -146,15 +149,20 @@ export class ListSync {
     this.#isRefreshDue = this.#hasProfiles = false;
     // The time is set first, so that `doubtAll` can reset it while the requests run.
     this.refreshedAt = Date.now();
-    await this.list(isComplete).catch((error: unknown) => {
+    // The profiles that the replay needs are requested together with those of the first page.
+    const release = this.engine.people.hold();
+    try {
+      await this.list(isComplete, () => (this.#wantProfiles(), release()));
+    } catch (error) {
       this.refreshedAt = 0;
+      release();
       throw error;
-    });
+    }
     await this.engine.database.setValue(REFRESHED_AT, this.refreshedAt);
   }
 
   /** Requests the thread list until a page has no news and every stale thread was listed, or all of it if `isComplete` is set. */
-  async list(isComplete = false): Promise<void> {
+  async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
     const { engine } = this;
     const unlisted = new Map([...engine.threads].filter(([, { doubts }]) => doubts));
     /** Returns the next cursor, unless the later pages are not needed. */
@@ -179,6 +187,7 @@ export class ListSync {
       return isKnown && ![...unlisted.values()].some(({ state, left }) => state === "accepted" && !left) ? null : page.next_cursor;
     };
     let cursor = await takePage({});
+    onFirstPage?.();
     while (cursor !== null) cursor = await takePage({ cursor });
     await takePage({ state: "requested" });
     // The server does not list these threads, for example because the user has left them.

@@ -42,6 +42,7 @@ export class People {
   /** The users of the request in flight. */
   private requested: string[] = [];
   private asking: Promise<void> | null = null;
+  private held: Promise<void> | undefined;
 
   constructor(
     private readonly api: Api,
@@ -64,9 +65,17 @@ export class People {
     this.want(users.filter((user) => !this.current?.has(user)), true);
   }
 
+  /** Delays new requests until the result is called, so that they are combined with one that is about to follow. */
+  hold(): () => void {
+    let release: () => void;
+    this.held = new Promise((resolve) => (release = resolve));
+    return () => release();
+  }
+
   private async ask(): Promise<void> {
     // Those of one burst of frames go into one request.
     await new Promise((resolve) => setTimeout(resolve, 20));
+    await this.held;
     while (this.wanted.size > 0) {
       const ids = (this.requested = [...this.wanted].slice(0, BATCH));
       for (const id of ids) this.wanted.delete(id);
