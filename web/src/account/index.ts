@@ -79,8 +79,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     isInMemory,
     isProtected,
     push(changes) {
-      // The first connection reports this change too.
-      if (changes.some((it) => it.t === "changed" && it.what === "account") && engine.encryption?.isPersistent) preparing.start();
+      if (changes.some((it) => it.t === "connection" && it.state === "online") && engine.encryption?.isPersistent) prepareIfChanged();
       push(changes);
     },
     holdForVerified: true,
@@ -93,6 +92,13 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     },
   });
   const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));
+  let preparedAt: string | undefined;
+  /** Another client may have deleted the server's copy of this device's secret. */
+  const prepareIfChanged = (): void => {
+    const revision = engine.revisions.of("private_data");
+    if (revision === undefined || revision !== preparedAt) preparing.start();
+    preparedAt = revision;
+  };
 
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {

@@ -282,6 +282,7 @@ impl<'a> Device<'a> {
         for prefix in ["link-1.", "backup"] {
             self.get(&format!("/v1/users/me/data?page_size={PAGE_SIZE}&prefix={prefix}")).await?;
         }
+        self.get("/v1/users/me/data?prefix=unlock.").await?;
         if self.has_revisions() {
             return Ok(());
         }
@@ -291,7 +292,7 @@ impl<'a> Device<'a> {
         for target in WEB_REQUESTS {
             self.get(target).await?;
         }
-        self.get("/v1/users/me/data?prefix=unlock.").await
+        Ok(())
     }
 
     /// Sends the requests of a timeline. The device has opened the thread on an earlier day, and the thread has no pins.
