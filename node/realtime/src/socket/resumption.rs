@@ -6,16 +6,19 @@
 //!
 //! Owns: that decision, and the frame's revisions.
 //! Must not know: what the revisions count, or what a client loads.
-//! Invariants: the decision is made once per connection. A new id that cannot be stored only makes its client reload once more.
+//! Invariants: the decision is made once per connection. Another client's id is cleared before the replay starts. A new id that
+//! cannot be stored only makes its client reload once more.
 
 use super::replay::deadline;
+use super::work::Done;
 use crate::session::{Frame, FrameBody};
 use crate::{Realtime, encode};
 use messenger_base::api::frames::RevisionsView;
 use messenger_base::auth::Identity;
 use messenger_proto::command::Bearer;
+use messenger_proto::error::Refusal;
 use messenger_proto::thread_limits::Limits;
-use messenger_proto::user_state::Revisions;
+use messenger_proto::user_state::{Revisions, UserStateAnswer};
 use messenger_service::devices::sessions;
 use messenger_service::threads::thread_limits;
 use std::sync::Arc;
@@ -39,8 +42,17 @@ pub(super) enum Resumption {
 }
 
 impl Resumption {
-    /// Handles the response of the user's shard. Returns the task that changes the device's id, if one is needed. It outlasts the
-    /// connection, whose acknowledgements are stored too.
+    /// Whether the device has another client's id, which [`displace`] must clear first.
+    pub(super) fn must_displace(&self, state: &UserStateAnswer) -> bool {
+        let Some(stored) = state.revisions.as_ref().and_then(|revisions| revisions.resume_id) else { return false };
+        match *self {
+            Self::NotRequested => true,
+            Self::Requested(presented) => presented != Some(stored),
+            Self::Pending(_) | Self::Finished => false,
+        }
+    }
+
+    /// Handles the response of the user's shard. Returns the task that stores a new id, if one is needed.
     pub(super) fn begin(
         &mut self,
         node: &Realtime,
@@ -95,9 +107,27 @@ async fn read_limits(node: Realtime, identity: Arc<Identity>) {
     }
 }
 
-async fn store(node: Realtime, identity: Arc<Identity>, id: Option<u64>) {
-    let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
-    if let Err(refusal) = sessions::set_resume_id(node.router(), identity.user.clone(), bearer, id, deadline()).await {
-        tracing::debug!(%refusal, "failed to change a device's resume id");
+/// Clears the device's id, and returns the state without it. After a temporary failure, the replay reads the state again.
+pub(super) async fn displace(node: Realtime, identity: Arc<Identity>, mut state: Box<UserStateAnswer>) -> Done {
+    match set(&node, &identity, None).await {
+        Err(refusal) if refusal.code.retryable() => Done::Indexed(Err(refusal)),
+        // A device that is refused permanently has lost its access, and its connection is about to be closed.
+        Ok(()) | Err(_) => {
+            if let Some(revisions) = &mut state.revisions {
+                revisions.resume_id = None;
+            }
+            Done::Indexed(Ok(state))
+        }
     }
+}
+
+async fn store(node: Realtime, identity: Arc<Identity>, id: Option<u64>) {
+    if let Err(refusal) = set(&node, &identity, id).await {
+        tracing::debug!(%refusal, "failed to store a device's resume id");
+    }
+}
+
+async fn set(node: &Realtime, identity: &Identity, id: Option<u64>) -> Result<(), Refusal> {
+    let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
+    sessions::set_resume_id(node.router(), identity.user.clone(), bearer, id, deadline()).await
 }

@@ -109,6 +109,8 @@ pub(super) struct Shared {
     pub(super) queries: AtomicU64,
     /// Whether the commands that list a new device are applied.
     pub(super) listing: watch::Sender<bool>,
+    /// Whether the commands that change a resume id are applied.
+    pub(super) sets_resume_ids: watch::Sender<bool>,
     acknowledgements: AtomicU64,
     /// How many commands came together.
     runs: Mutex<Vec<usize>>,
@@ -175,6 +177,12 @@ impl Shared {
         }
         if matches!(&request.call, ShardCall::Command(command) if matches!(command.op, Op::ListDevice(_))) {
             self.listing.subscribe().wait_for(|listing| *listing).await.unwrap();
+        }
+        let sets_id = |command: &Command| matches!(command.op, Op::SetResumeId(_));
+        if matches!(&request.call, ShardCall::Command(command) if sets_id(command))
+            || matches!(&request.call, ShardCall::Run(run) if run.commands.iter().any(sets_id))
+        {
+            self.sets_resume_ids.subscribe().wait_for(|sets| *sets).await.unwrap();
         }
         if let Some(outcome) = self.after_split(&request) {
             return outcome;
@@ -317,6 +325,7 @@ impl Shared {
             resumes: AtomicU64::new(0),
             queries: AtomicU64::new(0),
             listing: watch::Sender::new(true),
+            sets_resume_ids: watch::Sender::new(true),
             acknowledgements: AtomicU64::new(0),
             runs: Mutex::default(),
             split: OnceLock::new(),

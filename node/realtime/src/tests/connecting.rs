@@ -6,6 +6,7 @@ use messenger_proto::ids::UserId;
 use messenger_service::access::rates::Priority;
 use serde_json::json;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::task::JoinSet;
 
 #[tokio::test]
@@ -88,4 +89,22 @@ async fn a_resume_id_is_confirmed_until_another_client_uses_the_device() {
     assert_eq!(resume(&second).await, second);
     resume("new").await;
     assert_ne!(resume(&second).await, second, "a client with another resume id has used the device");
+}
+
+#[tokio::test]
+async fn nothing_is_replayed_until_the_resume_id_of_another_client_is_cleared() {
+    let cluster = Cluster::start(1).await;
+    let thread = cluster.group("alice", &["bob"]).await.id;
+    cluster.connect(1, "bob", "phone", "?resume_id=new").await.caught_up().await;
+    cluster.say(thread, "alice", 1, 10).await;
+    cluster.shared.sets_resume_ids.send_replace(false);
+    let mut bob = cluster.connect(1, "bob", "phone", "").await;
+    // A replay that did not wait would have arrived by then.
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    bob.say(&json!({"t": "auth", "token": cluster.token("bob", "phone")})).await;
+    let (_, before) = bob.until("authenticated").await;
+    assert!(before.iter().all(|frame| frame["thread_id"].is_null()), "{before:?}");
+    cluster.shared.sets_resume_ids.send_replace(true);
+    let replay = bob.caught_up().await;
+    assert!(replay.iter().any(|frame| frame["t"] == "msg"), "{replay:?}");
 }

@@ -6,9 +6,9 @@
 use super::{Connection, Over};
 use crate::encode;
 use crate::mailbox::CloseReason;
-use crate::socket::notices;
 use crate::socket::wire::Close;
 use crate::socket::work::Done;
+use crate::socket::{notices, resumption};
 use futures_util::future::{OptionFuture, join};
 use messenger_base::auth::AuthError;
 use messenger_proto::error::Refusal;
@@ -57,6 +57,10 @@ impl Connection {
             Ok(state) => state,
             Err(refusal) => return self.replay.indexed(&mut self.session, Err(refusal), now),
         };
+        if self.resumption.must_displace(&state) {
+            self.work.push(Box::pin(resumption::displace(self.node.clone(), Arc::clone(&self.identity), state)));
+            return;
+        }
         if self.wire.wants_presence() {
             self.hints.prefetch.begin(&state);
         }
