@@ -103,7 +103,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         about: "Delivers the events that occurred while the webhook was disabled, which are kept for 30 days. They are \
             queued in the background, until `status.is_replaying` is false. A later request replaces a replay in \
             progress, and disabling the webhook ends it. Fails with `conflict` if the webhook is disabled.",
-        body: body::<input::EventReplay>(|| json!({ "since": "2026-12-26T14:00:00Z", "dead_letters": true })),
+        body: body::<input::EventReplay>(|| json!({ "since": "2026-12-26T14:00:00Z" })),
         successes: &[success::<WebhookView>(202, "The replay has started.")],
         errors: OF_QUEUE,
         ..WRITES
