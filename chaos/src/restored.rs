@@ -3,9 +3,6 @@
 //! Owns: senders that can outlive their cluster, and which of their messages the new cluster must or must not have.
 //! Must not know: how the new cluster was created.
 
-mod phone;
-
-use self::phone::{Phone, SLEEPER};
 use crate::history::{Clock, Origin, Outcome, Record, Send, Thread, Tick};
 use crate::sender::Sender;
 use crate::workload::{Actor, Seed};
@@ -22,12 +19,11 @@ const THREADS: usize = 12;
 /// The pause between two messages of one sender.
 const REST: Duration = Duration::from_millis(5);
 
-/// Users who send to shared groups in the background, and a member whose phone keeps waking.
+/// Users who send to shared groups in the background.
 pub struct Traffic {
     clock: Clock,
     threads: Vec<Thread>,
     sends: Arc<Mutex<Vec<Send>>>,
-    phone: Phone,
     senders: JoinSet<()>,
 }
 
@@ -35,7 +31,6 @@ pub struct Traffic {
 pub struct Sent {
     threads: Vec<Thread>,
     sends: Vec<Send>,
-    phone: Phone,
 }
 
 /// Where the new cluster's history ends. A message between the two times may be present or absent.
@@ -55,15 +50,10 @@ impl Traffic {
     /// Creates the groups and starts the senders.
     pub async fn start(cluster: &Endpoints, seed: Seed) -> Self {
         let (clock, owner) = (Clock::start(), cluster.device(1, USERS[0], "hand"));
-        let (phone, senders) = (Phone::default(), JoinSet::new());
-        let mut traffic = Self { clock, threads: Vec::new(), sends: Arc::default(), phone, senders };
-        let members: Vec<&str> = USERS[1..].iter().copied().chain([SLEEPER]).collect();
+        let mut traffic = Self { clock, threads: Vec::new(), sends: Arc::default(), senders: JoinSet::new() };
         for n in 0..THREADS {
-            traffic.threads.push(owner.group(&format!("thread {n}"), &members).await);
+            traffic.threads.push(owner.group(&format!("thread {n}"), &USERS[1..]).await);
         }
-        let clients: Vec<_> = cluster.nodes().map(|node| cluster.device(node, SLEEPER, "phone")).collect();
-        wait::eventually("the phone has a resume id", || traffic.phone.wake(&clients[0])).await;
-        traffic.senders.spawn(traffic.phone.clone().keep_waking(clients));
         for (n, user) in USERS.into_iter().enumerate() {
             let mut sender = Sender::new(cluster, user, seed.actor(Actor::Sender, n), clock);
             let (threads, sends) = (traffic.threads.clone(), Arc::clone(&traffic.sends));
@@ -118,13 +108,12 @@ impl Traffic {
             assert!(ended.is_err_and(|error| error.is_cancelled()), "a sender failed");
         }
         let sends = lock(&self.sends).clone();
-        Sent { threads: self.threads, sends, phone: self.phone }
+        Sent { threads: self.threads, sends }
     }
 }
 
 impl Sent {
     /// Checks a new cluster with the oracle. Then sends to every group, which must reuse no sequence number of the old cluster.
-    /// The phone wakes before and after those sends.
     ///
     /// # Panics
     /// When an invariant is broken.
@@ -150,12 +139,6 @@ impl Sent {
         let violations: Vec<String> = oracle::judge(&record).iter().take(20).map(ToString::to_string).collect();
         assert!(required > 0 && violations.is_empty(), "{required} messages required:\n{}", violations.join("\n"));
 
-        // The second wake finds every thread unchanged, and leaves the memos that the third must not use.
-        let phone = self.phone.fork();
-        for is_confirmed in [false, true] {
-            phone.check(cluster, &self.threads, is_confirmed).await;
-        }
-
         let device = cluster.device(1, USERS[1], &unique("device"));
         let listed = device.get("/v1/threads").await.expect(200).to_string();
         for thread in &self.threads {
@@ -167,6 +150,5 @@ impl Sent {
                 }
             }
         }
-        phone.check(cluster, &self.threads, true).await;
     }
 }

@@ -1,13 +1,9 @@
-//! Registration, sign-in and automatic token refresh.
+//! Accounts: registering, signing in, and tokens that renew themselves.
 //!
-//! [`Accounts`] obtains tokens, and [`Session`] refreshes them before they expire.
-//!
-//! # Design
-//!
-//! Owns: the requests that need no token, and refreshing a session's access token.
-//! Must not know: where a refresh token is stored.
-//! Invariants: a new refresh token is passed to [`Keep`] before the access token that came with it is used. Passwords
-//! and tokens never appear in debug output.
+//! Owns: the calls that need no token, and keeping a sign-in's token good for as long as somebody uses it.
+//! Must not know: where a refresh token is kept.
+//! Invariants: a refresh token that replaces another one is handed over to be kept before a token that came with it is used;
+//! no password or token is ever shown.
 
 mod two_factor;
 
@@ -47,46 +43,45 @@ impl Drop for PendingRegistration {
     }
 }
 
-/// The details of a new account.
+/// Somebody new.
 #[derive(Clone, Default, Serialize)]
 pub struct Registration {
-    /// The username, by which other users find the account.
+    /// What others will call the account.
     pub username: String,
-    /// The password, which must have at least 8 characters.
+    /// At least 8 characters.
     pub password: String,
-    /// The email address to which password reset codes are sent.
+    /// Where codes go that reset a forgotten password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
-    /// An invitation code, if the cluster requires one.
+    /// Where the cluster asks for one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invitation: Option<String>,
-    /// The name that other users see.
+    /// A name for others to read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
-    /// The id of the device to sign in. With `None`, the server generates one.
+    /// The device; one is made up if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// The credentials for a sign-in with a password.
+/// Who somebody is, by a password.
 #[derive(Clone, Default, Serialize)]
 pub struct Credentials {
-    /// The username or email address.
+    /// Or the email address.
     pub username: String,
     /// The password.
     pub password: String,
-    /// The id of the device to sign in. Pass the previous id if it was signed in before. With `None`, the server
-    /// generates one.
+    /// The device; one that was signed in before keeps its id.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// A sign-in with an identity provider that is in progress.
+/// A sign-in by a provider that is under way.
 #[derive(Clone, Deserialize)]
 pub struct Started {
-    /// The provider's URL, which the user must open in a browser.
+    /// To be opened in a browser.
     pub authorization_url: String,
-    /// An opaque value to pass back in [`ProviderCode::session`].
+    /// To be handed back with the code.
     pub session: String,
 }
 
@@ -106,48 +101,48 @@ impl ExpectedIssuer {
     }
 }
 
-/// The parameters that complete a sign-in with an identity provider.
+/// What a provider sent the browser back with.
 #[derive(Clone, Default, Serialize)]
 pub struct ProviderCode {
-    /// The `code` parameter of the provider's redirect.
+    /// The code.
     pub code: String,
-    /// The `state` parameter of the provider's redirect.
+    /// What came with it.
     pub state: String,
-    /// The value of [`Started::session`].
+    /// What has been kept since the beginning.
     pub session: String,
-    /// An invitation code, if the user is new and the cluster requires one.
+    /// For somebody new, where the cluster asks for one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invitation: Option<String>,
-    /// The id of the device to sign in. With `None`, the server generates one.
+    /// The device; one is made up if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// A user's profile.
+/// What a user says of itself.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct User {
-    /// The id that identifies the user in threads and messages.
+    /// Who it is in threads and messages.
     pub user_id: String,
-    /// The username, if the user has one.
+    /// What others call it.
     #[serde(default)]
     pub username: Option<String>,
-    /// The name that other users see.
+    /// A name for others to read.
     #[serde(default)]
     pub display_name: Option<String>,
 }
 
-/// The result of a successful sign-in or refresh.
+/// Somebody who signed in.
 #[derive(Clone, Deserialize)]
 pub struct SignedIn {
-    /// The bearer token for API requests.
+    /// To use the API with.
     pub access_token: String,
-    /// A single-use token for [`Accounts::refresh`].
+    /// Gets the next one, once.
     pub refresh_token: String,
-    /// The lifetime of the access token, in seconds.
+    /// Seconds for which the access token is good.
     pub expires_in: u64,
     /// The device that is signed in.
     pub device_id: String,
-    /// The user who is signed in.
+    /// Who.
     pub user: User,
 }
 
@@ -162,25 +157,7 @@ macro_rules! shown_without_secrets {
 }
 shown_without_secrets!(Registration: username, Credentials: username, SignedIn: user, ProviderCode: device_id);
 
-/// A client for the requests that need no token: registration, sign-in and refresh.
-///
-/// # Examples
-///
-/// ```no_run
-/// use messenger_client::accounts::{Accounts, Credentials, Keep, Session};
-/// use messenger_client::{Rest, RestConfig, Servers};
-///
-/// # async fn example(password: String, storage: impl Keep) -> Result<(), Box<dyn std::error::Error>> {
-/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
-/// let accounts = Accounts::new(servers.clone());
-/// let signed_in = accounts.login(&Credentials { username: "ann".into(), password, device_id: None }).await?;
-/// // `storage` is your implementation of `Keep`.
-/// storage.keep(&signed_in.refresh_token)?;
-/// let session = Session::start(accounts, signed_in, storage);
-/// let rest = Rest::new(RestConfig::new(servers, session.token()));
-/// # Ok(())
-/// # }
-/// ```
+/// Calls of people who have no token yet.
 #[derive(Clone)]
 pub struct Accounts {
     rest: Rest,
@@ -198,7 +175,7 @@ struct WithDeviceToken<T> {
 }
 
 impl Accounts {
-    /// Creates a client for the given nodes.
+    /// At these nodes.
     #[must_use]
     pub fn new(servers: Servers) -> Self {
         Self::with_config(RestConfig::new(servers, TokenSource::fixed("")))
@@ -244,7 +221,7 @@ impl Accounts {
     /// Creates an account and signs in. After a temporary failure, call it again to finish the same registration.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn register(&self, new: &Registration) -> Result<SignedIn, ClientError> {
         loop {
             let earlier = unfinished().take_if(|(username, _)| *username == new.username);
@@ -263,20 +240,19 @@ impl Accounts {
         }
     }
 
-    /// Signs in with a password.
+    /// Signs in.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails. After `two_factor_required`, call [`Self::take_challenge`].
+    /// [`ClientError`].
     pub async fn login(&self, credentials: &Credentials) -> Result<SignedIn, ClientError> {
         let request = WithDeviceToken { body: credentials, device_token: self.device_token() };
         self.sign_in("/v1/auth/login", &crate::fresh_key(), &request).await
     }
 
-    /// Starts a sign-in with an identity provider, which finally redirects the browser to `redirect_uri`. Complete it
-    /// with [`Self::login_by`].
+    /// Begins a sign-in by a provider, which sends the browser to `redirect_uri` in the end.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn start_at(&self, provider: &str, redirect_uri: &str) -> Result<Started, ClientError> {
         Ok(self.start_with_issuer(provider, redirect_uri).await?.0)
     }
@@ -284,7 +260,7 @@ impl Accounts {
     /// Like [`Self::start_at`], and also returns the issuer to check the redirect against.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn start_with_issuer(
         &self,
         provider: &str,
@@ -302,34 +278,33 @@ impl Accounts {
         Ok((started, issuer))
     }
 
-    /// Completes a sign-in with an identity provider. An account is created if the user is new.
+    /// Signs in by a provider; for somebody new an account is made.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn login_by(&self, provider: &str, code: &ProviderCode) -> Result<SignedIn, ClientError> {
         self.post(&format!("/v1/auth/oauth/{provider}"), code).await
     }
 
-    /// Exchanges a refresh token for a new access token and a new refresh token.
+    /// Goes on with a sign-in; its refresh token is used up.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails. Unless the error is retryable, the user must sign in again.
+    /// [`ClientError`]; a refusal other than for a moment means that one has to sign in again.
     pub async fn refresh(&self, refresh_token: &str) -> Result<SignedIn, ClientError> {
         self.post("/v1/auth/refresh", &serde_json::json!({ "refresh_token": refresh_token })).await
     }
 }
 
-/// Persistent storage for the refresh token of a [`Session`].
+/// Keeps a refresh token, in place of the one before, until it is asked to.
 pub trait Keep: Send + Sync + 'static {
-    /// Stores a refresh token in place of the previous one, for example on disk.
+    /// On disk, for instance.
     ///
     /// # Errors
-    /// Returns an error if the token cannot be stored. The session continues, but the user may have to sign in again
-    /// after a restart.
+    /// Why it could not; the sign-in goes on while the program runs.
     fn keep(&self, refresh_token: &str) -> std::io::Result<()>;
 }
 
-/// Refreshes the tokens of a sign-in in the background before they expire. Dropping it stops the refreshes.
+/// A sign-in whose tokens are renewed before they run out, until this is dropped.
 pub struct Session {
     tokens: Arc<Tokens>,
     renewal: JoinHandle<()>,
@@ -354,8 +329,7 @@ impl Mint for Tokens {
 }
 
 impl Session {
-    /// Starts refreshing the tokens. It must be called within a Tokio runtime. `keep` receives each new refresh token,
-    /// but not the one in `signed_in`, which you must store yourself.
+    /// Goes on from here; must be called within a runtime.
     #[must_use]
     pub fn start(accounts: Accounts, signed_in: SignedIn, keep: impl Keep) -> Self {
         let tokens = Arc::new(Tokens(Mutex::new(Ok(signed_in.access_token.clone()))));
@@ -363,7 +337,7 @@ impl Session {
         Self { tokens, renewal }
     }
 
-    /// Returns a source of the current access token, for [`Rest`] or [`Live`](crate::Live).
+    /// Its tokens, for other clients.
     #[must_use]
     pub fn token(&self) -> TokenSource {
         TokenSource::Minted(Arc::clone(&self.tokens) as _)
@@ -394,10 +368,10 @@ async fn renew(accounts: Accounts, mut signed_in: SignedIn, tokens: Arc<Tokens>,
 }
 
 impl SignedIn {
-    /// Parses [`SignedIn::device_id`].
+    /// The device's id.
     ///
     /// # Errors
-    /// Returns [`ClientError::Protocol`] if it is not a valid device id.
+    /// [`ClientError::Protocol`] when it is none.
     pub fn device(&self) -> Result<DeviceId, ClientError> {
         DeviceId::new(&self.device_id).map_err(|error| ClientError::Protocol(error.to_string()))
     }

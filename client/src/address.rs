@@ -9,7 +9,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The error for an invalid server address or an empty list of servers.
+/// A text that does not name a server.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not a server address: {reason}")]
 pub struct InvalidServer {
@@ -17,7 +17,7 @@ pub struct InvalidServer {
     reason: &'static str,
 }
 
-/// The base URL of a node and, for `https`, the certificate authorities to trust. Create one with [`str::parse`].
+/// The base URL of a node's listener, and over `https` whom to believe there.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ServerUrl {
     authority: Arc<str>,
@@ -25,26 +25,26 @@ pub struct ServerUrl {
 }
 
 impl ServerUrl {
-    /// Returns the address as `host:port`.
+    /// `host:port`.
     #[must_use]
     pub fn authority(&self) -> &str {
         &self.authority
     }
 
-    /// Returns the host without the port, and without the brackets of an IPv6 address.
+    /// The host alone, as certificates name it.
     #[must_use]
     pub fn host(&self) -> &str {
         let host = self.authority.rsplit_once(':').map_or(&*self.authority, |(host, _)| host);
         host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
     }
 
-    /// Returns the trusted certificate authorities, or `None` for plain HTTP.
+    /// Whom to believe; `None` over plain HTTP.
     #[must_use]
     pub fn trust(&self) -> Option<&Trust> {
         self.trust.as_ref()
     }
 
-    /// Replaces the trusted certificate authorities. It has no effect on a plain HTTP URL.
+    /// The same server, believed by these authorities; over plain HTTP there is nobody to believe.
     #[must_use]
     pub fn trusting(self, trust: &Trust) -> Self {
         Self { trust: self.trust.map(|_| trust.clone()), ..self }
@@ -54,7 +54,7 @@ impl ServerUrl {
 impl FromStr for ServerUrl {
     type Err = InvalidServer;
 
-    /// Parses `http://host[:port][/]`, `https://host[:port][/]` or `host:port`, which means plain HTTP.
+    /// Takes `http://host[:port][/]`, `https://host[:port][/]` or `host:port`, which is plain HTTP.
     fn from_str(text: &str) -> Result<Self, InvalidServer> {
         let invalid = |reason| InvalidServer { text: text.to_owned(), reason };
         let (rest, trust) = match text.split_once("://") {
@@ -92,7 +92,7 @@ impl fmt::Debug for ServerUrl {
     }
 }
 
-/// The servers of one cluster. Requests go to the preferred server until it fails. Clones share that preference.
+/// Several servers of one cluster, and the one in favour; clones share it.
 #[derive(Debug, Clone)]
 pub struct Servers {
     all: Arc<[ServerUrl]>,
@@ -100,10 +100,10 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// Creates a list in which the first server is preferred.
+    /// The servers, the first in favour.
     ///
     /// # Errors
-    /// Returns [`InvalidServer`] if `all` is empty.
+    /// [`InvalidServer`] when there is none.
     pub fn new(all: Vec<ServerUrl>) -> Result<Self, InvalidServer> {
         if all.is_empty() {
             return Err(InvalidServer { text: String::new(), reason: "specify at least one server" });
@@ -111,33 +111,32 @@ impl Servers {
         Ok(Self { all: all.into(), favourite: Arc::new(AtomicUsize::new(0)) })
     }
 
-    /// Returns the number of servers, which is at least one.
+    /// How many there are; at least one.
     #[must_use]
     pub fn count(&self) -> usize {
         self.all.len()
     }
 
-    /// Returns all servers in their original order.
+    /// All of them, in the order given.
     #[must_use]
     pub fn all(&self) -> &[ServerUrl] {
         &self.all
     }
 
-    /// Returns the server at an index. An index beyond the end wraps around.
+    /// The server at a position, wrapping around.
     #[must_use]
     pub fn at(&self, position: usize) -> &ServerUrl {
         // Never empty, so the remainder is in range.
         &self.all[position % self.all.len()]
     }
 
-    /// Returns the index of the preferred server.
+    /// The position in favour.
     #[must_use]
     pub fn favourite(&self) -> usize {
         self.favourite.load(Ordering::Relaxed) % self.all.len()
     }
 
-    /// Prefers the next server after the one at index `from` has failed. It does nothing if `from` is no longer the
-    /// preferred server, so concurrent failures advance the preference only once.
+    /// Moves on from a server that failed; does nothing if another task already has.
     pub fn move_on(&self, from: usize) {
         let next = (from + 1) % self.all.len();
         let _ = self.favourite.compare_exchange(from % self.all.len(), next, Ordering::Relaxed, Ordering::Relaxed);

@@ -6,12 +6,12 @@
 
 use std::time::Duration;
 
-/// The initial and maximum delay of a [`Backoff`]. The defaults are 50 ms and 3 s.
+/// The bounds of a [`Backoff`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pause {
-    /// The initial delay, before jitter is applied.
+    /// The first pause, before jitter.
     pub first: Duration,
-    /// The maximum delay.
+    /// No pause is longer.
     pub ceiling: Duration,
 }
 
@@ -21,7 +21,7 @@ impl Default for Pause {
     }
 }
 
-/// Exponential backoff with jitter. It counts failures and computes the delay before each retry.
+/// Counts failures and names the pause after each.
 #[derive(Debug, Clone)]
 pub struct Backoff {
     pause: Pause,
@@ -30,15 +30,13 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// Creates a backoff whose delay starts to double after the first `free` failures. Pass the number of servers, so
-    /// that each is tried quickly once.
+    /// `free` is how many failures get only the first pause: one per server, so that a failover is quick.
     #[must_use]
     pub fn new(pause: Pause, free: usize) -> Self {
         Self { pause, free: u32::try_from(free).unwrap_or(u32::MAX), failures: 0 }
     }
 
-    /// Records a failure and returns the delay before the next attempt. `unit` is a random number in `0.0..1.0`, which
-    /// scales the delay to between 50% and 100%.
+    /// Counts a failure and answers how long to wait; `unit` is uniform in `0.0..1.0`.
     pub fn next(&mut self, unit: f64) -> Duration {
         let doublings = self.failures.saturating_sub(self.free.saturating_sub(1)).min(16);
         self.failures = self.failures.saturating_add(1);
@@ -47,12 +45,12 @@ impl Backoff {
         base.mul_f64(0.5 + unit.clamp(0.0, 1.0) / 2.0)
     }
 
-    /// Like [`Backoff::next`], but generates the random number itself.
+    /// [`Backoff::next`] with the thread's own randomness.
     pub fn next_random(&mut self) -> Duration {
         self.next(rand::random::<f64>())
     }
 
-    /// Resets the delay to its initial value.
+    /// Forgets the failures.
     pub fn reset(&mut self) {
         self.failures = 0;
     }

@@ -18,15 +18,15 @@ use std::time::Duration;
 /// The header that makes a POST safe to repeat.
 pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
-/// A transport that sends REST requests to a cluster as one user. [`Rest`](crate::Rest) implements it.
+/// Makes calls to a cluster as one user.
 pub trait Caller {
-    /// Sends a request, retrying temporary failures. Returns a 2xx response; any other status is an error.
+    /// Makes a call, again where that helps; the answer is a success.
     fn call(&self, call: Call) -> impl Future<Output = Result<Answer, ClientError>>;
 }
 
-/// A transport that sends messages from one device. Every [`Caller`] implements it.
+/// Sends messages to a cluster from one device.
 pub trait Sender {
-    /// Sends a message, and waits until it is committed or permanently rejected.
+    /// Sends a message, and comes back when it is committed or refused for good.
     fn send(
         &self,
         readers: Readers,
@@ -34,8 +34,7 @@ pub trait Sender {
         draft: Draft,
     ) -> impl Future<Output = Result<Message, ClientError>>;
 
-    /// Like [`Sender::send`], but attaches uploaded files, which the recipients can then download. The default
-    /// implementation returns [`ClientError::Protocol`] unless `files` is empty.
+    /// The same for a message that names files, which its readers may have from then on.
     fn send_naming(
         &self,
         readers: Readers,
@@ -52,7 +51,7 @@ pub trait Sender {
     }
 }
 
-/// Sends each message as a REST request.
+/// Over whatever makes calls, a message is one of them.
 impl<C: Caller> Sender for C {
     async fn send(&self, readers: Readers, thread: ThreadId, draft: Draft) -> Result<Message, ClientError> {
         self.send_naming(readers, thread, draft, Vec::new()).await
@@ -69,50 +68,50 @@ impl<C: Caller> Sender for C {
     }
 }
 
-/// An HTTP request that can be sent to any node.
+/// A request, less the server it goes to.
 #[derive(Debug, Clone)]
 pub struct Call {
-    /// The HTTP method.
+    /// The method.
     pub method: Method,
-    /// The path and query string.
+    /// Path and query.
     pub target: String,
-    /// The headers, excluding `Host` and `Content-Length`, which are added automatically.
+    /// Headers, less `Host` and the framing.
     pub headers: Vec<(HeaderName, HeaderValue)>,
-    /// The body. A non-empty body has the content type `application/json` unless `headers` sets another.
+    /// The body; sent as JSON if it is not empty and the headers name no other type.
     pub body: Bytes,
-    /// Whether to omit the default `Content-Type` header. This is intended for tests with malformed requests.
+    /// Nothing is added to the headers but the framing: for tests of what a node says to odd requests.
     pub is_bare: bool,
 }
 
 impl Call {
-    /// Creates a request without headers or a body.
+    /// A request without headers or body.
     #[must_use]
     pub fn new(method: Method, target: impl Into<String>) -> Self {
         Self { method, target: target.into(), headers: Vec::new(), body: Bytes::new(), is_bare: false }
     }
 
-    /// Sets the body.
+    /// With a body.
     #[must_use]
     pub fn body(mut self, body: impl Into<Bytes>) -> Self {
         self.body = body.into();
         self
     }
 
-    /// Omits the default `Content-Type` header; see [`Call::is_bare`].
+    /// With nothing added to the headers but the framing.
     #[must_use]
     pub fn bare(mut self) -> Self {
         self.is_bare = true;
         self
     }
 
-    /// Adds an `Authorization` header, unless the value is `None`.
+    /// With what `Authorization` is to say, if anything.
     #[must_use]
     pub fn authorized(mut self, authorization: Option<HeaderValue>) -> Self {
         self.headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
         self
     }
 
-    /// Adds a header.
+    /// With one more header.
     #[must_use]
     pub fn header(mut self, name: HeaderName, value: HeaderValue) -> Self {
         self.headers.push((name, value));
@@ -120,7 +119,7 @@ impl Call {
     }
 }
 
-/// An HTTP response with its complete body.
+/// A whole answer.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// The HTTP status.
@@ -138,13 +137,13 @@ impl Answer {
         (200..300).contains(&self.status)
     }
 
-    /// Returns the value of a header, or `None` if it is missing or is not visible ASCII.
+    /// A header's text, if it is there and readable.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name).and_then(|value| value.to_str().ok())
     }
 
-    /// Returns the delay in the `Retry-After` header, or `None` if it is missing or is not a number of seconds.
+    /// `Retry-After` in seconds.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         self.header("retry-after")?.parse().ok().map(Duration::from_secs)

@@ -9,15 +9,15 @@ use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, UserId};
 use serde::{Deserialize, Serialize};
 
-/// A device that has published its encryption keys.
+/// A device that has keys published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
-    /// The device's id.
+    /// Its id.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Identifies the device's current set of keys.
+    /// Names its set of keys.
     pub registration_id: u64,
-    /// When the device last published keys, in RFC 3339.
+    /// RFC 3339.
     #[serde(default)]
     pub updated_at: String,
 }
@@ -63,108 +63,108 @@ impl DeviceList {
     }
 }
 
-/// Identifies one device of one user.
+/// Which device of whom.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DeviceRef {
-    /// The user who owns the device.
+    /// Whose.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// The device's id.
+    /// Which.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
 }
 
-/// The details of a `device_mismatch` error: how a message's envelopes differ from the thread's current devices.
+/// Why a message's envelopes were refused: with `device_mismatch`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct Mismatch {
-    /// Devices for which the message has no envelope.
+    /// Devices without an envelope.
     #[serde(default)]
     pub missing_devices: Vec<DeviceRef>,
-    /// Devices that have an envelope but are not recipients.
+    /// Envelopes without a device.
     #[serde(default)]
     pub extra_devices: Vec<DeviceRef>,
-    /// Devices whose envelope has an outdated `registration_id`.
+    /// Devices that have another set of keys now.
     #[serde(default)]
     pub stale_devices: Vec<DeviceRef>,
 }
 
-/// A copy of a message that is encrypted for one device.
+/// What one device is sent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Envelope {
-    /// The user who owns the receiving device.
+    /// Whose device.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// The receiving device.
+    /// Which.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Identifies the set of keys that the ciphertext was encrypted for.
+    /// The set of keys it was made for.
     pub registration_id: u64,
-    /// The ciphertext, which is delivered only to this device.
+    /// For that device alone.
     #[serde(with = "base64_bytes")]
     pub ciphertext: Bytes,
 }
 
-/// A public key that other devices use to start an encrypted session.
+/// A public key with its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Prekey {
-    /// The key's id, which is unique within the device's set of keys.
+    /// Unique within the set of keys.
     pub key_id: u64,
-    /// The public key. The cluster does not interpret it.
+    /// Opaque to the cluster.
     #[serde(with = "base64_bytes")]
     pub public_key: Bytes,
-    /// The signature of a signed prekey. Other kinds of prekey may omit it.
+    /// Where the kind has one.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "base64_option")]
     pub signature: Option<Bytes>,
 }
 
-/// The public keys that a device publishes.
+/// What a device publishes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishKeys {
-    /// Identifies this set of keys.
+    /// Names the set of keys.
     pub registration_id: u64,
-    /// The device's public identity key.
+    /// The device's own.
     #[serde(with = "base64_bytes")]
     pub identity_key: Bytes,
-    /// A prekey that is signed with the identity key.
+    /// Signed by the identity.
     pub signed_prekey: Prekey,
-    /// Prekeys that the cluster hands out only once each.
+    /// Each given out once.
     pub one_time_prekeys: Vec<Prekey>,
-    /// A reusable prekey that the cluster hands out when no one-time prekey is left.
+    /// Given out when there is no other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_resort: Option<Prekey>,
 }
 
-/// The number of a device's prekeys that the cluster still holds.
+/// How many one-time keys a device has left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct KeyCounts {
-    /// The number of unused one-time prekeys.
+    /// Of the usual kind.
     pub one_time: u32,
 }
 
-/// The public keys that are needed to start an encrypted session with one device.
+/// What it takes to write to one device for the first time.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Bundle {
-    /// The device's id.
+    /// Which.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Identifies the device's current set of keys.
+    /// Names its set of keys.
     pub registration_id: u64,
-    /// The device's public identity key.
+    /// The device's own.
     #[serde(with = "base64_bytes")]
     pub identity_key: Bytes,
-    /// A prekey that is signed with the identity key.
+    /// Signed by the identity.
     pub signed_prekey: Prekey,
-    /// A prekey that no other caller receives, or the last-resort prekey if the one-time prekeys have run out.
+    /// Given to nobody else, unless it is the last resort.
     #[serde(default)]
     pub one_time_prekey: Option<Prekey>,
 }
 
-/// The prekey bundles of a user's devices.
+/// What it takes to write to a user's devices.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Bundles {
-    /// One bundle for each device.
+    /// One per device.
     pub devices: Vec<Bundle>,
-    /// The ids of devices that have no bundle because their prekeys have run out.
+    /// Devices that have nothing left to give.
     #[serde(default)]
     pub exhausted: Vec<String>,
 }

@@ -10,35 +10,35 @@ use messenger_proto::error::{ErrorCode, FIELDS_DETAIL};
 use serde::Deserialize;
 use std::time::Duration;
 
-/// A validation error in one field of a request.
+/// One bad field of a request.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct FieldError {
-    /// The name or path of the field.
+    /// Where.
     pub field: String,
-    /// Why the value is invalid.
+    /// What is wrong with it.
     pub message: String,
 }
 
-/// An error response of the API, parsed from an `application/problem+json` document.
+/// A refusal, as `application/problem+json` has it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     /// The HTTP status.
     pub status: u16,
-    /// A stable, machine-readable error code. It is `http_<status>` if the response was not a problem document.
+    /// Stable and machine-readable; `http_<status>` when the answer was no problem document.
     pub code: String,
-    /// A short summary of this kind of error.
+    /// The same for every occurrence.
     pub title: String,
-    /// A description of this occurrence of the error.
+    /// What exactly went wrong this time.
     pub detail: String,
-    /// The id with which an operator can find the request in the server's logs.
+    /// For the operator's logs.
     pub trace_id: Option<String>,
-    /// The invalid fields of the request, if any.
+    /// Every bad field.
     pub errors: Vec<FieldError>,
-    /// How long to wait before retrying, if the server specified a delay.
+    /// When to come back.
     pub retry_after: Option<Duration>,
-    /// For `duplicate_client_seq`, the message that already has that sequence number.
+    /// The message that is there already; with `duplicate_client_seq`.
     pub existing: Option<Box<Message>>,
-    /// For `device_mismatch`, the devices whose envelopes are missing, unexpected or outdated.
+    /// Which envelopes don't fit; with `device_mismatch`.
     pub mismatch: Option<Box<Mismatch>>,
 }
 
@@ -60,7 +60,7 @@ struct ProblemDocument {
 }
 
 impl Problem {
-    /// Builds a problem from an error response. The body need not be a problem document.
+    /// Reads an answer of a status that is no success.
     #[must_use]
     pub fn from_answer(status: u16, retry_after: Option<Duration>, body: &Bytes) -> Self {
         match Self::parse(body) {
@@ -91,7 +91,7 @@ impl Problem {
         Self { code: code.to_owned(), title: title.to_owned(), ..Self::from_answer(status, None, &Bytes::new()) }
     }
 
-    /// Parses a problem document. Returns `None` if `body` is not one.
+    /// Reads a problem document; `None` if it is none.
     #[must_use]
     pub fn parse(body: &[u8]) -> Option<Self> {
         let document: ProblemDocument = crate::json::from_slice(body).ok()?;
@@ -116,7 +116,7 @@ impl Problem {
         })
     }
 
-    /// Whether the error is `device_revoked`: the device was deleted after its token was issued.
+    /// Whether the device was deleted since its token was issued.
     #[must_use]
     pub fn is_deletion(&self) -> bool {
         self.code == ErrorCode::DeviceRevoked.as_str()
@@ -131,7 +131,7 @@ impl Problem {
         }
     }
 
-    /// Whether the server may have executed the request despite the error.
+    /// Whether the request may have been carried out all the same.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {
         match ErrorCode::parse(&self.code) {
@@ -164,41 +164,41 @@ fn plain_text(body: &[u8]) -> Option<String> {
     is_line.then(|| text.to_owned())
 }
 
-/// The error of a REST request or a realtime operation.
+/// Why a call did not succeed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
-    /// The server returned an error response.
+    /// The cluster said no.
     #[error("{0}")]
     Refused(Box<Problem>),
-    /// The request could not be sent to a server.
+    /// No server took the request.
     #[error("cannot reach {server}: {reason}")]
     Unreachable {
-        /// The last server that was tried.
+        /// The last one tried.
         server: String,
-        /// The underlying network error.
+        /// What the operating system said.
         reason: String,
     },
-    /// The connection was lost after the request was sent. The server may have executed it.
+    /// The request was sent and the connection was lost: the outcome is unknown.
     #[error("lost the connection to {server}: {reason}")]
     Lost {
-        /// The server that the request was sent to.
+        /// To which server.
         server: String,
-        /// The underlying network error.
+        /// How it ended.
         reason: String,
     },
-    /// No response arrived within this time. The server may have executed the request.
+    /// No answer before the deadline: the outcome is unknown.
     #[error("no response within {} s", seconds(*.0))]
     TimedOut(Duration),
-    /// The response does not conform to the API, or the request could not be encoded.
+    /// The answer is not what the contract says.
     #[error("protocol error: {0}")]
     Protocol(String),
-    /// The token source did not provide a usable token.
+    /// No token could be had.
     #[error("no token: {0}")]
     Token(String),
-    /// Too many sends are already waiting for a response.
+    /// Too many sends are waiting already.
     #[error("too many sends are queued")]
     Full,
-    /// The connection was closed or has ended permanently.
+    /// The client was closed.
     #[error("the connection was closed: {0}")]
     Closed(String),
 }
@@ -210,7 +210,7 @@ fn seconds(time: Duration) -> String {
 }
 
 impl ClientError {
-    /// Returns a stable error code: the server's code, or that of a local error, such as `timed_out`.
+    /// A short stable name for counting.
     #[must_use]
     pub fn code(&self) -> &str {
         match self {
@@ -225,7 +225,7 @@ impl ClientError {
         }
     }
 
-    /// Whether a retry of the request with the same idempotency key may succeed.
+    /// Whether the same request, with the same keys, may succeed when it is sent again.
     #[must_use]
     pub fn retryable(&self) -> bool {
         match self {
@@ -235,7 +235,7 @@ impl ClientError {
         }
     }
 
-    /// Whether the server may have executed the request despite the error.
+    /// Whether the request may have been carried out all the same.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {
         match self {
@@ -245,7 +245,7 @@ impl ClientError {
         }
     }
 
-    /// Returns the server's error response, or `None` for any other kind of error.
+    /// The refusal, if that is what this is.
     #[must_use]
     pub fn problem(&self) -> Option<&Problem> {
         match self {

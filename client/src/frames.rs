@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::borrow::Cow;
 
-/// The error for text that is not a valid frame.
+/// The text was no frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid frame ({t}): {reason}")]
 pub struct InvalidFrame {
@@ -23,27 +23,27 @@ pub struct InvalidFrame {
     reason: String,
 }
 
-/// A frame from the server, with its sequence number.
+/// A frame with its place in the connection.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Incoming {
-    /// The frame's number on this connection. It counts from 1 without gaps, and is 0 if the frame has none.
+    /// Starts at 1, no gaps; 0 when the server named none.
     pub frame_seq: u64,
-    /// The frame's content.
+    /// What it says.
     pub frame: ServerFrame,
 }
 
-/// A `hello` frame, which the server sends first on every connection.
+/// `hello`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Hello {
     /// The connection's id.
     pub connection_id: String,
-    /// The authenticated user.
+    /// Whose it is.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// The connected device.
+    /// Which device's.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// The interval between the server's pings, in seconds.
+    /// Seconds between pings.
     #[serde(default = "default_ping_interval")]
     pub ping_interval_s: u64,
 }
@@ -52,43 +52,43 @@ fn default_ping_interval() -> u64 {
     30
 }
 
-/// A `thread` frame: a thread was created or changed.
+/// `thread`: something about a thread changed.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct ThreadFrame {
-    /// The thread that changed.
+    /// Which.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The sequence number of this event in the thread.
+    /// Its number among the thread's events.
     #[serde(default)]
     pub seq: u64,
-    /// The kind of change, such as `created` or `participant_added`.
+    /// `created`, `participant_added`, …
     pub op: String,
-    /// The frame's remaining JSON fields, which depend on `op`.
+    /// All other members.
     #[serde(flatten)]
     pub rest: Map<String, Value>,
 }
 
-/// The change that a [`ThreadFrame`] reports.
+/// What a [`ThreadFrame`] says, as far as it is understood.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ThreadChange<'a> {
-    /// The thread was created.
+    /// The thread was made.
     Created,
-    /// The user with this id joined or was added.
+    /// A user joined.
     Added(&'a str),
-    /// The user with this id left or was removed.
+    /// A user left or was removed.
     Removed(&'a str),
-    /// Any other change, with the frame's `op`.
+    /// Anything else.
     Other(&'a str),
 }
 
 impl ThreadFrame {
-    /// Returns the thread in the frame. `created` includes it, as does `participant_added` for the added user.
+    /// The thread, of `created` and of the `participant_added` that tells a user that it was added itself.
     #[must_use]
     pub fn thread(&self) -> Option<Thread> {
         self.rest.get("thread").and_then(|thread| Thread::deserialize(thread).ok())
     }
 
-    /// Returns the change that the frame reports.
+    /// What changed.
     #[must_use]
     pub fn change(&self) -> ThreadChange<'_> {
         let user = self.rest.get("user_id").or_else(|| self.rest.get("participant").and_then(|p| p.get("user_id")));
@@ -101,18 +101,18 @@ impl ThreadFrame {
     }
 }
 
-/// A `delivered` or `read` frame: a user has received or read messages.
+/// `delivered` or `read`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceiptFrame {
-    /// Whether the messages were delivered or read.
+    /// Which of the two.
     pub kind: ReceiptKind,
-    /// The thread that contains the messages.
+    /// In which thread.
     pub thread_id: ThreadId,
-    /// The newest message that the receipt covers.
+    /// The newest message covered.
     pub up_to: MessageId,
-    /// The user who received or read the messages. It is the current user after a read on another of their devices.
+    /// Who got or read it; the user itself when it read on another of its devices.
     pub by: UserId,
-    /// When the messages were delivered or read, in RFC 3339.
+    /// RFC 3339.
     pub at: String,
 }
 
@@ -128,94 +128,94 @@ struct ReceiptWire {
     at: String,
 }
 
-/// A `gap` frame: the server skipped events of a thread. Fetch them with a [`GapReader`](crate::GapReader).
+/// `gap`: events of a thread were skipped and are to be read over REST.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Gap {
-    /// The thread whose events were skipped.
+    /// In which thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The sequence number of the last event before the gap. Pass it as [`crate::HistoryQuery::changed_since`].
+    /// The rest is `?changed_since=after_seq`.
     pub after_seq: u64,
-    /// The id of the last message before the gap, or `None` if the gap begins at the start of the thread.
+    /// Exclusive; `None` is the start.
     #[serde(default)]
     pub after_id: Option<String>,
-    /// The exclusive upper bound of the skipped message ids.
+    /// Exclusive.
     #[serde(default)]
     pub before_id: Option<String>,
 }
 
-/// An `edit` frame: a message was edited.
+/// `edit`: a message says something else now.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct EditFrame {
-    /// The thread that contains the message.
+    /// In which thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The edited message.
+    /// Which message.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// The new ciphertext. It is `None` in a readable thread, or if the edit was not encrypted for this device.
+    /// What it says; `None` where there is nothing for this device.
     #[serde(default, with = "base64_option")]
     pub ciphertext: Option<Bytes>,
-    /// When the message was edited, in RFC 3339.
+    /// RFC 3339.
     #[serde(default)]
     pub edited_at: String,
 }
 
-/// A `del` frame: a message was deleted or has expired.
+/// `del`: a message says nothing any more.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct DeleteFrame {
-    /// The thread that contains the message.
+    /// In which thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The deleted message.
+    /// Which message.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// The cause of the deletion: `sender`, `moderator` or `expired`.
+    /// `sender`, `moderator` or `expired`.
     #[serde(default)]
     pub reason: String,
 }
 
-/// A `reaction` frame: a reaction was added or removed.
+/// `reaction`: an emoji came or went.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct ReactionFrame {
-    /// The thread that contains the message.
+    /// In which thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The message that the reaction belongs to.
+    /// On which message.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// The emoji.
+    /// Which.
     pub emoji: String,
-    /// The user who added or removed the reaction.
+    /// Whose.
     #[serde(with = "shown")]
     pub by: UserId,
     /// `added` or `removed`.
     pub op: String,
 }
 
-/// A `typing` frame: a user started or stopped typing.
+/// `typing`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct TypingFrame {
-    /// The thread in which the user is typing.
+    /// Where.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The user who is typing.
+    /// Who.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// The number of seconds until the indicator expires, or 0 if the user has stopped typing.
+    /// Seconds until it is over by itself; 0 when it is over now.
     #[serde(default)]
     pub ttl_s: u64,
 }
 
-/// A `presence` frame: a user's online status changed.
+/// `presence`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct PresenceFrame {
-    /// The user whose status changed.
+    /// Who.
     #[serde(with = "shown")]
     pub user_id: UserId,
     /// `online`, `away` or `offline`.
     pub status: String,
-    /// When the user was last online, in RFC 3339, if that is available.
+    /// RFC 3339.
     #[serde(default)]
     pub last_seen: Option<String>,
 }
@@ -232,57 +232,57 @@ struct PrekeysWire {
     remaining: u32,
 }
 
-/// A frame that the server sends on a realtime connection.
+/// What a server says.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ServerFrame {
-    /// The connection is established.
+    /// The connection stands.
     Hello(Hello),
-    /// A new or replayed message.
+    /// A message.
     Message(Box<Message>),
-    /// A thread was created or changed.
+    /// A thread changed.
     Thread(Box<ThreadFrame>),
     /// A message was edited.
     Edit(Box<EditFrame>),
-    /// A message was deleted or has expired.
+    /// A message was deleted or disappeared.
     Delete(Box<DeleteFrame>),
-    /// A reaction was added or removed.
+    /// A reaction came or went.
     Reaction(Box<ReactionFrame>),
-    /// A user started or stopped typing.
+    /// Somebody types, or stopped.
     Typing(Box<TypingFrame>),
-    /// A user's online status changed.
+    /// Somebody came or went.
     Presence(Box<PresenceFrame>),
     /// A user's devices changed.
     Devices(UserId),
-    /// This device is running out of one-time prekeys. The value is the number that remain.
+    /// This device has so few one-time keys left.
     PrekeysLow(u32),
-    /// Messages were delivered or read.
+    /// A receipt.
     Receipt(Box<ReceiptFrame>),
-    /// All events that the device missed while it was offline have been replayed.
+    /// Replay is complete.
     CaughtUp,
-    /// The server skipped events, which the client must fetch over REST.
+    /// A named hole.
     Gap(Box<Gap>),
-    /// The response to a successful `send` frame.
+    /// An answer to `send`.
     Sent {
-        /// The `request_id` of the `send` frame.
+        /// Of the send.
         request_id: String,
         /// The committed message.
         sent: Box<Sent>,
     },
-    /// The server rejected a frame.
+    /// A refusal.
     Error {
-        /// The `request_id` of the rejected frame, if it had one.
+        /// Of the frame it answers, if that named one.
         request_id: Option<String>,
-        /// The error.
+        /// Why.
         problem: Box<Problem>,
     },
-    /// The response to a `subscribe` frame.
+    /// An answer to `subscribe`.
     Subscribed {
-        /// The `request_id` of the `subscribe` frame.
+        /// Of the subscribe.
         request_id: String,
     },
-    /// A heartbeat. The client must reply with [`ClientFrame::Pong`].
+    /// To be answered with `pong`.
     Ping,
-    /// A frame of a type that this enum does not cover. The value is its `t` field.
+    /// A kind this client does not know.
     Other(String),
 }
 
@@ -303,10 +303,10 @@ fn body<T: DeserializeOwned>(t: &str, text: &str) -> Result<T, InvalidFrame> {
 }
 
 impl Incoming {
-    /// Parses the text of a frame.
+    /// Reads a text frame.
     ///
     /// # Errors
-    /// Returns [`InvalidFrame`] if the text is not a JSON object with a `t` field, or lacks a required field.
+    /// [`InvalidFrame`] when it is no JSON object with a `t`, or lacks what its kind must have.
     pub fn parse(text: &str) -> Result<Self, InvalidFrame> {
         let head: Head<'_> = body_borrowed(text)?;
         let t = head.t.as_ref();
@@ -360,74 +360,74 @@ fn receipt(kind: ReceiptKind, t: &str, text: &str) -> Result<ServerFrame, Invali
     Ok(ServerFrame::Receipt(Box::new(ReceiptFrame { kind, thread_id, up_to, by, at })))
 }
 
-/// A frame that a client sends on a realtime connection.
+/// What a device says.
 #[derive(Debug, Clone, Serialize)]
 #[serde(tag = "t", rename_all = "snake_case")]
 pub enum ClientFrame {
-    /// Authenticates a connection that was opened without a token, or replaces the connection's token.
+    /// The first frame of a connection that carried no token.
     Auth {
         /// The bearer token.
         token: String,
     },
-    /// Acknowledges a frame and all earlier frames, so that the server does not replay them.
+    /// This frame and all before it are taken.
     ClientAck {
-        /// The [`Incoming::frame_seq`] of the last processed frame on this connection.
+        /// The frame's number.
         frame_seq: u64,
     },
-    /// The reply to [`ServerFrame::Ping`].
+    /// Answers `ping`.
     Pong,
     /// Sends a message.
     Send {
-        /// An id of your choice, which the server repeats in its `sent` or `error` frame.
+        /// Names the answer.
         request_id: String,
-        /// The idempotency key, from [`Draft::key`].
+        /// The draft's key.
         idempotency_key: String,
-        /// The thread to send the message to.
+        /// Where to.
         #[serde(with = "shown")]
         thread_id: ThreadId,
         /// The message.
         #[serde(flatten)]
         draft: Draft,
-        /// Whether the envelopes may omit devices; see [`Draft::allow_mismatch`].
+        /// Devices may be left out.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         allow_mismatch: bool,
     },
-    /// Marks messages as read.
+    /// The user has read up to here.
     Read {
-        /// The thread that contains the messages.
+        /// In this thread.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// The last message to mark. All earlier messages are marked too.
+        /// This message and all before it.
         #[serde(with = "shown")]
         up_to: MessageId,
     },
-    /// Reports that the user started or stopped typing.
+    /// The user types, or stopped.
     Typing {
-        /// The thread in which the user is typing.
+        /// Where.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// Whether the user has stopped typing.
+        /// Whether it is over.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         stop: bool,
     },
-    /// Sets the user's presence on this device.
+    /// The user is there, or away.
     Presence {
         /// `online` or `away`.
         status: &'static str,
     },
-    /// Marks messages as delivered that the device obtained in another way, such as over REST.
+    /// The device has what came by other ways.
     Delivered {
-        /// The thread that contains the messages.
+        /// In this thread.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// The last message to mark. All earlier messages are marked too.
+        /// This message and all before it.
         #[serde(with = "shown")]
         up_to: MessageId,
     },
 }
 
 impl ClientFrame {
-    /// Creates a `send` frame from a draft.
+    /// A `send` frame.
     #[must_use]
     pub fn send(request_id: impl Into<String>, thread_id: ThreadId, draft: &Draft) -> Self {
         Self::Send {
@@ -439,7 +439,7 @@ impl ClientFrame {
         }
     }
 
-    /// Serializes the frame as JSON.
+    /// The frame's text.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("frames hold strings and numbers alone")

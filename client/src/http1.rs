@@ -20,23 +20,23 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// The maximum size of a response body, in bytes. An import's output can have 64 MiB, and a final line that marks it as truncated.
-const ANSWER_MAX: usize = 65 * 1024 * 1024;
+/// Bytes of an answer's body at most.
+const ANSWER_MAX: usize = 32 * 1024 * 1024;
 
-/// Why a [`Connection`] received no response.
+/// Why there is no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
-    /// The request did not reach the server.
+    /// The request surely did not reach the server.
     #[error("{0}")]
     NotSent(String),
-    /// The connection failed, and the request may have reached the server.
+    /// It may have reached the server.
     #[error("{0}")]
     Lost(String),
 }
 
 type Driver = http1::Connection<TokioIo<Wire>, Full<Bytes>>;
 
-/// A persistent HTTP/1.1 connection to one server. Unlike [`Rest`](crate::Rest), it adds no token and never retries.
+/// One connection to one server.
 #[derive(Debug)]
 pub struct Connection {
     host: HeaderValue,
@@ -46,10 +46,10 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Opens a connection.
+    /// Connects.
     ///
     /// # Errors
-    /// Returns [`TransportError::NotSent`] if connecting fails or takes longer than `limit`.
+    /// [`TransportError::NotSent`] when there is no connection within `limit`.
     pub async fn open(server: &ServerUrl, limit: Duration) -> Result<Self, TransportError> {
         let stream = wire::open(server, limit).await?;
         let host = HeaderValue::from_str(server.authority()).map_err(|e| TransportError::NotSent(e.to_string()))?;
@@ -60,13 +60,13 @@ impl Connection {
         Ok(Self { host, sender, driver: Some(driver), in_exchange: false })
     }
 
-    /// Whether the connection can send another request. It cannot after a request has failed or was cancelled.
+    /// Whether another exchange can be tried.
     #[must_use]
     pub fn usable(&self) -> bool {
         !self.in_exchange && self.driver.is_some() && !self.sender.is_closed()
     }
 
-    /// Like [`Connection::usable`], but first checks whether the server has closed the connection.
+    /// [`Connection::usable`], after a look whether the server has closed it meanwhile.
     #[must_use]
     pub fn alive(&mut self) -> bool {
         if let Some(driver) = self.driver.as_mut()
@@ -77,10 +77,10 @@ impl Connection {
         self.usable()
     }
 
-    /// Sends a request and reads the complete response, whatever its status. The body is limited to 65 MiB.
+    /// Sends a request and reads the whole answer.
     ///
     /// # Errors
-    /// Returns [`TransportError`] if no complete response arrives. Do not reuse the connection after that.
+    /// [`TransportError`]; the connection is then no longer usable.
     pub async fn exchange(&mut self, call: &Call) -> Result<Answer, TransportError> {
         let request = self.request(call)?;
         if !self.usable() {
@@ -93,10 +93,10 @@ impl Connection {
         Ok(answer)
     }
 
-    /// Sends a final request, and returns a response whose body can be streamed. The body has no size limit.
+    /// Sends a last request, and gives its answer to be read as it comes; there is no bound on how long that is.
     ///
     /// # Errors
-    /// Returns [`TransportError`] if the response headers do not arrive.
+    /// [`TransportError`].
     pub async fn download(mut self, call: &Call) -> Result<Download, TransportError> {
         let request = self.request(call)?;
         let Self { sender, driver, .. } = &mut self;
@@ -123,7 +123,7 @@ impl Connection {
     }
 }
 
-/// A response whose body is streamed; see [`Connection::download`].
+/// An answer that is read as it comes.
 #[derive(Debug)]
 pub struct Download {
     /// The HTTP status.
@@ -139,10 +139,10 @@ impl Download {
         (200..300).contains(&self.status)
     }
 
-    /// Returns the next chunk of the body, or `None` at its end.
+    /// The next piece; `None` at the end.
     ///
     /// # Errors
-    /// Returns [`TransportError::Lost`] if the connection fails before the body is complete.
+    /// [`TransportError::Lost`] when the rest does not come.
     pub async fn next(&mut self) -> Result<Option<Bytes>, TransportError> {
         loop {
             let frame = driven(&mut self.connection.driver, self.body.frame()).await;

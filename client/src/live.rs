@@ -34,40 +34,38 @@ pub(super) const COMMANDS_MAX: usize = 256;
 /// Message ids remembered against repeats.
 const SEEN_MAX: usize = 65_536;
 
-/// Whether a [`Live`] connection acknowledges frames.
+/// When frames are acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AckMode {
-    /// A frame is acknowledged when the application requests the next event or calls [`Live::close`].
+    /// When the user has taken them.
     Auto,
-    /// Frames are never acknowledged. This is intended for tests of replay.
+    /// Never: for tests of replay.
     Never,
 }
 
-/// The settings of a [`Live`] connection.
+/// How a [`Live`] connection behaves.
 #[derive(Debug, Clone)]
 pub struct LiveConfig {
-    /// One or more nodes of the same cluster.
+    /// Any nodes of one cluster.
     pub servers: Servers,
-    /// The source of the bearer tokens that authenticate the connection.
+    /// Whose connection this is.
     pub token: TokenSource,
-    /// The device to connect as. It must be the device that the tokens were issued for.
+    /// The token's device.
     pub device: DeviceId,
-    /// Whether frames are acknowledged. Default: [`AckMode::Auto`].
+    /// When to acknowledge.
     pub acks: AckMode,
-    /// The last message that an earlier run processed. If later messages were already acknowledged, the server replays
-    /// them too. Default: `None`, which replays only unacknowledged events.
+    /// Where an earlier run of this device stopped, beyond what it acknowledged.
     pub last_seen: Option<MessageId>,
-    /// The timeout for opening a connection. Default: 5 s.
+    /// A handshake ends after this.
     pub handshake: Duration,
-    /// The timeout of a send, including its retries. With `None`, a send waits until the connection ends permanently.
-    /// Default: 30 s.
+    /// A send fails after this, however many tries it took; `None` lets it wait as long as the connection may come back.
     pub send_deadline: Option<Duration>,
-    /// The delay between reconnects and between retries of a send.
+    /// Between tries.
     pub pause: Pause,
 }
 
 impl LiveConfig {
-    /// Creates a configuration with the default settings.
+    /// The usual.
     #[must_use]
     pub fn new(servers: Servers, token: TokenSource, device: DeviceId) -> Self {
         Self {
@@ -83,21 +81,21 @@ impl LiveConfig {
     }
 }
 
-/// Why a [`Live`] connection ended permanently.
+/// Why a connection will not come back by itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndReason {
     /// The same device connected elsewhere.
     Replaced,
-    /// The server rejected the token, or the token source failed to provide one.
+    /// The token is not, or no longer, accepted.
     Unauthenticated(String),
-    /// The server rejected the connection with another error that is not retryable.
+    /// The server refuses this device for another reason.
     Refused(Box<Problem>),
-    /// The server closed the connection because of a protocol violation.
+    /// The protocol was not kept, by one side or the other.
     Protocol(String),
 }
 
 impl EndReason {
-    /// Whether the device was deleted. The user must then sign in again to obtain a new token.
+    /// Whether the device was deleted: its user is to sign in again, for a token that was issued since.
     #[must_use]
     pub fn is_deletion(&self) -> bool {
         let named = format!("({})", ErrorCode::DeviceRevoked.as_str());
@@ -116,24 +114,24 @@ impl fmt::Display for EndReason {
     }
 }
 
-/// An event of a [`Live`] connection.
+/// What a connection gives its user.
 #[derive(Debug, Clone, PartialEq)]
 pub enum LiveEvent {
-    /// The connection was established or re-established.
+    /// It stands, for the first time or again.
     Connected {
-        /// The URL of the server.
+        /// With which server.
         server: String,
-        /// The server's `hello` frame.
+        /// As the server greeted.
         hello: Hello,
     },
-    /// The connection was lost or an attempt to connect failed. The client reconnects automatically.
+    /// It broke and will be tried again.
     Disconnected {
-        /// A description of the failure.
+        /// Why.
         reason: String,
     },
-    /// A frame from the server. `ping`, `hello` and responses to sends are handled internally and not reported.
+    /// A frame; never `ping`, `hello` or an answer to a send.
     Frame(ServerFrame),
-    /// The connection ended permanently. This is the last event.
+    /// It is over for good.
     Ended(EndReason),
 }
 
@@ -153,29 +151,7 @@ pub(super) struct Taken {
     pub(super) last_seen: Option<MessageId>,
 }
 
-/// A realtime connection that reconnects automatically, acknowledges frames and drops duplicate messages.
-///
-/// Dropping it closes the socket. Call [`Live::close`] instead to acknowledge the last event first.
-///
-/// # Examples
-///
-/// ```no_run
-/// use messenger_client::{Live, LiveConfig, LiveEvent, ServerFrame, Servers, TokenSource};
-///
-/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
-/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
-/// let mut live = Live::connect(LiveConfig::new(servers, TokenSource::fixed(token), "laptop".parse()?));
-/// while let Some(event) = live.next().await {
-///     match event {
-///         // Store the message here, because the next call to `next` acknowledges it.
-///         LiveEvent::Frame(ServerFrame::Message(message)) => println!("message from {}", message.sender_id),
-///         LiveEvent::Ended(reason) => eprintln!("the connection ended: {reason}"),
-///         _ => {}
-///     }
-/// }
-/// # Ok(())
-/// # }
-/// ```
+/// A standing connection. Dropping it closes the socket.
 pub struct Live {
     sender: LiveSender,
     events: mpsc::Receiver<Item>,
@@ -186,7 +162,7 @@ pub struct Live {
     task: JoinHandle<()>,
 }
 
-/// A handle that sends messages through a [`Live`] connection. Clones are cheap.
+/// Sends through a [`Live`] connection; clones are cheap.
 #[derive(Clone)]
 pub struct LiveSender {
     commands: mpsc::Sender<Command>,
@@ -194,7 +170,7 @@ pub struct LiveSender {
 }
 
 impl Live {
-    /// Starts connecting in the background. It must be called within a Tokio runtime.
+    /// Starts connecting; must be called within a Tokio runtime.
     #[must_use]
     pub fn connect(config: LiveConfig) -> Self {
         Self::start(config, None)
@@ -212,19 +188,18 @@ impl Live {
         Self { sender, events, taken, given: None, seen: Seen::new(SEEN_MAX), closing, task }
     }
 
-    /// Returns a handle with which other tasks can send.
+    /// A handle that sends, for another task.
     #[must_use]
     pub fn sender(&self) -> LiveSender {
         self.sender.clone()
     }
 
-    /// Acknowledges the previous event and waits for the next one. Returns `None` after [`LiveEvent::Ended`]. It is
-    /// cancel-safe.
+    /// The next event; `None` after [`LiveEvent::Ended`]. What was given before now counts as taken. May be cancelled.
     pub async fn next(&mut self) -> Option<LiveEvent> {
         self.next_full().await.map(|(event, _)| event)
     }
 
-    /// Like [`Live::next`], but also returns the text if the event is a message or an edit in a readable thread.
+    /// The same, with the text if the event is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> Option<(LiveEvent, Option<Readable>)> {
         self.next_detailed().await.map(|(event, detail)| (event, detail.readable))
     }
@@ -263,17 +238,17 @@ impl Live {
     /// Sends a message; see [`LiveSender::send`].
     ///
     /// # Errors
-    /// The same as for [`LiveSender::send`].
+    /// [`ClientError`].
     pub async fn send(&self, thread: ThreadId, draft: Draft) -> Result<Sent, ClientError> {
         self.sender.send(thread, draft).await
     }
 
-    /// Marks a thread as read up to a message; see [`LiveSender::read`].
+    /// Moves the read mark; see [`LiveSender::read`].
     pub async fn read(&self, thread: ThreadId, up_to: MessageId) {
         self.sender.read(thread, up_to).await;
     }
 
-    /// Acknowledges the last event and closes the connection. It waits up to three seconds for that to finish.
+    /// Acknowledges what was given, says goodbye and waits, for a bounded time, until it is done.
     pub async fn close(mut self) {
         self.take_given();
         let Self { mut events, taken, closing, task, .. } = self;
@@ -286,19 +261,18 @@ impl Live {
 }
 
 impl LiveSender {
-    /// Sends a message and waits until it is committed. After a reconnect, it is resent with the same idempotency key.
+    /// Sends a message and comes back when it is committed, over as many connections as that takes.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the message is permanently rejected, [`LiveConfig::send_deadline`] passes, or the
-    /// connection ends permanently.
+    /// [`ClientError`]: refused for good, timed out, or the connection ended.
     pub async fn send(&self, thread: ThreadId, draft: Draft) -> Result<Sent, ClientError> {
         self.commit(thread, Unsent::Draft { draft, readers: Readers::People, files: Vec::new() }).await
     }
 
-    /// Like [`LiveSender::send`], for plain text in a readable thread.
+    /// The same for plain text in a readable thread.
     ///
     /// # Errors
-    /// The same as for [`LiveSender::send`].
+    /// As [`LiveSender::send`].
     pub async fn send_text(&self, thread: ThreadId, draft: TextDraft) -> Result<Sent, ClientError> {
         self.commit(thread, Unsent::Text(draft)).await
     }
@@ -311,18 +285,18 @@ impl LiveSender {
         }
     }
 
-    /// Queues a message without waiting until it is committed. Messages are sent in the order of the calls.
+    /// Takes a message in, in the order of the calls, and comes back when it has its place in the queue.
     ///
     /// # Errors
-    /// Returns [`ClientError::Closed`] if the connection was closed or has ended permanently.
+    /// [`ClientError::Closed`].
     pub async fn begin(&self, thread: ThreadId, draft: Draft) -> Result<Sending, ClientError> {
         self.begin_for(Readers::People, thread, draft, Vec::new()).await
     }
 
-    /// Like [`LiveSender::begin`], for plain text in a readable thread.
+    /// The same for plain text in a readable thread.
     ///
     /// # Errors
-    /// Returns [`ClientError::Closed`] if the connection was closed or has ended permanently.
+    /// [`ClientError::Closed`].
     pub async fn begin_text(&self, thread: ThreadId, draft: TextDraft) -> Result<Sending, ClientError> {
         self.enqueue(thread, Unsent::Text(draft)).await
     }
@@ -345,14 +319,13 @@ impl LiveSender {
         Ok(sending)
     }
 
-    /// Reports that the user is typing or, with `stop`, has stopped. The report may be dropped if the connection is
-    /// down or its queue is full.
+    /// Says that the user types, or stopped; nothing when there is no connection, or when too much waits already.
     pub fn typing(&self, thread_id: ThreadId, stop: bool) {
         // Whoever does not hear of it misses nothing.
         let _ = self.commands.try_send(Command::Remark(ClientFrame::Typing { thread_id, stop }));
     }
 
-    /// Marks a thread as read up to a message. If the connection is down, the position is sent after the reconnect.
+    /// Moves the read mark, now or when the connection is back.
     pub async fn read(&self, thread: ThreadId, up_to: MessageId) {
         // Without a task there is nobody to tell.
         let _ = self.commands.send(Command::Read { thread, up_to }).await;
@@ -375,7 +348,7 @@ impl Sender for LiveSender {
     }
 }
 
-/// A queued send, from [`LiveSender::begin`]. Dropping it stops the retries, but the message may still be committed.
+/// A message on its way. Dropping it gives it up; it may be committed all the same.
 #[derive(Debug)]
 pub struct Sending {
     answer: oneshot::Receiver<Result<Sent, ClientError>>,
@@ -383,10 +356,10 @@ pub struct Sending {
 }
 
 impl Sending {
-    /// Waits until the message is committed.
+    /// Comes back when the message is committed.
     ///
     /// # Errors
-    /// The same as for [`LiveSender::send`].
+    /// [`ClientError`]: refused for good, timed out, or the connection ended.
     pub async fn committed(self) -> Result<Sent, ClientError> {
         let answer = match self.limit {
             Some((limit, deadline)) => {

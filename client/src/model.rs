@@ -20,16 +20,16 @@ use wire_message::WireMessage;
 /// A member of a thread.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Participant {
-    /// The member's user id.
+    /// Who.
     #[serde(with = "shown")]
     pub user_id: UserId,
     /// `admin` or `member`.
     pub role: String,
-    /// When the member joined, in RFC 3339.
+    /// RFC 3339.
     pub joined_at: String,
 }
 
-/// A conversation: a direct thread, a group or a channel.
+/// A thread.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thread {
     /// Its id.
@@ -38,114 +38,113 @@ pub struct Thread {
     /// `1_TO_1`, `GROUP` or `CHANNEL`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The title of a group or a channel, if it has one.
+    /// Groups may have one.
     #[serde(default)]
     pub title: Option<String>,
-    /// The description of a group or a channel, if it has one.
+    /// Groups may have one.
     #[serde(default)]
     pub description: Option<String>,
-    /// When the thread was created, in RFC 3339.
+    /// RFC 3339.
     pub created_at: String,
-    /// The current members. In a channel, this lists only the current user and some admins.
+    /// Present members; in a channel, only the user and some admins.
     pub participants: Vec<Participant>,
-    /// The id of the newest message, if there is one.
+    /// The newest message.
     #[serde(default, with = "shown_option")]
     pub last_msg_id: Option<MessageId>,
-    /// The sequence number of the newest event.
+    /// The newest event's number.
     #[serde(default)]
     pub last_seq: u64,
 }
 
-/// The delivery and read counts of a message that the current user sent.
+/// How far the viewer's own message got.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceiptCounts {
-    /// The total number of recipients.
+    /// Recipients in all.
     pub of: u32,
-    /// The number of recipients to whom it was delivered.
+    /// How many devices' users have it.
     pub delivered: u32,
-    /// The number of recipients who have read it.
+    /// How many have read it.
     pub read: u32,
 }
 
-/// A message as the server returns it. For its text in a readable thread, see [`crate::readable::FullMessage`].
+/// A message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "WireMessage")]
 pub struct Message {
-    /// The message's id. Ids increase along a thread.
+    /// Its id; increases along the thread's order.
     #[serde(with = "shown")]
     pub id: MessageId,
     /// Its thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The message's sequence number among the thread's events.
+    /// Its number among the thread's events.
     pub seq: u64,
-    /// The user who sent it.
+    /// Who sent it.
     #[serde(with = "shown")]
     pub sender_id: UserId,
-    /// The device that sent it.
+    /// From which device.
     #[serde(with = "shown")]
     pub sender_device_id: DeviceId,
-    /// The sequence number that the sending device assigned; see [`Draft::client_seq`].
+    /// The device's own number for it.
     pub client_seq: u64,
-    /// The encrypted content. It is `None` if the message is deleted, is in a readable thread, or has envelopes but
-    /// none for this device.
+    /// The content; `None` once deleted, and where envelopes were sent and none for this device.
     #[serde(with = "base64_option")]
     pub ciphertext: Option<Bytes>,
     /// `text`, `image_ref`, …, or `control` if the sender labelled this device's envelope as a control message.
     pub content_type: String,
-    /// The message that this one replies to.
+    /// What it answers.
     #[serde(with = "shown_option")]
     pub reply_to_msg_id: Option<MessageId>,
-    /// When the message was committed, in RFC 3339.
+    /// RFC 3339.
     pub created_at: String,
-    /// Whether the message was deleted. It then has no content.
+    /// Whether only a tombstone is left.
     pub deleted: bool,
-    /// When the message was last edited, in RFC 3339, or `None` if it was never edited.
+    /// RFC 3339; `None` of what was never edited.
     pub edited_at: Option<String>,
-    /// The reactions, grouped by emoji.
+    /// Each emoji, and who put it there.
     pub reactions: Vec<Reaction>,
-    /// The delivery and read counts. Only the sender receives them.
+    /// Only in answers to the sender.
     pub receipts: Option<ReceiptCounts>,
 }
 
-/// The reactions to a message with one emoji.
+/// An emoji on a message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reaction {
-    /// The emoji.
+    /// Which.
     pub emoji: String,
-    /// The ids of the users who reacted with it.
+    /// Whose.
     pub by: Vec<String>,
 }
 
-/// The delivery state of a message for one recipient.
+/// Where a message stands for one recipient.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recipient {
-    /// The recipient's user id.
+    /// Who.
     #[serde(with = "shown")]
     pub recipient_id: UserId,
     /// `SENT`, `DELIVERED`, `READ` or `FAILED`.
     pub state: String,
-    /// When the message was delivered, in RFC 3339.
+    /// RFC 3339.
     #[serde(default)]
     pub delivered_at: Option<String>,
-    /// When the message was read, in RFC 3339.
+    /// RFC 3339.
     #[serde(default)]
     pub read_at: Option<String>,
 }
 
-/// An entry of the current user's thread list.
+/// A thread in its viewer's list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadSummary {
-    /// The thread.
+    /// The thread's own members.
     #[serde(flatten)]
     pub thread: Thread,
-    /// The newest message.
+    /// The newest message, whole.
     #[serde(default)]
     pub last_message: Option<Message>,
-    /// The last message that the user has marked as read.
+    /// The viewer's read mark.
     #[serde(default, with = "shown_option")]
     pub last_read_msg_id: Option<MessageId>,
-    /// The number of other users' messages after that one, up to 999.
+    /// Others' messages after the read mark, at most 999.
     #[serde(default)]
     pub unread_count: u32,
 }
@@ -153,9 +152,9 @@ pub struct ThreadSummary {
 /// A page of the thread list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadPage {
-    /// The threads, most recently active first.
+    /// Latest activity first.
     pub threads: Vec<ThreadSummary>,
-    /// The cursor of the next page, or `None` on the last page.
+    /// Where the next page begins.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -163,9 +162,9 @@ pub struct ThreadPage {
 /// A page of a thread's history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessagePage {
-    /// The messages, newest first. With `since` or `changed_since`, the oldest is first.
+    /// Newest first, or oldest first after `since`.
     pub messages: Vec<Message>,
-    /// The cursor of the next page, or `None` on the last page.
+    /// Where the next page begins.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -182,69 +181,68 @@ pub(super) struct RecipientList {
     pub(super) recipients: Vec<Recipient>,
 }
 
-/// A thread to create; the body of `POST /v1/threads`.
+/// What `POST /v1/threads` takes.
 #[derive(Debug, Clone, Serialize)]
 pub struct NewThread {
     /// `1_TO_1` or `GROUP`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// The ids of the users to add besides the creator.
+    /// Users to invite.
     pub participants: Vec<String>,
-    /// The title of a group.
+    /// For groups.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
 }
 
 impl NewThread {
-    /// Describes the direct thread with another user.
+    /// The one thread with another user.
     #[must_use]
     pub fn one_to_one(with: &UserId) -> Self {
         Self { kind: "1_TO_1", participants: vec![with.to_string()], title: None }
     }
 
-    /// Describes a group of the creator and `members`.
+    /// A group.
     #[must_use]
     pub fn group(title: Option<String>, members: &[UserId]) -> Self {
         Self { kind: "GROUP", participants: members.iter().map(ToString::to_string).collect(), title }
     }
 }
 
-/// The encrypted content of a message.
+/// What a message says.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Content {
-    /// One ciphertext that every device receives.
+    /// The same bytes for every device.
     Ciphertext(#[serde(with = "base64_bytes")] Bytes),
-    /// A separate ciphertext for each device.
+    /// Each device its own.
     Envelopes(Vec<Envelope>),
 }
 
-/// A message to send to an encrypted thread. Retry with the same draft, so that the server can detect a duplicate.
+/// A message to be sent; every try of it carries the same key, number and bytes.
 #[derive(Debug, Clone, Serialize)]
 pub struct Draft {
-    /// The idempotency key. It is sent as the `Idempotency-Key` header, or as a field of the `send` frame.
+    /// The `Idempotency-Key`; a header over REST, a member of the frame over the socket.
     #[serde(skip)]
     pub key: String,
-    /// A sequence number that the sending device chooses. A device must not use a number twice in a thread.
+    /// The device's own number, unique within the thread.
     #[serde(with = "shown_number")]
     pub client_seq: ClientSeq,
-    /// The encrypted content.
+    /// What it says.
     #[serde(flatten)]
     pub content: Content,
-    /// The message that this one replies to.
+    /// What it answers.
     #[serde(skip_serializing_if = "Option::is_none", with = "shown_option")]
     pub reply_to_msg_id: Option<MessageId>,
-    /// The lifetime of a disappearing message, in seconds. Delivery fails for recipients that it has not reached by
-    /// then.
+    /// Seconds until it expires undelivered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl_seconds: Option<u64>,
-    /// Whether the server accepts envelopes that omit some devices, instead of returning `device_mismatch`.
+    /// Of envelopes: devices may be left out. A query over REST, a member of the frame over the socket.
     #[serde(skip)]
     pub allow_mismatch: bool,
 }
 
 impl Draft {
-    /// Creates a draft with one ciphertext for all devices and a new idempotency key.
+    /// A message under a fresh key.
     #[must_use]
     pub fn new(client_seq: ClientSeq, ciphertext: impl Into<Bytes>) -> Self {
         Self {
@@ -257,19 +255,19 @@ impl Draft {
         }
     }
 
-    /// Creates a draft with an envelope for each device and a new idempotency key.
+    /// A message of which each device gets its own envelope, under a fresh key.
     #[must_use]
     pub fn of_envelopes(client_seq: ClientSeq, envelopes: Vec<Envelope>) -> Self {
         Self { content: Content::Envelopes(envelopes), ..Self::new(client_seq, Bytes::new()) }
     }
 }
 
-/// Whether a message is intended for users or only for their devices.
+/// Who is to read a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Readers {
-    /// An ordinary message, which is shown to users.
+    /// People, on their devices.
     People,
-    /// A control message between devices. Its envelopes have the type `control`, and it does not count as unread.
+    /// Devices alone: its envelopes say so, and it does not count as unread.
     Devices,
 }
 
@@ -344,27 +342,27 @@ mod shown_number {
     }
 }
 
-/// The result of a successful send.
+/// A message that is committed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sent {
-    /// The committed message.
+    /// As the cluster has it.
     pub message: Message,
-    /// Whether an earlier attempt had already committed the message.
+    /// Whether this answer repeats an earlier one.
     pub replayed: bool,
 }
 
 /// Which part of a thread's history to read.
 #[derive(Debug, Clone, Default)]
 pub struct HistoryQuery {
-    /// The maximum number of messages in the page. `None` uses the server's default.
+    /// Rows at most; the cluster's default otherwise.
     pub page_size: Option<u32>,
-    /// The `next_cursor` of the previous page.
+    /// Continues an earlier page.
     pub cursor: Option<String>,
-    /// Returns the messages after this message id or time, oldest first.
+    /// Oldest first from after this message id or time.
     pub since: Option<String>,
-    /// Returns the messages before this one, newest first.
+    /// Newest first from before this message.
     pub before: Option<MessageId>,
-    /// Returns the messages that were created or changed after this event sequence number, oldest change first.
+    /// Those created or changed after this event, oldest change first.
     pub changed_since: Option<u64>,
 }
 

@@ -34,23 +34,23 @@ pub(crate) const REPLAYED: &str = "idempotent-replayed";
 /// A try of a call that carries much ends after this.
 const MUCH: Duration = Duration::from_secs(30);
 
-/// The settings of a [`Rest`] client.
+/// How a [`Rest`] client behaves.
 #[derive(Debug, Clone)]
 pub struct RestConfig {
-    /// One or more nodes of the same cluster.
+    /// Any nodes of one cluster.
     pub servers: Servers,
-    /// The source of the bearer tokens that authenticate the requests.
+    /// Whose calls these are.
     pub token: TokenSource,
-    /// The timeout of a request, including its retries.
+    /// A call ends after this, however many tries it took.
     pub deadline: Duration,
-    /// The timeout of one attempt, after which the next server is tried.
+    /// One try ends after this; the next server is asked.
     pub attempt: Duration,
-    /// The delay between attempts.
+    /// Between tries.
     pub pause: Pause,
 }
 
 impl RestConfig {
-    /// Creates a configuration with the default timeouts: 15 s for a request and 5 s for an attempt.
+    /// The usual: 15 s in all, 5 s a try.
     #[must_use]
     pub fn new(servers: Servers, token: TokenSource) -> Self {
         Self {
@@ -71,31 +71,14 @@ struct Inner {
     is_persistent: bool,
 }
 
-/// A REST client for one user. It retries temporary failures on the next server. Clones share their connections.
-///
-/// It does not encrypt messages; see [`crate::e2e`]. Use [`Rest::call`] for routes that have no method.
-///
-/// # Examples
-///
-/// ```no_run
-/// use messenger_client::{Rest, RestConfig, Servers, TokenSource};
-///
-/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
-/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
-/// let rest = Rest::new(RestConfig::new(servers, TokenSource::fixed(token)));
-/// for entry in rest.threads(Some(20), None).await?.threads {
-///     println!("{}: {} unread", entry.thread.id, entry.unread_count);
-/// }
-/// # Ok(())
-/// # }
-/// ```
+/// One user's calls to a cluster; clones share connections.
 #[derive(Clone)]
 pub struct Rest {
     inner: Arc<Inner>,
 }
 
 impl Rest {
-    /// Creates a client. It connects when the first request is sent.
+    /// A client; connects when it is first used.
     #[must_use]
     pub fn new(config: RestConfig) -> Self {
         Self::with_policy(config, false)
@@ -117,36 +100,36 @@ impl Rest {
         Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), is_persistent }) }
     }
 
-    /// Creates an encrypted thread, or returns the two users' existing direct thread. `key` is the idempotency key.
+    /// Creates a thread, or finds the one of the pair.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`], as every call here.
     pub async fn create_thread(&self, thread: &NewThread, key: &str) -> Result<Thread, ClientError> {
         let call =
             Call::new(Method::POST, "/v1/threads").body(to_json(thread)?).header(IDEMPOTENCY_KEY, key_value(key)?);
         from_json(&self.call(call).await?)
     }
 
-    /// Returns a thread.
+    /// A thread.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn thread(&self, thread: ThreadId) -> Result<Thread, ClientError> {
         from_json(&self.call(endpoints::thread(thread)).await?)
     }
 
-    /// Returns a page of the user's threads. `cursor` is the `next_cursor` of the previous page.
+    /// A page of the viewer's threads.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn threads(&self, page_size: Option<u32>, cursor: Option<&str>) -> Result<ThreadPage, ClientError> {
         from_json(&self.call(endpoints::thread_page(page_size, cursor)).await?)
     }
 
-    /// Adds users to a group or a channel, and returns the updated thread.
+    /// Invites users to a group.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn add_participants(&self, thread: ThreadId, users: &[UserId]) -> Result<Thread, ClientError> {
         let users: Vec<&str> = users.iter().map(UserId::as_str).collect();
         let call = Call::new(Method::POST, format!("/v1/threads/{thread}/participants"))
@@ -155,55 +138,55 @@ impl Rest {
         from_json(&self.call(call).await?)
     }
 
-    /// Removes a user from a group or a channel. To leave, pass the current user.
+    /// Removes a user, or leaves.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn remove_participant(&self, thread: ThreadId, user: &UserId) -> Result<(), ClientError> {
         let mut path = format!("/v1/threads/{thread}/participants/");
         encode_query(user.as_str(), &mut path);
         self.call(Call::new(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Sends a message and waits until it is committed.
+    /// Sends a message; comes back when it is committed.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn send(&self, thread: ThreadId, draft: &Draft) -> Result<Sent, ClientError> {
         let answer = endpoints::send(self, Readers::People, thread, draft, &[]).await?;
         Ok(Sent { message: from_json(&answer)?, replayed: answer.header(REPLAYED) == Some("true") })
     }
 
-    /// Returns a page of a thread's history.
+    /// A page of a thread's history.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn messages(&self, thread: ThreadId, query: &HistoryQuery) -> Result<MessagePage, ClientError> {
         let target = format!("/v1/threads/{thread}/messages{}", query.to_query());
         from_json(&self.call(Call::new(Method::GET, target)).await?)
     }
 
-    /// Returns a message.
+    /// One message.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn message(&self, message: MessageId) -> Result<Message, ClientError> {
         from_json(&self.call(Call::new(Method::GET, format!("/v1/messages/{message}"))).await?)
     }
 
-    /// Returns the delivery state of a message for each recipient.
+    /// Where a message stands for each recipient.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn recipients(&self, message: MessageId) -> Result<Vec<Recipient>, ClientError> {
         let answer = self.call(Call::new(Method::GET, format!("/v1/messages/{message}/recipients"))).await?;
         from_json::<RecipientList>(&answer).map(|list| list.recipients)
     }
 
-    /// Marks a thread as read up to and including a message.
+    /// Moves the viewer's read mark.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn mark_read(&self, thread: ThreadId, up_to: MessageId) -> Result<(), ClientError> {
         let call = Call::new(Method::POST, format!("/v1/threads/{thread}/read"))
             .body(to_json(&serde_json::json!({ "up_to_msg_id": up_to.to_string() }))?)
@@ -211,26 +194,26 @@ impl Rest {
         self.call(call).await.map(drop)
     }
 
-    /// Replaces the content of one of the user's messages.
+    /// Edits a message of the viewer's own.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn edit(&self, message: MessageId, content: &Content) -> Result<Message, ClientError> {
         endpoints::edit(self, message, content, None).await
     }
 
-    /// Deletes a message for all members.
+    /// Deletes a message of the viewer's own.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn delete(&self, message: MessageId) -> Result<(), ClientError> {
         self.call(Call::new(Method::DELETE, format!("/v1/messages/{message}"))).await.map(drop)
     }
 
-    /// Adds a reaction to a message, and returns the updated message.
+    /// Puts an emoji on a message.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn react(&self, message: MessageId, emoji: &str) -> Result<Message, ClientError> {
         let call = Call::new(Method::POST, format!("/v1/messages/{message}/reactions"))
             .body(to_json(&serde_json::json!({ "emoji": emoji }))?)
@@ -238,71 +221,70 @@ impl Rest {
         from_json(&self.call(call).await?)
     }
 
-    /// Removes one of the user's reactions from a message.
+    /// Takes an emoji of the viewer's off a message.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn unreact(&self, message: MessageId, emoji: &str) -> Result<(), ClientError> {
         let path = format!("/v1/messages/{message}/reactions/{}", encoded(emoji));
         self.call(Call::new(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Blocks or unblocks a user.
+    /// Keeps a user away from the viewer, or lets it near again.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn set_block(&self, user: &UserId, blocked: bool) -> Result<(), ClientError> {
         let method = if blocked { Method::PUT } else { Method::DELETE };
         let path = format!("/v1/users/me/blocks/{}", encoded(user.as_str()));
         self.call(Call::new(method, path)).await.map(drop)
     }
 
-    /// Returns the ids of the users whom the current user has blocked.
+    /// Whom the viewer keeps away.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn blocks(&self) -> Result<Vec<String>, ClientError> {
         from_json::<BlockList>(&self.call(Call::new(Method::GET, "/v1/users/me/blocks")).await?).map(|list| list.blocks)
     }
 
-    /// Returns the devices of a user that have published keys.
+    /// A user's devices that have keys published.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn devices(&self, user: &UserId) -> Result<Vec<Device>, ClientError> {
         Ok(endpoints::devices(self, user).await?.iter().map(crate::devices::ListedDevice::device).collect())
     }
 
-    /// Publishes the keys of the token's device. Repeating the call with the same keys has no effect.
+    /// Publishes the keys of the token's own device. Doing it again with the same keys changes nothing.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn publish_keys(&self, device: &DeviceId, keys: &PublishKeys) -> Result<KeyCounts, ClientError> {
         Ok(KeyCounts { one_time: endpoints::publish_keys(self, device, keys, None).await?.one_time })
     }
 
-    /// Returns how many one-time prekeys one of the user's devices has left.
+    /// How many one-time keys a device of the viewer's has left.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn key_counts(&self, device: &DeviceId) -> Result<KeyCounts, ClientError> {
         Ok(KeyCounts { one_time: endpoints::key_counts(self, device).await?.one_time })
     }
 
-    /// Claims a prekey bundle for each of a user's devices, or only for `device`. This consumes one-time prekeys. `key`
-    /// is the idempotency key: repeating the call with it returns the same bundles.
+    /// Takes what it needs to write to a user's devices, or to one of them; under one key the same at every try.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request fails.
+    /// [`ClientError`].
     pub async fn take_keys(&self, user: &UserId, device: Option<&DeviceId>, key: &str) -> Result<Bundles, ClientError> {
         endpoints::take_keys(self, user, device, key).await
     }
 
-    /// Sends any request with this client's token, and returns the 2xx response. Temporary failures are retried on the
-    /// next server. Give a `POST` an `Idempotency-Key` header, so that a retry cannot execute it twice.
+    /// Any request, with this client's token, tried at one server after the other until it succeeds, is refused for
+    /// good, or the deadline has come. The answer is a success.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the request is permanently rejected or has not succeeded by the deadline.
+    /// [`ClientError`].
     pub async fn call(&self, call: Call) -> Result<Answer, ClientError> {
         self.call_inspecting(call, |_| ()).await
     }
@@ -359,11 +341,11 @@ impl Rest {
         }
     }
 
-    /// Sends a request once to the server at an index, without adding a token, and returns the response whatever its
-    /// status. This is intended for tests with invalid requests.
+    /// One try at one server, answered whatever the status, with no token but what the call names itself: for tests
+    /// of what a node says to bad input.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if no response arrives.
+    /// [`ClientError`] when there is no answer.
     pub async fn raw(&self, server: usize, call: &Call) -> Result<Answer, ClientError> {
         self.attempt(server, call, Instant::now() + self.inner.config.deadline).await
     }

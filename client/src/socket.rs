@@ -28,37 +28,36 @@ use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 /// A write that takes longer means the peer is gone.
 const WRITE_LIMIT: Duration = Duration::from_secs(10);
 
-/// The settings of a [`Socket`].
+/// What a connection needs.
 #[derive(Debug, Clone)]
 pub struct SocketConfig {
-    /// The node to connect to.
+    /// Where to.
     pub server: ServerUrl,
-    /// The bearer token that authenticates the connection.
+    /// Whose.
     pub token: Arc<str>,
-    /// The device to connect as. It must be the device that the token was issued for.
+    /// Which device's; must be the token's.
     pub device: DeviceId,
-    /// The last message that the device processed. If later messages were already acknowledged, the server replays them
-    /// too.
+    /// Resume from here, if that is earlier than what was acknowledged.
     pub last_seen: Option<MessageId>,
-    /// The timeout for opening the connection.
+    /// The handshake ends by then.
     pub limit: Duration,
 }
 
 /// Why a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CloseReason {
-    /// The WebSocket close code, or `None` if the connection ended without one.
+    /// The close code; `None` when the connection broke off.
     pub code: Option<u16>,
-    /// The reason in the close frame, or a description of the failure.
+    /// What the peer or the operating system said.
     pub reason: String,
 }
 
 impl CloseReason {
-    /// The close code for a token that has expired or was revoked.
+    /// Token expired or revoked.
     pub const UNAUTHENTICATED: u16 = 4401;
-    /// The close code for a connection that a newer one of the same device has replaced.
+    /// A newer connection of the same device took over.
     pub const REPLACED: u16 = 4409;
-    /// The close code for a protocol violation, such as too many invalid frames.
+    /// Protocol abuse.
     pub const POLICY: u16 = 1008;
 
     fn broken(reason: impl Into<String>) -> Self {
@@ -76,12 +75,12 @@ impl fmt::Display for CloseReason {
     }
 }
 
-/// The result of reading from a [`Socket`].
+/// What a connection gives.
 #[derive(Debug)]
 pub enum SocketItem {
-    /// A frame from the server.
+    /// A frame.
     Frame(Incoming),
-    /// The connection ended, or the server sent an invalid frame.
+    /// It is over.
     Closed(CloseReason),
 }
 
@@ -105,71 +104,27 @@ fn readable_of(frame: &ServerFrame, text: &str) -> Option<Readable> {
     Readable::of(&serde_json::from_str(text).ok()?)
 }
 
-/// A single WebSocket connection to the realtime API.
-///
-/// The caller must reply to pings, acknowledge frames and reconnect. [`Live`](crate::Live) does that automatically.
-///
-/// # Examples
-///
-/// ```no_run
-/// use messenger_client::{ClientFrame, ServerFrame, Socket, SocketConfig, SocketItem};
-/// use std::time::Duration;
-///
-/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
-/// let config = SocketConfig {
-///     server: "https://chat.example".parse()?,
-///     token: token.into(),
-///     device: "laptop".parse()?,
-///     last_seen: None,
-///     limit: Duration::from_secs(5),
-/// };
-/// let mut socket = Socket::connect(&config).await?;
-/// while let SocketItem::Frame(incoming) = socket.next().await {
-///     let reply = match incoming.frame {
-///         ServerFrame::Ping => ClientFrame::Pong,
-///         frame => {
-///             println!("{frame:?}");
-///             ClientFrame::ClientAck { frame_seq: incoming.frame_seq }
-///         }
-///     };
-///     socket.send(&reply).await.map_err(|reason| reason.to_string())?;
-/// }
-/// # Ok(())
-/// # }
-/// ```
+/// A realtime connection.
 pub struct Socket {
     stream: WebSocketStream<Wire>,
 }
 
 impl Socket {
-    /// Opens a connection. The token is sent in the `Authorization` header.
+    /// Connects and upgrades, with the token in the `Authorization` header.
     ///
     /// # Errors
-    /// Returns [`ClientError`] if the server rejects the connection, is unreachable or does not respond in time.
+    /// [`ClientError`]: refused with the server's problem document, unreachable, or timed out.
     pub async fn connect(config: &SocketConfig) -> Result<Self, ClientError> {
-        Self::connect_resuming(config, None).await
+        timeout(config.limit, Self::handshake(config)).await.map_err(|_| ClientError::TimedOut(config.limit))?
     }
 
-    /// Like [`Socket::connect`]. With a `resume_id`, which is `new` at first, the text of the `caught_up` frame has `revisions`.
-    ///
-    /// # Errors
-    /// The same as [`Socket::connect`].
-    pub async fn connect_resuming(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
-        let handshake = Self::handshake(config, resume_id);
-        timeout(config.limit, handshake).await.map_err(|_| ClientError::TimedOut(config.limit))?
-    }
-
-    async fn handshake(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
+    async fn handshake(config: &SocketConfig) -> Result<Self, ClientError> {
         let unreachable = |reason| ClientError::Unreachable { server: config.server.to_string(), reason };
         let mut url = format!("ws://{}/v1/realtime?device_id=", config.server.authority());
         encode_query(config.device.as_str(), &mut url);
         if let Some(id) = config.last_seen {
             url.push_str("&last_seen_id=");
             url.push_str(&id.to_string());
-        }
-        if let Some(id) = resume_id {
-            url.push_str("&resume_id=");
-            encode_query(id, &mut url);
         }
         let mut request = url.into_client_request().map_err(|e| ClientError::Protocol(e.to_string()))?;
         request.headers_mut().insert(AUTHORIZATION, bearer(&config.token)?);
@@ -194,12 +149,12 @@ impl Socket {
         }
     }
 
-    /// Waits for the next frame. It is cancel-safe.
+    /// The next frame; may be cancelled without losing one.
     pub async fn next(&mut self) -> SocketItem {
         self.next_full().await.0
     }
 
-    /// Like [`Socket::next`], but also returns the text if the frame is a message or an edit in a readable thread.
+    /// The same, with the text if the frame is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> (SocketItem, Option<Readable>) {
         let (item, detail) = self.next_detailed().await;
         (item, detail.readable)
@@ -222,10 +177,10 @@ impl Socket {
         }
     }
 
-    /// Waits for the next frame, and returns its text without parsing it.
+    /// The next text frame, unread.
     ///
     /// # Errors
-    /// Returns [`CloseReason`] if the connection has ended.
+    /// [`CloseReason`] when the connection is over.
     pub async fn next_text(&mut self) -> Result<tungstenite::Utf8Bytes, CloseReason> {
         loop {
             match self.stream.next().await {
@@ -243,26 +198,26 @@ impl Socket {
         }
     }
 
-    /// Sends a frame.
+    /// Writes a frame.
     ///
     /// # Errors
-    /// Returns [`CloseReason`] if the connection has ended or the write takes longer than ten seconds.
+    /// [`CloseReason`] when the connection is over.
     pub async fn send(&mut self, frame: &ClientFrame) -> Result<(), CloseReason> {
         self.send_text(frame.to_json()).await
     }
 
-    /// Sends text without checking that it is a valid frame.
+    /// Writes any text, a frame or not.
     ///
     /// # Errors
-    /// The same as for [`Socket::send`].
+    /// [`CloseReason`] when the connection is over.
     pub async fn send_text(&mut self, text: impl Into<tungstenite::Utf8Bytes>) -> Result<(), CloseReason> {
         self.send_raw(WsMessage::Text(text.into())).await
     }
 
-    /// Sends any WebSocket message. This is intended for tests with invalid input.
+    /// Writes any WebSocket message: for tests of what a node says to broken input.
     ///
     /// # Errors
-    /// The same as for [`Socket::send`].
+    /// [`CloseReason`] when the connection is over.
     pub async fn send_raw(&mut self, message: WsMessage) -> Result<(), CloseReason> {
         match timeout(WRITE_LIMIT, self.stream.send(message)).await {
             Err(_) => Err(CloseReason::broken("the server stopped reading")),
@@ -271,7 +226,7 @@ impl Socket {
         }
     }
 
-    /// Closes the connection, and waits up to one second for the server to confirm.
+    /// Says goodbye and waits a moment for the answer.
     pub async fn close(mut self) {
         let farewell = async {
             if self.stream.close(None).await.is_ok() {

@@ -20,18 +20,18 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_util::either::Either;
 
-/// The error for CA certificates that are missing or invalid.
+/// Authorities that can't be believed as they are.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid CA certificates: {0}")]
 pub struct InvalidTrust(String);
 
-/// The certificate authorities that are trusted to verify a server's TLS certificate.
+/// Which authorities' word counts when a server says who it is.
 #[derive(Clone, Default)]
 pub enum Trust {
-    /// The operating system's certificate authorities.
+    /// Those of the operating system.
     #[default]
     Platform,
-    /// Only the authorities in this TLS configuration; see [`Trust::only`].
+    /// These alone.
     Only(Arc<ClientConfig>),
 }
 
@@ -57,10 +57,10 @@ impl PartialEq for Trust {
 impl Eq for Trust {}
 
 impl Trust {
-    /// Trusts only the given authorities. `pem` contains one or more certificates in PEM format (RFC 7468).
+    /// Believes these authorities alone: one or more certificates in PEM (RFC 7468).
     ///
     /// # Errors
-    /// Returns [`InvalidTrust`] if `pem` contains no certificate or an invalid one.
+    /// [`InvalidTrust`] when there is none, or one is no certificate.
     pub fn only(pem: &[u8]) -> Result<Self, InvalidTrust> {
         let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
         let certificates = certificates.map_err(|error| InvalidTrust(error.to_string()))?;

@@ -22,15 +22,13 @@ crate::wire_code! {
 }
 
 crate::wire_code! {
-    /// The kind of a message's content.
+    /// What a message's ciphertext stands for; opaque otherwise.
     pub enum ContentType {
         1 => Text = "text",
         2 => ImageRef = "image_ref",
         3 => VideoRef = "video_ref",
         4 => AudioRef = "audio_ref",
         5 => FileRef = "file_ref",
-        /// See [`crate::system_messages`].
-        6 [SystemMessages] => System = "system",
     }
 }
 

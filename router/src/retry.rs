@@ -243,7 +243,6 @@ mod tests {
                 requested: false,
                 readable: false,
                 channel: false,
-                active_at: None,
             }),
         })
     }

@@ -31,42 +31,40 @@ use std::sync::atomic::Ordering;
 /// Reactions kept with a message; the contract's own bound is the same.
 const REACTIONS_MAX: usize = messenger_proto::limits::MESSAGE_REACTIONS_MAX;
 
-/// The result of storing a message or a change to one.
+/// What became of something that came.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Received {
-    /// The message as it is now stored.
+    /// The message as it is kept now.
     pub record: Record,
-    /// Whether the message was stored for the first time.
+    /// Whether it was not there before.
     pub is_new: bool,
-    /// The changes of devices that were detected during decryption.
+    /// What was learned on the way.
     pub news: Vec<News>,
 }
 
-/// The result of [`KeyStore::receive`].
+/// What became of a message that came.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(clippy::large_enum_variant, reason = "nearly every arrival is a message")]
 pub enum Arrival {
-    /// A message to show to the user.
+    /// It says something.
     Message(Received),
-    /// A message that must not be shown, such as a control message between devices.
+    /// Devices settle something with it, and nobody is shown it.
     Control(ControlReceived),
 }
 
 impl KeyStore {
-    /// Decrypts and stores a message. Its frame can be acknowledged once this returns. It is safe to pass the same
-    /// message again. A message that cannot be decrypted is stored as [`RecordKind::Unreadable`].
+    /// Takes a message: reads it, once, and keeps it. When this comes back it may be acknowledged.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn receive(&self, message: &Message) -> Result<Arrival, StoreError> {
         self.receive_naming(message, Vec::new())
     }
 
-    /// Like [`KeyStore::receive`], and stores `files` as the attachments if the message is unencrypted. An encrypted
-    /// message lists its attachments inside the ciphertext.
+    /// The same for a message of which it is known which files it names. Of encrypted ones that stands inside.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn receive_naming(&self, message: &Message, files: Vec<MessageFile>) -> Result<Arrival, StoreError> {
         self.store.write(|tx| {
             if message.ciphertext.is_some() {
@@ -98,11 +96,10 @@ impl KeyStore {
         })
     }
 
-    /// Like [`KeyStore::receive`], for callers that ignore control messages. For those, it returns an empty record of
-    /// the kind [`RecordKind::Absent`], with `is_new` set to `false`.
+    /// The same for those who are only interested in what is said: anything else is nothing new, and says nothing.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn take(&self, message: &Message) -> Result<Received, StoreError> {
         match self.receive(message)? {
             Arrival::Message(received) => Ok(received),
@@ -113,11 +110,11 @@ impl KeyStore {
         }
     }
 
-    /// Stores a message that was fetched from a thread's history, if it is unencrypted and this device lacks it.
-    /// Returns `None` otherwise. Encrypted messages are skipped, because they must be decrypted in replay order.
+    /// Takes a message that was read from the thread's history, if this device lacks it and it came unencrypted; `None` otherwise.
+    /// What came encrypted is opened in the order of the replay alone.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn receive_plain(&self, message: &Message) -> Result<Option<Record>, StoreError> {
         let is_readable = message.ciphertext.as_ref().is_some_and(|ciphertext| !is_encrypted(ciphertext));
         if !is_readable || self.record(message.thread_id, message.id)?.is_some() {
@@ -205,10 +202,10 @@ impl KeyStore {
         Ok(is_own && tx.get::<OutgoingRow>(OUTBOX, &outgoing_key(record.number))?.is_some())
     }
 
-    /// Decrypts and applies an edit. Returns `None` if the message is not stored.
+    /// Takes an edit; `None` when the message is not known here.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn edited(&self, frame: &EditFrame) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| match tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? {
             Some(record) => self.apply_edit(tx, record, frame.ciphertext.as_ref(), &frame.edited_at).map(Some),
@@ -277,11 +274,10 @@ impl KeyStore {
         put(tx, record, read.news)
     }
 
-    /// Stores the new text of a message that this device edited, because the `edit` frame has no ciphertext for the
-    /// editing device. `edited_at` is the time in the server's response. Returns `None` if the message is not stored.
+    /// This device edited a message of its user's. The event of that says nothing to this device: it is known by its time.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn edited_here(
         &self,
         thread: ThreadId,
@@ -305,11 +301,10 @@ impl KeyStore {
         })
     }
 
-    /// Applies a deletion, which erases the message's text, attachments and reactions from the store. Returns `None` if
-    /// the message is not stored.
+    /// Takes a deletion; what the message said is gone here too. `None` when the message is not known.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn deleted(&self, frame: &DeleteFrame) -> Result<Option<Received>, StoreError> {
         let kind = if frame.reason == "expired" { RecordKind::Expired } else { RecordKind::Deleted };
         self.store.write(|tx| match tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? {
@@ -333,10 +328,10 @@ impl KeyStore {
         put(tx, record, Vec::new())
     }
 
-    /// Adds or removes a reaction. Returns `None` if the message is not stored or nothing changed.
+    /// Takes a reaction; `None` when the message is not known, or nothing changes.
     ///
     /// # Errors
-    /// Returns [`StoreError`] if the store fails.
+    /// [`StoreError`].
     pub fn reacted(&self, frame: &ReactionFrame) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let Some(mut record) = tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? else {

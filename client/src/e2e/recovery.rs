@@ -47,17 +47,16 @@ const RESENT_MAX: usize = 16;
 const ASKS: &str = "(this device could not read a message, and asks for it again)";
 const ANSWERS: &str = "(a message is sent again to a device that could not read it)";
 
-/// The result of processing a control message, which is not shown to the user.
+/// What came of a message that nobody is shown.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ControlReceived {
-    /// The number of messages that the sender could not decrypt and asks this device to resend.
+    /// Messages of this device that its sender could not read, and asks for.
     pub requested: usize,
-    /// Whether the resend waits for the user's consent, because the requesting device's keys are not verified. See
-    /// [`KeyStore::agree_to_resend_to`].
+    /// They are not sent before the person agrees: the sender has other keys than the person was shown.
     pub is_held: bool,
-    /// The messages that became readable, each as its previous and its new record.
+    /// Messages that can be read now: as they were kept before, and as they are now.
     pub restored: Vec<(Record, Record)>,
-    /// The changes of devices that were detected during decryption.
+    /// What was learned on the way.
     pub news: Vec<News>,
 }
 

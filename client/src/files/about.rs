@@ -12,7 +12,7 @@ use prost::encoding::WireType;
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 
-/// The maximum number of files in a message.
+/// Files of a message at most.
 pub const FILES_MAX: usize = 16;
 /// Bytes of a key.
 pub(crate) const KEY: usize = 32;
@@ -21,61 +21,61 @@ const WAVEFORM_MAX: usize = 64;
 /// Bytes of a preview at most.
 const PREVIEW_MAX: usize = 1024;
 
-/// A file that is attached to a message. Fields whose value is unknown are empty or 0.
+/// A file that a message names. What is not known of it is empty or 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct MessageFile {
-    /// The file's id on the cluster.
+    /// By which the cluster knows it.
     #[serde(with = "shown")]
     pub id: AssetId,
-    /// The 32-byte key that decrypts the file. It is empty if the file is not encrypted.
+    /// What opens it, 32 bytes; empty where the cluster can read it.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub key: Bytes,
-    /// The size in bytes, after decryption.
+    /// Bytes, once opened.
     pub size: u64,
-    /// The media type, such as `image/jpeg`. The sender declares it, and it is not verified.
+    /// As `image/jpeg`; only what its sender says.
     #[serde(rename = "type")]
     pub file_type: String,
-    /// The file name. The sender chooses it, so do not use it as a path without checking it.
+    /// As its sender has it, and so no path to write to.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// The display width of an image or a video, in pixels.
+    /// In pixels, as shown.
     #[serde(default, skip_serializing_if = "is_none")]
     pub width: u64,
-    /// The display height of an image or a video, in pixels.
+    /// In pixels, as shown.
     #[serde(default, skip_serializing_if = "is_none")]
     pub height: u64,
-    /// The duration of audio or video, in milliseconds.
+    /// Of voice and video.
     #[serde(default, skip_serializing_if = "is_none", alias = "duration_ms")]
     pub duration_ms: u64,
-    /// Whether the file was recorded as a voice message.
+    /// It was recorded to be heard as a voice message.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub voice: bool,
-    /// The loudness of a recording over time, as up to 64 one-byte samples.
+    /// Loudness from step to step, at most 64 of them.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub waveform: Bytes,
-    /// A placeholder image of up to 1,024 bytes, to show while the file is loading.
+    /// A tiny picture to be shown until the real one is there, of at most 1,024 bytes.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub preview: Bytes,
-    /// A reduced image of the file.
+    /// A smaller picture of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thumbnail: Option<Thumbnail>,
 }
 
-/// A reduced image of a file. It is uploaded as a separate file.
+/// A smaller picture of a file, which is a file of its own.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Thumbnail {
-    /// The thumbnail's id on the cluster.
+    /// By which the cluster knows it.
     #[serde(with = "shown")]
     pub id: AssetId,
-    /// The thumbnail's own 32-byte key. It is empty if the thumbnail is not encrypted.
+    /// As of [`MessageFile`]; its own.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub key: Bytes,
-    /// The size in bytes, after decryption.
+    /// Bytes, once opened.
     pub size: u64,
-    /// The media type that the sender declared.
+    /// As of [`MessageFile`].
     #[serde(rename = "type")]
     pub file_type: String,
 }
@@ -125,7 +125,7 @@ fn is_none(number: &u64) -> bool {
     *number == 0
 }
 
-/// The error for attachments that exceed a limit or have an invalid key.
+/// Why a message can't have these files.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct InvalidFiles(&'static str);
@@ -158,16 +158,15 @@ impl MessageFile {
     }
 }
 
-/// The validated attachments of an outgoing message, in display order.
+/// Files of a message that is to be sent, in the order they are shown in.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Files(Vec<MessageFile>);
 
 impl Files {
-    /// Validates a list of attachments.
+    /// Takes them if they are within the bounds.
     ///
     /// # Errors
-    /// Returns [`InvalidFiles`] if there are more than [`FILES_MAX`], a key has the wrong length, or a file or one of
-    /// its fields is too large.
+    /// [`InvalidFiles`].
     pub fn new(files: Vec<MessageFile>) -> Result<Self, InvalidFiles> {
         if files.len() > FILES_MAX {
             return Err(InvalidFiles("a message can have up to 16 files"));

@@ -9,56 +9,56 @@ use aes_gcm::aead::consts::U12;
 use aes_gcm::{AeadInOut, Aes256Gcm, KeyInit, Nonce};
 use std::ops::Range;
 
-/// The number of plaintext bytes in each chunk of an encrypted file. The last chunk can be shorter.
+/// Bytes of a chunk, but for the last.
 pub const CHUNK: u64 = 65_536;
 /// Bytes that sealing adds to each.
 const TAG: u64 = 16;
 const SEALED_CHUNK: u64 = CHUNK + TAG;
 
-/// The error for a chunk that was modified, truncated or reordered, or that was encrypted with another key.
+/// Some of a file is not what was sealed with its key, or not in its place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the file is corrupt or is not the file that was sent")]
 pub struct Damaged;
 
-/// Encrypts and decrypts one file with AES-256-GCM, in chunks of [`CHUNK`] bytes. Chunks are numbered from 0.
+/// Seals and opens the chunks of one file.
 pub struct FileCipher {
     cipher: Aes256Gcm,
     size: u64,
 }
 
 impl FileCipher {
-    /// Creates a cipher for a file of `size` plaintext bytes. Never use a key for more than one file.
+    /// For a file of so many bytes.
     #[must_use]
     pub fn new(key: &[u8; 32], size: u64) -> Self {
         Self { cipher: Aes256Gcm::new(key.into()), size }
     }
 
-    /// Returns the number of chunks. An empty file has one.
+    /// How many chunks there are.
     #[must_use]
     pub fn chunks(&self) -> u64 {
         self.size.div_ceil(CHUNK).max(1)
     }
 
-    /// Returns the size of the encrypted file in bytes.
+    /// Bytes of the file once sealed.
     #[must_use]
     pub fn sealed_size(&self) -> u64 {
         self.size + TAG * self.chunks()
     }
 
-    /// Returns the byte range that a range of chunks occupies in the plaintext.
+    /// Where the bytes of some chunks are in the file.
     #[must_use]
     pub fn opened_range(&self, chunks: Range<u64>) -> Range<u64> {
         (chunks.start * CHUNK).min(self.size)..(chunks.end * CHUNK).min(self.size)
     }
 
-    /// Returns the byte range that a range of chunks occupies in the encrypted file.
+    /// Where they are once sealed.
     #[must_use]
     pub fn sealed_range(&self, chunks: Range<u64>) -> Range<u64> {
         let end = self.sealed_size();
         (chunks.start * SEALED_CHUNK).min(end)..(chunks.end * SEALED_CHUNK).min(end)
     }
 
-    /// Returns the chunks that overlap a byte range of the encrypted file.
+    /// The chunks that some sealed bytes are part of.
     #[must_use]
     pub fn chunks_of(sealed: Range<u64>) -> Range<u64> {
         sealed.start / SEALED_CHUNK..sealed.end.div_ceil(SEALED_CHUNK)
@@ -73,19 +73,18 @@ impl FileCipher {
         Some(nonce.into())
     }
 
-    /// Encrypts consecutive chunks, starting with chunk `first`. `bytes` must end at a chunk boundary or at the end of
-    /// the file.
+    /// Seals the bytes from a chunk on, which are whole chunks, or go to the end.
     ///
     /// # Errors
-    /// Returns [`Damaged`] if `bytes` extends beyond the file's last chunk.
+    /// [`Damaged`] of a chunk that the file does not have.
     pub fn seal(&self, first: u64, bytes: &[u8]) -> Result<Vec<u8>, Damaged> {
         self.each(first, bytes, CHUNK, |cipher, nonce, chunk| cipher.encrypt_in_place(nonce, b"", chunk))
     }
 
-    /// Decrypts consecutive chunks from [`FileCipher::seal`], starting with chunk `first`.
+    /// Opens what [`FileCipher::seal`] made of them.
     ///
     /// # Errors
-    /// Returns [`Damaged`] if a chunk fails authentication or is beyond the end of the file.
+    /// [`Damaged`].
     pub fn open(&self, first: u64, sealed: &[u8]) -> Result<Vec<u8>, Damaged> {
         self.each(first, sealed, SEALED_CHUNK, |cipher, nonce, chunk| cipher.decrypt_in_place(nonce, b"", chunk))
     }

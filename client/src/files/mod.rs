@@ -1,13 +1,8 @@
-//! File attachments: their metadata and their encryption.
+//! Files of messages: what readers are told of them, their encrypted form, upload and download.
 //!
-//! Transfer files with [`Rest::upload_file`](crate::Rest::upload_file) and
-//! [`Rest::download_file`](crate::Rest::download_file), or with [`Messenger`](crate::messenger::Messenger).
-//!
-//! # Design
-//!
-//! Owns: the metadata of attachments, their encrypted format, uploads and downloads.
-//! Must not know: how a message is encrypted, or what a file contains.
-//! Invariants: files are transferred in parts, so memory use does not grow with their size.
+//! Owns: all of that.
+//! Must not know: how a message is encrypted, and what is in a file.
+//! Invariants: a file is never in memory whole.
 
 mod about;
 #[cfg(feature = "os")]
@@ -27,21 +22,21 @@ pub use format::{CHUNK, Damaged, FileCipher};
 #[cfg(feature = "os")]
 pub(crate) use upload::Data;
 
-/// Why an upload or a download failed.
+/// Why a file was not uploaded or downloaded.
 #[cfg(feature = "os")]
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TransferError {
-    /// A request failed.
+    /// The cluster did not do what it was asked.
     #[error(transparent)]
     Client(#[from] crate::ClientError),
-    /// The local file could not be read or written.
+    /// The file here can't be read or written.
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    /// The local file was modified during the upload.
+    /// Somebody wrote to the file meanwhile.
     #[error("the file changed while it was being read")]
     Changed,
-    /// The downloaded data could not be decrypted.
+    /// What the cluster has is not what was sent.
     #[error(transparent)]
     Damaged(#[from] Damaged),
 }

@@ -6,36 +6,36 @@
 use std::fmt::Debug;
 use std::io;
 
-/// The storage that holds a device's store. It behaves like a single file, to which nothing else may write.
+/// The bytes of one file, which nobody else writes.
 #[allow(clippy::len_without_is_empty, reason = "whoever asks needs the number")]
 pub trait StorageBackend: 'static + Debug + Send + Sync {
-    /// Returns the length in bytes.
+    /// Its length.
     ///
     /// # Errors
-    /// Returns the error of the underlying storage.
+    /// What the storage says.
     fn len(&self) -> io::Result<u64>;
 
-    /// Fills `out` with the bytes at `offset`. The range is within the current length.
+    /// Fills all of `out`, from within the length.
     ///
     /// # Errors
-    /// Returns the error of the underlying storage.
+    /// What the storage says.
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()>;
 
-    /// Truncates the storage, or extends it with zeros.
+    /// Cuts it, or adds zeros.
     ///
     /// # Errors
-    /// Returns the error of the underlying storage.
+    /// What the storage says.
     fn set_len(&self, len: u64) -> io::Result<()>;
 
-    /// Blocks until all earlier writes are durable.
+    /// Comes back when everything that was written survives a crash.
     ///
     /// # Errors
-    /// Returns the error of the underlying storage.
+    /// What the storage says.
     fn sync_data(&self) -> io::Result<()>;
 
-    /// Writes `data` at `offset`. The range is within the current length.
+    /// Writes within the length.
     ///
     /// # Errors
-    /// Returns the error of the underlying storage.
+    /// What the storage says.
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()>;
 }

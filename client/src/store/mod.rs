@@ -38,30 +38,30 @@ use seal::Seal;
 use std::path::Path;
 use std::path::PathBuf;
 
-/// An error of a device's local store.
+/// Why the store cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Another process or client has the store open.
+    /// Another process works with it.
     #[error("{} is in use by another chat on this device; close that chat or choose another device", .0.display())]
     InUse(PathBuf),
-    /// A file or directory could not be read or created.
+    /// A file or directory cannot be read or made.
     #[error("{}: {source}", path.display())]
     Io {
-        /// The path of the file or directory.
+        /// Which.
         path: PathBuf,
-        /// The operating system's error.
+        /// What the system said.
         source: std::io::Error,
     },
     /// The database cannot be read or written.
     #[error("the local store failed: {0}")]
     Database(String),
-    /// The key is missing or does not decrypt the store. The value is the path of the key file.
+    /// The key file is lost, or another's.
     #[error(
         "{} cannot decrypt the store in its directory; move the directory away to start with new keys",
         .0.display()
     )]
     Key(PathBuf),
-    /// The store contains invalid data.
+    /// A row is not what it should be.
     #[error("the local store is damaged: {0}")]
     Damaged(&'static str),
 }

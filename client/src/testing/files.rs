@@ -9,12 +9,12 @@ use bytes::Bytes;
 use http::{HeaderMap, Method, Response, StatusCode};
 use messenger_proto::asset::AssetId;
 
-/// A complete or partial upload.
+/// A file, whole or on its way.
 #[derive(Debug, Clone, Default)]
 pub struct FakeFile {
-    /// The size that the client declared, in bytes.
+    /// As it was announced.
     pub size: usize,
-    /// The bytes that have been received.
+    /// What has come.
     pub bytes: Vec<u8>,
 }
 

@@ -39,7 +39,6 @@ class Change(enum.Enum):
     DELETED = "deleted"
     REACTION = "reaction"
     DECRYPTED = "decrypted"
-    METADATA = "metadata"
 
 
 @dataclass(frozen=True)

@@ -21,8 +21,7 @@ const CHECK_DIGITS: usize = 4;
 const GROUP: usize = 4;
 const SECRET_MASK: u128 = (1 << (5 * SECRET_DIGITS)) - 1;
 
-/// The 120-bit secret that decrypts a user's backup. `Display` and `FromStr` use seven groups of four characters, of
-/// which the last is a checksum.
+/// What opens a user's backup: 120 random bits.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct RecoveryKey(u128);
 
@@ -32,7 +31,7 @@ impl fmt::Debug for RecoveryKey {
     }
 }
 
-/// The error for text that is not a recovery key or contains a typing error.
+/// It is mistyped, or no recovery key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("invalid recovery key: expected seven groups of four letters and digits")]
 pub struct InvalidRecoveryKey;
@@ -42,7 +41,7 @@ fn digits(number: u128, count: usize) -> impl Iterator<Item = u8> {
 }
 
 impl RecoveryKey {
-    /// Generates a new key.
+    /// A new one.
     #[must_use]
     pub fn random() -> Self {
         Self(rand::random::<u128>() & SECRET_MASK)

@@ -75,7 +75,6 @@ const FIELDS: &[MutationField] = fields! {
     "sendMessage" => "sendMessage",
     "editMessage" => "editMessage",
     "editEncryptedMessage" => "editMessage",
-    "updateMessageMetadata" => "editMessage",
     "deleteMessage" => "deleteMessage",
     "addReaction" => "addReaction",
     "removeReaction" => "removeReaction",

@@ -11,7 +11,6 @@ mod checkpoint;
 pub(super) mod greeting;
 mod last_known;
 mod masking;
-pub(super) mod prefetch;
 mod publisher;
 pub(super) mod shown_users;
 pub(super) mod silent;

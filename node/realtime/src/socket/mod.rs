@@ -14,7 +14,6 @@ mod notices;
 mod outlet;
 mod pace;
 mod replay;
-mod resumption;
 mod sends;
 mod slow_shards;
 mod timers;

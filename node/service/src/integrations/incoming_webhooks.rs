@@ -71,7 +71,7 @@ impl Secret {
     }
 }
 
-/// Creates an incoming webhook that posts with the actor's rights.
+/// Creates an incoming webhook that posts as the actor.
 ///
 /// # Errors
 /// [`ErrorCode::Unavailable`] before version 8; the shard's refusal.

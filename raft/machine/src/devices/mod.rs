@@ -11,4 +11,3 @@ pub(crate) mod private_data;
 pub(crate) mod rows;
 #[cfg(test)]
 pub(crate) mod tests;
-pub(crate) mod user_state;

@@ -16,5 +16,4 @@ pub(crate) mod streams;
 pub(crate) mod tasks;
 #[cfg(test)]
 pub(crate) mod tests;
-mod view_names;
 pub mod webhooks;

@@ -135,7 +135,6 @@ mod tests {
             notify: None,
             audience: None,
             streamed: false,
-            author: None,
         };
         MessageRow {
             meta,

@@ -13,7 +13,6 @@
 
 use super::begun;
 use super::member_snapshot;
-use super::recent;
 use super::rows::departure::{DepartureKey, DepartureRow};
 use super::rows::former_thread::{FormerThreadKey, FormerThreadRow};
 use super::rows::user_thread::{UserThreadKey, UserThreadRow};
@@ -57,10 +56,6 @@ impl Known {
 
 impl Rule for IndexMembership {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        if let Some(at) = self.active_at {
-            recent::record(step, self, at)?;
-            return Ok(Outcome::done(None));
-        }
         if deletion::is_deleted(&step.rows, &self.user)? {
             deletion::index_membership(step, self, command.id)?;
             return answer(step, self);
@@ -73,32 +68,26 @@ impl Rule for IndexMembership {
 fn index_membership(step: &mut Step<'_>, op: &IndexMembership, command: CommandId) -> Result<Outcome, Stop> {
     let IndexMembership { user, thread, source_seq, .. } = op.clone();
     let (there, former) = (UserThreadKey { user: user.clone(), thread }, FormerThreadKey { user, thread });
-    let old = step.get(&there)?;
-    let known = match (&old, step.get(&former)?) {
-        (Some(row), _) => Known::There(row.source_seq),
+    let known = match (step.get(&there)?, step.get(&former)?) {
+        (Some(UserThreadRow { source_seq, .. }), _) => Known::There(source_seq),
         (None, Some(row)) => Known::Left(row),
         (None, None) => Known::Nothing,
     };
     if known.source_seq().is_some_and(|known| known >= source_seq) {
         return answer(step, op);
     }
-    let is_tracked = count(step, op, &known)?.is_tracked;
+    count(step, op, &known)?;
     begun::ended(step, &op.user, op.thread)?;
     match (&known, op.present) {
         (Known::There(_), false) => step.delete(&there),
         (Known::Left(_), true) => step.delete(&former),
         _ => {}
     }
-    let new = op.present.then(|| UserThreadRow {
-        source_seq,
-        requested: op.requested,
-        readable: op.readable,
-        channel: op.channel,
-        active_at: old.as_ref().and_then(|old| old.active_at).or(is_tracked.then_some(Millis(0))),
-    });
-    recent::reorder(step, &there, old.as_ref(), new.as_ref())?;
-    if let Some(new) = &new {
-        step.put(&there, new);
+    if op.present {
+        step.put(
+            &there,
+            &UserThreadRow { source_seq, requested: op.requested, readable: op.readable, channel: op.channel },
+        );
     } else {
         step.put(&former, &FormerThreadRow { source_seq, left_at: step.now });
         withdrawal::member_left(step, &op.user, op.thread, command)?;
@@ -124,8 +113,8 @@ fn answer(step: &Step<'_>, op: &IndexMembership) -> Result<Outcome, Stop> {
     Ok(Outcome { reply, reference: None })
 }
 
-/// Updates the user's counts and departures for a change of an entry, and returns the counts.
-fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<UserRow, Stop> {
+/// Keeps the user's counts and departures in step with a change of an entry.
+fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<(), Stop> {
     let key = UserKey { user: op.user.clone() };
     let stored = step.get(&key)?.unwrap_or_default();
     let mut row = stored.clone();
@@ -148,7 +137,7 @@ fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<Use
     if row != stored {
         step.put(&key, &row);
     }
-    Ok(row)
+    Ok(())
 }
 
 /// Drops the oldest departures as far as they are too many or too old.

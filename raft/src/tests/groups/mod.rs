@@ -7,7 +7,6 @@ mod bundles;
 pub(crate) mod fixture;
 mod jobs;
 mod leadership;
-mod member_updates;
 mod moves;
 mod outbox;
 mod quiescence;

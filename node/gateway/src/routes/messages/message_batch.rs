@@ -154,8 +154,7 @@ async fn send(
     .await?;
     let draft = |item: Item<BatchMessage>| -> Parsed {
         let BatchMessage { key, message } = item.valid()?;
-        let draft = message.allowing_mismatch(allowed).numbered(&sender.user, thread, Some(&key)).into_draft();
-        Ok((Some(key), draft))
+        Ok((Some(key), message.allowing_mismatch(allowed).into_draft()))
     };
     let items: Vec<Parsed> = items.into_iter().map(draft).collect();
     let cost = (&*sender, Class::Sends, items.len());

@@ -2,6 +2,5 @@
 
 mod cases;
 mod channels;
-mod idle;
 mod properties;
 mod world;

@@ -14,13 +14,12 @@ mod manifest;
 mod surfaces;
 #[cfg(test)]
 mod tests;
-mod unsupported;
 mod yaml;
 
 pub use emails::EMAIL_SCOPE;
 pub use management::{AppManager, Credentials, SavedApp};
 pub use manifest::{Manifest, SlashCommand, TEXT_MAX};
-pub use surfaces::Surfaces;
+pub use surfaces::{Assistant, Surfaces};
 
 use crate::integrations::webhooks::{AppFailure, AppRequest, WebhookSender, sync};
 use messenger_base::auth::ApiKeyText;

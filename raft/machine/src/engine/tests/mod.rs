@@ -284,7 +284,6 @@ pub(crate) fn title(actor: &str, to: Option<&str>) -> Op {
         picture: None,
         metadata: None,
         name_permit: None,
-        if_match: None,
     })
 }
 

@@ -126,7 +126,6 @@ fn show(picture: Option<String>) -> Op {
         status_message,
         metadata: None,
         status: None,
-        if_match: None,
     })
 }
 

@@ -22,7 +22,6 @@ fn picture(actor: &str, to: Option<String>) -> Op {
         picture,
         metadata: None,
         name_permit: None,
-        if_match: None,
     })
 }
 

@@ -36,7 +36,6 @@ pub(crate) fn succeeded(delivery: &Delivery) -> Attempted {
         response: None,
         retry_at: None,
         dead: None,
-        url_revision: None,
     }
 }
 

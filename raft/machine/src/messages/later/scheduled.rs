@@ -11,7 +11,7 @@
 //! Must not know: whether the thread accepts the message.
 //! Invariants: a claimed message cannot be edited or cancelled, so an acknowledged edit or cancellation always precedes the send.
 
-use super::{all_of, check_due, check_quota, new_id, reply};
+use super::{all_of, changed, check_due, check_quota, new_id, reply};
 use crate::accounts;
 use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::apply::Outcome;
@@ -25,7 +25,6 @@ use crate::files::held_assets;
 use crate::integrations::{app_posts, cards};
 use crate::messages::rows::scheduled_message::{ScheduledMessageKey, ScheduledMessageRow};
 use crate::moderation::suspension;
-use crate::users::revisions::collection_changed;
 use bytes::Bytes;
 use messenger_proto::changed::Collection;
 use messenger_proto::command::{Command, ReplyBody};
@@ -72,10 +71,10 @@ fn add_job(step: &mut Step<'_>, user: &UserId, message: &ScheduledMessage, comma
     jobs::schedule(step, NewJob { kind: SCHEDULED_MESSAGE, subject, due: message.send_at, payload }, command)
 }
 
-fn store(step: &mut Step<'_>, user: &UserId, row: ScheduledMessageRow) -> Result<Outcome, Stop> {
+fn store(step: &mut Step<'_>, user: &UserId, row: ScheduledMessageRow) -> Outcome {
     step.put(&key(user, row.message.id), &row);
-    collection_changed(step, user, Collection::ScheduledMessages)?;
-    Ok(reply(row.message.id, ReplyBody::Scheduled(row.message)))
+    changed(step, user, Collection::ScheduledMessages);
+    reply(row.message.id, ReplyBody::Scheduled(row.message))
 }
 
 /// The message that must be sent before the user's other messages in a thread. `None` while the order is not enforced.
@@ -106,7 +105,7 @@ fn fail(
 ) -> Result<(), Stop> {
     let thread = row.message.thread;
     (row.message.error, row.claimed_at) = (Some(error), None);
-    store(step, user, row)?;
+    store(step, user, row);
     resume(step, user, thread, command)
 }
 
@@ -171,7 +170,7 @@ impl Rule for ScheduleMessage {
             held,
             is_deferred: false,
         };
-        store(step, &self.user, row)
+        Ok(store(step, &self.user, row))
     }
 
     fn replay(&self, _: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {
@@ -200,7 +199,7 @@ impl Rule for EditScheduled {
         }
         row.scheduler = self.scheduler.clone();
         let thread = row.message.thread;
-        let outcome = store(step, &self.user, row)?;
+        let outcome = store(step, &self.user, row);
         resume(step, &self.user, thread, command.id)?;
         Ok(outcome)
     }
@@ -219,7 +218,7 @@ impl Rule for CancelScheduled {
         let row = unclaimed(step, &self.user, self.id)?;
         remove(step, &self.user, &row, command.id)?;
         resume(step, &self.user, row.message.thread, command.id)?;
-        collection_changed(step, &self.user, Collection::ScheduledMessages)?;
+        changed(step, &self.user, Collection::ScheduledMessages);
         Ok(Outcome::done(None))
     }
 }
@@ -260,7 +259,7 @@ impl Rule for SettleScheduled {
             (Some(row), None) => {
                 remove(step, &self.user, &row, command.id)?;
                 resume(step, &self.user, row.message.thread, command.id)?;
-                collection_changed(step, &self.user, Collection::ScheduledMessages)?;
+                changed(step, &self.user, Collection::ScheduledMessages);
             }
             (Some(row), Some(error)) if row.job == self.job && row.claimed_at.is_some() => {
                 fail(step, &self.user, row, error, command.id)?;

@@ -53,16 +53,7 @@ fn metadata(key: &str, json: &str) -> Metadata {
 
 fn set_metadata(thread: ThreadId, actor: &str, metadata: Metadata) -> UpdateThread {
     let (actor, metadata) = (user(actor), Some(metadata));
-    UpdateThread {
-        thread,
-        actor,
-        title: None,
-        description: None,
-        picture: None,
-        metadata,
-        name_permit: None,
-        if_match: None,
-    }
+    UpdateThread { thread, actor, title: None, description: None, picture: None, metadata, name_permit: None }
 }
 
 #[test]

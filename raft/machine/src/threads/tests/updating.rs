@@ -18,7 +18,6 @@ fn update(title: Option<TextChange>, description: Option<TextChange>) -> Op {
         picture: None,
         metadata: None,
         name_permit: None,
-        if_match: None,
     })
 }
 
@@ -81,7 +80,6 @@ fn a_group_is_changed_by_its_admins_within_bounds() {
             picture: None,
             metadata: None,
             name_permit: None,
-            if_match: None,
         })
     };
     assert_eq!(shard.refused(of(PAIR)), ErrorCode::NotAGroup);

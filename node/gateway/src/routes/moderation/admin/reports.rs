@@ -5,10 +5,10 @@
 //! Invariants: resolving never deletes a report, so a moderator cannot hide one from the others.
 
 use super::values::PathParams;
-use super::{ADMIN_WRITE, ModeratorOrKey};
+use super::{ADMIN_WRITE, Moderator};
 use crate::GatewayState;
 use crate::parse::extract::UserPath;
-use crate::routes::operation::{DONE, Operation, Programs, Verb};
+use crate::routes::operation::{DONE, Operation, Verb};
 use crate::routes::respond::no_content;
 use crate::routing::on;
 use axum::extract::State;
@@ -27,10 +27,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Put,
         path: PATH,
         handler: |method| on(method, resolve),
-        programs: Programs::ModerationKeys,
         id: "resolveReport",
         summary: "Mark a report as resolved",
-        about: "For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.",
+        about: "For admins and moderators. `user_id` is the reporter.",
         successes: DONE,
         errors: &[E::Forbidden, E::NotFound],
         ..ADMIN_WRITE
@@ -39,10 +38,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Delete,
         path: PATH,
         handler: |method| on(method, resolve),
-        programs: Programs::ModerationKeys,
         id: "reopenReport",
         summary: "Reopen a report",
-        about: "For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.",
+        about: "For admins and moderators. `user_id` is the reporter.",
         successes: DONE,
         errors: &[E::Forbidden, E::NotFound],
         ..ADMIN_WRITE
@@ -52,7 +50,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 /// `PUT` and `DELETE /v1/admin/reports/{user_id}/{report_id}/resolution`
 async fn resolve(
     State(state): State<GatewayState>,
-    ModeratorOrKey(staff): ModeratorOrKey,
+    Moderator(staff): Moderator,
     method: Method,
     reporter: UserPath,
     path: PathParams,
