@@ -3,6 +3,9 @@
 //! Owns: senders that can outlive their cluster, and which of their messages the new cluster must or must not have.
 //! Must not know: how the new cluster was created.
 
+mod phone;
+
+use self::phone::{Phone, SLEEPER};
 use crate::history::{Clock, Origin, Outcome, Record, Send, Thread, Tick};
 use crate::sender::Sender;
 use crate::workload::{Actor, Seed};
@@ -19,11 +22,12 @@ const THREADS: usize = 12;
 /// The pause between two messages of one sender.
 const REST: Duration = Duration::from_millis(5);
 
-/// Users who send to shared groups in the background.
+/// Users who send to shared groups in the background, and a member whose phone keeps waking.
 pub struct Traffic {
     clock: Clock,
     threads: Vec<Thread>,
     sends: Arc<Mutex<Vec<Send>>>,
+    phone: Phone,
     senders: JoinSet<()>,
 }
 
@@ -31,6 +35,7 @@ pub struct Traffic {
 pub struct Sent {
     threads: Vec<Thread>,
     sends: Vec<Send>,
+    phone: Phone,
 }
 
 /// Where the new cluster's history ends. A message between the two times may be present or absent.
@@ -50,10 +55,15 @@ impl Traffic {
     /// Creates the groups and starts the senders.
     pub async fn start(cluster: &Endpoints, seed: Seed) -> Self {
         let (clock, owner) = (Clock::start(), cluster.device(1, USERS[0], "hand"));
-        let mut traffic = Self { clock, threads: Vec::new(), sends: Arc::default(), senders: JoinSet::new() };
+        let (phone, senders) = (Phone::default(), JoinSet::new());
+        let mut traffic = Self { clock, threads: Vec::new(), sends: Arc::default(), phone, senders };
+        let members: Vec<&str> = USERS[1..].iter().copied().chain([SLEEPER]).collect();
         for n in 0..THREADS {
-            traffic.threads.push(owner.group(&format!("thread {n}"), &USERS[1..]).await);
+            traffic.threads.push(owner.group(&format!("thread {n}"), &members).await);
         }
+        let clients: Vec<_> = cluster.nodes().map(|node| cluster.device(node, SLEEPER, "phone")).collect();
+        wait::eventually("the phone has a resume id", || traffic.phone.wake(&clients[0])).await;
+        traffic.senders.spawn(traffic.phone.clone().keep_waking(clients));
         for (n, user) in USERS.into_iter().enumerate() {
             let mut sender = Sender::new(cluster, user, seed.actor(Actor::Sender, n), clock);
             let (threads, sends) = (traffic.threads.clone(), Arc::clone(&traffic.sends));
@@ -108,12 +118,13 @@ impl Traffic {
             assert!(ended.is_err_and(|error| error.is_cancelled()), "a sender failed");
         }
         let sends = lock(&self.sends).clone();
-        Sent { threads: self.threads, sends }
+        Sent { threads: self.threads, sends, phone: self.phone }
     }
 }
 
 impl Sent {
     /// Checks a new cluster with the oracle. Then sends to every group, which must reuse no sequence number of the old cluster.
+    /// The phone wakes before and after those sends.
     ///
     /// # Panics
     /// When an invariant is broken.
@@ -139,6 +150,12 @@ impl Sent {
         let violations: Vec<String> = oracle::judge(&record).iter().take(20).map(ToString::to_string).collect();
         assert!(required > 0 && violations.is_empty(), "{required} messages required:\n{}", violations.join("\n"));
 
+        // The second wake finds every thread unchanged, and leaves the memos that the third must not use.
+        let phone = self.phone.fork();
+        for is_confirmed in [false, true] {
+            phone.check(cluster, &self.threads, is_confirmed).await;
+        }
+
         let device = cluster.device(1, USERS[1], &unique("device"));
         let listed = device.get("/v1/threads").await.expect(200).to_string();
         for thread in &self.threads {
@@ -150,5 +167,6 @@ impl Sent {
                 }
             }
         }
+        phone.check(cluster, &self.threads, true).await;
     }
 }

@@ -21,12 +21,12 @@ const WAKING_NAMES: [&str; 4] = ["allocations", "peer_calls", "peer_bytes", "dat
 /// The budgets of `messenger-chaos counts --waking`, by operation and number of unchanged threads. They have a wider margin, because
 /// few operations share the nodes' periodic work.
 const WAKING: [(&str, [f64; WAKING_NAMES.len()]); 6] = [
-    ("reconnect_10", [1_300.0, 14.5, 1_100.0, 23.0]),
-    ("reconnect_100", [1_650.0, 16.0, 7_000.0, 25.0]),
-    ("list_10", [920.0, 12.5, 3_200.0, 11.0]),
-    ("list_100", [1_420.0, 14.5, 17_500.0, 11.0]),
+    ("reconnect_10", [1_000.0, 12.5, 1_400.0, 21.0]),
+    ("reconnect_100", [1_300.0, 13.5, 8_800.0, 21.0]),
+    ("list_10", [850.0, 12.5, 3_200.0, 11.0]),
+    ("list_100", [1_300.0, 14.5, 17_500.0, 11.0]),
     ("unread_10", [700.0, 9.5, 620.0, 7.0]),
-    ("unread_100", [790.0, 9.5, 4_300.0, 7.0]),
+    ("unread_100", [700.0, 9.5, 4_300.0, 7.0]),
 ];
 
 fn count(options: Options) -> Counts {

@@ -1,9 +1,13 @@
-//! Accounts: registering, signing in, and tokens that renew themselves.
+//! Registration, sign-in and automatic token refresh.
 //!
-//! Owns: the calls that need no token, and keeping a sign-in's token good for as long as somebody uses it.
-//! Must not know: where a refresh token is kept.
-//! Invariants: a refresh token that replaces another one is handed over to be kept before a token that came with it is used;
-//! no password or token is ever shown.
+//! [`Accounts`] obtains tokens, and [`Session`] refreshes them before they expire.
+//!
+//! # Design
+//!
+//! Owns: the requests that need no token, and refreshing a session's access token.
+//! Must not know: where a refresh token is stored.
+//! Invariants: a new refresh token is passed to [`Keep`] before the access token that came with it is used. Passwords
+//! and tokens never appear in debug output.
 
 mod two_factor;
 
@@ -43,45 +47,46 @@ impl Drop for PendingRegistration {
     }
 }
 
-/// Somebody new.
+/// The details of a new account.
 #[derive(Clone, Default, Serialize)]
 pub struct Registration {
-    /// What others will call the account.
+    /// The username, by which other users find the account.
     pub username: String,
-    /// At least 8 characters.
+    /// The password, which must have at least 8 characters.
     pub password: String,
-    /// Where codes go that reset a forgotten password.
+    /// The email address to which password reset codes are sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
-    /// Where the cluster asks for one.
+    /// An invitation code, if the cluster requires one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invitation: Option<String>,
-    /// A name for others to read.
+    /// The name that other users see.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub display_name: Option<String>,
-    /// The device; one is made up if there is none.
+    /// The id of the device to sign in. With `None`, the server generates one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// Who somebody is, by a password.
+/// The credentials for a sign-in with a password.
 #[derive(Clone, Default, Serialize)]
 pub struct Credentials {
-    /// Or the email address.
+    /// The username or email address.
     pub username: String,
     /// The password.
     pub password: String,
-    /// The device; one that was signed in before keeps its id.
+    /// The id of the device to sign in. Pass the previous id if it was signed in before. With `None`, the server
+    /// generates one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// A sign-in by a provider that is under way.
+/// A sign-in with an identity provider that is in progress.
 #[derive(Clone, Deserialize)]
 pub struct Started {
-    /// To be opened in a browser.
+    /// The provider's URL, which the user must open in a browser.
     pub authorization_url: String,
-    /// To be handed back with the code.
+    /// An opaque value to pass back in [`ProviderCode::session`].
     pub session: String,
 }
 
@@ -101,48 +106,48 @@ impl ExpectedIssuer {
     }
 }
 
-/// What a provider sent the browser back with.
+/// The parameters that complete a sign-in with an identity provider.
 #[derive(Clone, Default, Serialize)]
 pub struct ProviderCode {
-    /// The code.
+    /// The `code` parameter of the provider's redirect.
     pub code: String,
-    /// What came with it.
+    /// The `state` parameter of the provider's redirect.
     pub state: String,
-    /// What has been kept since the beginning.
+    /// The value of [`Started::session`].
     pub session: String,
-    /// For somebody new, where the cluster asks for one.
+    /// An invitation code, if the user is new and the cluster requires one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invitation: Option<String>,
-    /// The device; one is made up if there is none.
+    /// The id of the device to sign in. With `None`, the server generates one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
 }
 
-/// What a user says of itself.
+/// A user's profile.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct User {
-    /// Who it is in threads and messages.
+    /// The id that identifies the user in threads and messages.
     pub user_id: String,
-    /// What others call it.
+    /// The username, if the user has one.
     #[serde(default)]
     pub username: Option<String>,
-    /// A name for others to read.
+    /// The name that other users see.
     #[serde(default)]
     pub display_name: Option<String>,
 }
 
-/// Somebody who signed in.
+/// The result of a successful sign-in or refresh.
 #[derive(Clone, Deserialize)]
 pub struct SignedIn {
-    /// To use the API with.
+    /// The bearer token for API requests.
     pub access_token: String,
-    /// Gets the next one, once.
+    /// A single-use token for [`Accounts::refresh`].
     pub refresh_token: String,
-    /// Seconds for which the access token is good.
+    /// The lifetime of the access token, in seconds.
     pub expires_in: u64,
     /// The device that is signed in.
     pub device_id: String,
-    /// Who.
+    /// The user who is signed in.
     pub user: User,
 }
 
@@ -157,7 +162,25 @@ macro_rules! shown_without_secrets {
 }
 shown_without_secrets!(Registration: username, Credentials: username, SignedIn: user, ProviderCode: device_id);
 
-/// Calls of people who have no token yet.
+/// A client for the requests that need no token: registration, sign-in and refresh.
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::accounts::{Accounts, Credentials, Keep, Session};
+/// use messenger_client::{Rest, RestConfig, Servers};
+///
+/// # async fn example(password: String, storage: impl Keep) -> Result<(), Box<dyn std::error::Error>> {
+/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
+/// let accounts = Accounts::new(servers.clone());
+/// let signed_in = accounts.login(&Credentials { username: "ann".into(), password, device_id: None }).await?;
+/// // `storage` is your implementation of `Keep`.
+/// storage.keep(&signed_in.refresh_token)?;
+/// let session = Session::start(accounts, signed_in, storage);
+/// let rest = Rest::new(RestConfig::new(servers, session.token()));
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Accounts {
     rest: Rest,
@@ -175,7 +198,7 @@ struct WithDeviceToken<T> {
 }
 
 impl Accounts {
-    /// At these nodes.
+    /// Creates a client for the given nodes.
     #[must_use]
     pub fn new(servers: Servers) -> Self {
         Self::with_config(RestConfig::new(servers, TokenSource::fixed("")))
@@ -221,7 +244,7 @@ impl Accounts {
     /// Creates an account and signs in. After a temporary failure, call it again to finish the same registration.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn register(&self, new: &Registration) -> Result<SignedIn, ClientError> {
         loop {
             let earlier = unfinished().take_if(|(username, _)| *username == new.username);
@@ -240,19 +263,20 @@ impl Accounts {
         }
     }
 
-    /// Signs in.
+    /// Signs in with a password.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails. After `two_factor_required`, call [`Self::take_challenge`].
     pub async fn login(&self, credentials: &Credentials) -> Result<SignedIn, ClientError> {
         let request = WithDeviceToken { body: credentials, device_token: self.device_token() };
         self.sign_in("/v1/auth/login", &crate::fresh_key(), &request).await
     }
 
-    /// Begins a sign-in by a provider, which sends the browser to `redirect_uri` in the end.
+    /// Starts a sign-in with an identity provider, which finally redirects the browser to `redirect_uri`. Complete it
+    /// with [`Self::login_by`].
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn start_at(&self, provider: &str, redirect_uri: &str) -> Result<Started, ClientError> {
         Ok(self.start_with_issuer(provider, redirect_uri).await?.0)
     }
@@ -260,7 +284,7 @@ impl Accounts {
     /// Like [`Self::start_at`], and also returns the issuer to check the redirect against.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn start_with_issuer(
         &self,
         provider: &str,
@@ -278,33 +302,34 @@ impl Accounts {
         Ok((started, issuer))
     }
 
-    /// Signs in by a provider; for somebody new an account is made.
+    /// Completes a sign-in with an identity provider. An account is created if the user is new.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn login_by(&self, provider: &str, code: &ProviderCode) -> Result<SignedIn, ClientError> {
         self.post(&format!("/v1/auth/oauth/{provider}"), code).await
     }
 
-    /// Goes on with a sign-in; its refresh token is used up.
+    /// Exchanges a refresh token for a new access token and a new refresh token.
     ///
     /// # Errors
-    /// [`ClientError`]; a refusal other than for a moment means that one has to sign in again.
+    /// Returns [`ClientError`] if the request fails. Unless the error is retryable, the user must sign in again.
     pub async fn refresh(&self, refresh_token: &str) -> Result<SignedIn, ClientError> {
         self.post("/v1/auth/refresh", &serde_json::json!({ "refresh_token": refresh_token })).await
     }
 }
 
-/// Keeps a refresh token, in place of the one before, until it is asked to.
+/// Persistent storage for the refresh token of a [`Session`].
 pub trait Keep: Send + Sync + 'static {
-    /// On disk, for instance.
+    /// Stores a refresh token in place of the previous one, for example on disk.
     ///
     /// # Errors
-    /// Why it could not; the sign-in goes on while the program runs.
+    /// Returns an error if the token cannot be stored. The session continues, but the user may have to sign in again
+    /// after a restart.
     fn keep(&self, refresh_token: &str) -> std::io::Result<()>;
 }
 
-/// A sign-in whose tokens are renewed before they run out, until this is dropped.
+/// Refreshes the tokens of a sign-in in the background before they expire. Dropping it stops the refreshes.
 pub struct Session {
     tokens: Arc<Tokens>,
     renewal: JoinHandle<()>,
@@ -329,7 +354,8 @@ impl Mint for Tokens {
 }
 
 impl Session {
-    /// Goes on from here; must be called within a runtime.
+    /// Starts refreshing the tokens. It must be called within a Tokio runtime. `keep` receives each new refresh token,
+    /// but not the one in `signed_in`, which you must store yourself.
     #[must_use]
     pub fn start(accounts: Accounts, signed_in: SignedIn, keep: impl Keep) -> Self {
         let tokens = Arc::new(Tokens(Mutex::new(Ok(signed_in.access_token.clone()))));
@@ -337,7 +363,7 @@ impl Session {
         Self { tokens, renewal }
     }
 
-    /// Its tokens, for other clients.
+    /// Returns a source of the current access token, for [`Rest`] or [`Live`](crate::Live).
     #[must_use]
     pub fn token(&self) -> TokenSource {
         TokenSource::Minted(Arc::clone(&self.tokens) as _)
@@ -368,10 +394,10 @@ async fn renew(accounts: Accounts, mut signed_in: SignedIn, tokens: Arc<Tokens>,
 }
 
 impl SignedIn {
-    /// The device's id.
+    /// Parses [`SignedIn::device_id`].
     ///
     /// # Errors
-    /// [`ClientError::Protocol`] when it is none.
+    /// Returns [`ClientError::Protocol`] if it is not a valid device id.
     pub fn device(&self) -> Result<DeviceId, ClientError> {
         DeviceId::new(&self.device_id).map_err(|error| ClientError::Protocol(error.to_string()))
     }

@@ -9,7 +9,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// A text that does not name a server.
+/// The error for an invalid server address or an empty list of servers.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not a server address: {reason}")]
 pub struct InvalidServer {
@@ -17,7 +17,7 @@ pub struct InvalidServer {
     reason: &'static str,
 }
 
-/// The base URL of a node's listener, and over `https` whom to believe there.
+/// The base URL of a node and, for `https`, the certificate authorities to trust. Create one with [`str::parse`].
 #[derive(Clone, PartialEq, Eq)]
 pub struct ServerUrl {
     authority: Arc<str>,
@@ -25,26 +25,26 @@ pub struct ServerUrl {
 }
 
 impl ServerUrl {
-    /// `host:port`.
+    /// Returns the address as `host:port`.
     #[must_use]
     pub fn authority(&self) -> &str {
         &self.authority
     }
 
-    /// The host alone, as certificates name it.
+    /// Returns the host without the port, and without the brackets of an IPv6 address.
     #[must_use]
     pub fn host(&self) -> &str {
         let host = self.authority.rsplit_once(':').map_or(&*self.authority, |(host, _)| host);
         host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
     }
 
-    /// Whom to believe; `None` over plain HTTP.
+    /// Returns the trusted certificate authorities, or `None` for plain HTTP.
     #[must_use]
     pub fn trust(&self) -> Option<&Trust> {
         self.trust.as_ref()
     }
 
-    /// The same server, believed by these authorities; over plain HTTP there is nobody to believe.
+    /// Replaces the trusted certificate authorities. It has no effect on a plain HTTP URL.
     #[must_use]
     pub fn trusting(self, trust: &Trust) -> Self {
         Self { trust: self.trust.map(|_| trust.clone()), ..self }
@@ -54,7 +54,7 @@ impl ServerUrl {
 impl FromStr for ServerUrl {
     type Err = InvalidServer;
 
-    /// Takes `http://host[:port][/]`, `https://host[:port][/]` or `host:port`, which is plain HTTP.
+    /// Parses `http://host[:port][/]`, `https://host[:port][/]` or `host:port`, which means plain HTTP.
     fn from_str(text: &str) -> Result<Self, InvalidServer> {
         let invalid = |reason| InvalidServer { text: text.to_owned(), reason };
         let (rest, trust) = match text.split_once("://") {
@@ -92,7 +92,7 @@ impl fmt::Debug for ServerUrl {
     }
 }
 
-/// Several servers of one cluster, and the one in favour; clones share it.
+/// The servers of one cluster. Requests go to the preferred server until it fails. Clones share that preference.
 #[derive(Debug, Clone)]
 pub struct Servers {
     all: Arc<[ServerUrl]>,
@@ -100,10 +100,10 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// The servers, the first in favour.
+    /// Creates a list in which the first server is preferred.
     ///
     /// # Errors
-    /// [`InvalidServer`] when there is none.
+    /// Returns [`InvalidServer`] if `all` is empty.
     pub fn new(all: Vec<ServerUrl>) -> Result<Self, InvalidServer> {
         if all.is_empty() {
             return Err(InvalidServer { text: String::new(), reason: "specify at least one server" });
@@ -111,32 +111,33 @@ impl Servers {
         Ok(Self { all: all.into(), favourite: Arc::new(AtomicUsize::new(0)) })
     }
 
-    /// How many there are; at least one.
+    /// Returns the number of servers, which is at least one.
     #[must_use]
     pub fn count(&self) -> usize {
         self.all.len()
     }
 
-    /// All of them, in the order given.
+    /// Returns all servers in their original order.
     #[must_use]
     pub fn all(&self) -> &[ServerUrl] {
         &self.all
     }
 
-    /// The server at a position, wrapping around.
+    /// Returns the server at an index. An index beyond the end wraps around.
     #[must_use]
     pub fn at(&self, position: usize) -> &ServerUrl {
         // Never empty, so the remainder is in range.
         &self.all[position % self.all.len()]
     }
 
-    /// The position in favour.
+    /// Returns the index of the preferred server.
     #[must_use]
     pub fn favourite(&self) -> usize {
         self.favourite.load(Ordering::Relaxed) % self.all.len()
     }
 
-    /// Moves on from a server that failed; does nothing if another task already has.
+    /// Prefers the next server after the one at index `from` has failed. It does nothing if `from` is no longer the
+    /// preferred server, so concurrent failures advance the preference only once.
     pub fn move_on(&self, from: usize) {
         let next = (from + 1) % self.all.len();
         let _ = self.favourite.compare_exchange(from % self.all.len(), next, Ordering::Relaxed, Ordering::Relaxed);

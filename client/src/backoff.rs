@@ -6,12 +6,12 @@
 
 use std::time::Duration;
 
-/// The bounds of a [`Backoff`].
+/// The initial and maximum delay of a [`Backoff`]. The defaults are 50 ms and 3 s.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pause {
-    /// The first pause, before jitter.
+    /// The initial delay, before jitter is applied.
     pub first: Duration,
-    /// No pause is longer.
+    /// The maximum delay.
     pub ceiling: Duration,
 }
 
@@ -21,7 +21,7 @@ impl Default for Pause {
     }
 }
 
-/// Counts failures and names the pause after each.
+/// Exponential backoff with jitter. It counts failures and computes the delay before each retry.
 #[derive(Debug, Clone)]
 pub struct Backoff {
     pause: Pause,
@@ -30,13 +30,15 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// `free` is how many failures get only the first pause: one per server, so that a failover is quick.
+    /// Creates a backoff whose delay starts to double after the first `free` failures. Pass the number of servers, so
+    /// that each is tried quickly once.
     #[must_use]
     pub fn new(pause: Pause, free: usize) -> Self {
         Self { pause, free: u32::try_from(free).unwrap_or(u32::MAX), failures: 0 }
     }
 
-    /// Counts a failure and answers how long to wait; `unit` is uniform in `0.0..1.0`.
+    /// Records a failure and returns the delay before the next attempt. `unit` is a random number in `0.0..1.0`, which
+    /// scales the delay to between 50% and 100%.
     pub fn next(&mut self, unit: f64) -> Duration {
         let doublings = self.failures.saturating_sub(self.free.saturating_sub(1)).min(16);
         self.failures = self.failures.saturating_add(1);
@@ -45,12 +47,12 @@ impl Backoff {
         base.mul_f64(0.5 + unit.clamp(0.0, 1.0) / 2.0)
     }
 
-    /// [`Backoff::next`] with the thread's own randomness.
+    /// Like [`Backoff::next`], but generates the random number itself.
     pub fn next_random(&mut self) -> Duration {
         self.next(rand::random::<f64>())
     }
 
-    /// Forgets the failures.
+    /// Resets the delay to its initial value.
     pub fn reset(&mut self) {
         self.failures = 0;
     }

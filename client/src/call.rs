@@ -18,15 +18,15 @@ use std::time::Duration;
 /// The header that makes a POST safe to repeat.
 pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
-/// Makes calls to a cluster as one user.
+/// A transport that sends REST requests to a cluster as one user. [`Rest`](crate::Rest) implements it.
 pub trait Caller {
-    /// Makes a call, again where that helps; the answer is a success.
+    /// Sends a request, retrying temporary failures. Returns a 2xx response; any other status is an error.
     fn call(&self, call: Call) -> impl Future<Output = Result<Answer, ClientError>>;
 }
 
-/// Sends messages to a cluster from one device.
+/// A transport that sends messages from one device. Every [`Caller`] implements it.
 pub trait Sender {
-    /// Sends a message, and comes back when it is committed or refused for good.
+    /// Sends a message, and waits until it is committed or permanently rejected.
     fn send(
         &self,
         readers: Readers,
@@ -34,7 +34,8 @@ pub trait Sender {
         draft: Draft,
     ) -> impl Future<Output = Result<Message, ClientError>>;
 
-    /// The same for a message that names files, which its readers may have from then on.
+    /// Like [`Sender::send`], but attaches uploaded files, which the recipients can then download. The default
+    /// implementation returns [`ClientError::Protocol`] unless `files` is empty.
     fn send_naming(
         &self,
         readers: Readers,
@@ -51,7 +52,7 @@ pub trait Sender {
     }
 }
 
-/// Over whatever makes calls, a message is one of them.
+/// Sends each message as a REST request.
 impl<C: Caller> Sender for C {
     async fn send(&self, readers: Readers, thread: ThreadId, draft: Draft) -> Result<Message, ClientError> {
         self.send_naming(readers, thread, draft, Vec::new()).await
@@ -68,50 +69,50 @@ impl<C: Caller> Sender for C {
     }
 }
 
-/// A request, less the server it goes to.
+/// An HTTP request that can be sent to any node.
 #[derive(Debug, Clone)]
 pub struct Call {
-    /// The method.
+    /// The HTTP method.
     pub method: Method,
-    /// Path and query.
+    /// The path and query string.
     pub target: String,
-    /// Headers, less `Host` and the framing.
+    /// The headers, excluding `Host` and `Content-Length`, which are added automatically.
     pub headers: Vec<(HeaderName, HeaderValue)>,
-    /// The body; sent as JSON if it is not empty and the headers name no other type.
+    /// The body. A non-empty body has the content type `application/json` unless `headers` sets another.
     pub body: Bytes,
-    /// Nothing is added to the headers but the framing: for tests of what a node says to odd requests.
+    /// Whether to omit the default `Content-Type` header. This is intended for tests with malformed requests.
     pub is_bare: bool,
 }
 
 impl Call {
-    /// A request without headers or body.
+    /// Creates a request without headers or a body.
     #[must_use]
     pub fn new(method: Method, target: impl Into<String>) -> Self {
         Self { method, target: target.into(), headers: Vec::new(), body: Bytes::new(), is_bare: false }
     }
 
-    /// With a body.
+    /// Sets the body.
     #[must_use]
     pub fn body(mut self, body: impl Into<Bytes>) -> Self {
         self.body = body.into();
         self
     }
 
-    /// With nothing added to the headers but the framing.
+    /// Omits the default `Content-Type` header; see [`Call::is_bare`].
     #[must_use]
     pub fn bare(mut self) -> Self {
         self.is_bare = true;
         self
     }
 
-    /// With what `Authorization` is to say, if anything.
+    /// Adds an `Authorization` header, unless the value is `None`.
     #[must_use]
     pub fn authorized(mut self, authorization: Option<HeaderValue>) -> Self {
         self.headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
         self
     }
 
-    /// With one more header.
+    /// Adds a header.
     #[must_use]
     pub fn header(mut self, name: HeaderName, value: HeaderValue) -> Self {
         self.headers.push((name, value));
@@ -119,7 +120,7 @@ impl Call {
     }
 }
 
-/// A whole answer.
+/// An HTTP response with its complete body.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// The HTTP status.
@@ -137,13 +138,13 @@ impl Answer {
         (200..300).contains(&self.status)
     }
 
-    /// A header's text, if it is there and readable.
+    /// Returns the value of a header, or `None` if it is missing or is not visible ASCII.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&str> {
         self.headers.get(name).and_then(|value| value.to_str().ok())
     }
 
-    /// `Retry-After` in seconds.
+    /// Returns the delay in the `Retry-After` header, or `None` if it is missing or is not a number of seconds.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         self.header("retry-after")?.parse().ok().map(Duration::from_secs)

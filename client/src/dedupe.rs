@@ -7,7 +7,7 @@
 use messenger_proto::ids::MessageId;
 use std::collections::{HashSet, VecDeque};
 
-/// The latest ids seen.
+/// A set of recent message ids, for detecting duplicates. When it is full, the oldest id is evicted.
 #[derive(Debug)]
 pub struct Seen {
     known: HashSet<MessageId>,
@@ -16,13 +16,13 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// Remembers up to `capacity` ids, at least one.
+    /// Creates a set that holds up to `capacity` ids. A capacity of 0 is treated as 1.
     #[must_use]
     pub fn new(capacity: usize) -> Self {
         Self { known: HashSet::new(), order: VecDeque::new(), capacity: capacity.max(1) }
     }
 
-    /// Whether the id is new; it no longer is afterwards.
+    /// Adds an id. Returns `true` if it was not already in the set.
     pub fn insert(&mut self, id: MessageId) -> bool {
         if !self.known.insert(id) {
             return false;

@@ -9,15 +9,15 @@ use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, UserId};
 use serde::{Deserialize, Serialize};
 
-/// A device that has keys published.
+/// A device that has published its encryption keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
-    /// Its id.
+    /// The device's id.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Names its set of keys.
+    /// Identifies the device's current set of keys.
     pub registration_id: u64,
-    /// RFC 3339.
+    /// When the device last published keys, in RFC 3339.
     #[serde(default)]
     pub updated_at: String,
 }
@@ -63,108 +63,108 @@ impl DeviceList {
     }
 }
 
-/// Which device of whom.
+/// Identifies one device of one user.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DeviceRef {
-    /// Whose.
+    /// The user who owns the device.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// Which.
+    /// The device's id.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
 }
 
-/// Why a message's envelopes were refused: with `device_mismatch`.
+/// The details of a `device_mismatch` error: how a message's envelopes differ from the thread's current devices.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
 pub struct Mismatch {
-    /// Devices without an envelope.
+    /// Devices for which the message has no envelope.
     #[serde(default)]
     pub missing_devices: Vec<DeviceRef>,
-    /// Envelopes without a device.
+    /// Devices that have an envelope but are not recipients.
     #[serde(default)]
     pub extra_devices: Vec<DeviceRef>,
-    /// Devices that have another set of keys now.
+    /// Devices whose envelope has an outdated `registration_id`.
     #[serde(default)]
     pub stale_devices: Vec<DeviceRef>,
 }
 
-/// What one device is sent.
+/// A copy of a message that is encrypted for one device.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Envelope {
-    /// Whose device.
+    /// The user who owns the receiving device.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// Which.
+    /// The receiving device.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// The set of keys it was made for.
+    /// Identifies the set of keys that the ciphertext was encrypted for.
     pub registration_id: u64,
-    /// For that device alone.
+    /// The ciphertext, which is delivered only to this device.
     #[serde(with = "base64_bytes")]
     pub ciphertext: Bytes,
 }
 
-/// A public key with its number.
+/// A public key that other devices use to start an encrypted session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Prekey {
-    /// Unique within the set of keys.
+    /// The key's id, which is unique within the device's set of keys.
     pub key_id: u64,
-    /// Opaque to the cluster.
+    /// The public key. The cluster does not interpret it.
     #[serde(with = "base64_bytes")]
     pub public_key: Bytes,
-    /// Where the kind has one.
+    /// The signature of a signed prekey. Other kinds of prekey may omit it.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "base64_option")]
     pub signature: Option<Bytes>,
 }
 
-/// What a device publishes.
+/// The public keys that a device publishes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishKeys {
-    /// Names the set of keys.
+    /// Identifies this set of keys.
     pub registration_id: u64,
-    /// The device's own.
+    /// The device's public identity key.
     #[serde(with = "base64_bytes")]
     pub identity_key: Bytes,
-    /// Signed by the identity.
+    /// A prekey that is signed with the identity key.
     pub signed_prekey: Prekey,
-    /// Each given out once.
+    /// Prekeys that the cluster hands out only once each.
     pub one_time_prekeys: Vec<Prekey>,
-    /// Given out when there is no other.
+    /// A reusable prekey that the cluster hands out when no one-time prekey is left.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_resort: Option<Prekey>,
 }
 
-/// How many one-time keys a device has left.
+/// The number of a device's prekeys that the cluster still holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct KeyCounts {
-    /// Of the usual kind.
+    /// The number of unused one-time prekeys.
     pub one_time: u32,
 }
 
-/// What it takes to write to one device for the first time.
+/// The public keys that are needed to start an encrypted session with one device.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Bundle {
-    /// Which.
+    /// The device's id.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Names its set of keys.
+    /// Identifies the device's current set of keys.
     pub registration_id: u64,
-    /// The device's own.
+    /// The device's public identity key.
     #[serde(with = "base64_bytes")]
     pub identity_key: Bytes,
-    /// Signed by the identity.
+    /// A prekey that is signed with the identity key.
     pub signed_prekey: Prekey,
-    /// Given to nobody else, unless it is the last resort.
+    /// A prekey that no other caller receives, or the last-resort prekey if the one-time prekeys have run out.
     #[serde(default)]
     pub one_time_prekey: Option<Prekey>,
 }
 
-/// What it takes to write to a user's devices.
+/// The prekey bundles of a user's devices.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Bundles {
-    /// One per device.
+    /// One bundle for each device.
     pub devices: Vec<Bundle>,
-    /// Devices that have nothing left to give.
+    /// The ids of devices that have no bundle because their prekeys have run out.
     #[serde(default)]
     pub exhausted: Vec<String>,
 }

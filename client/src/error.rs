@@ -10,35 +10,35 @@ use messenger_proto::error::{ErrorCode, FIELDS_DETAIL};
 use serde::Deserialize;
 use std::time::Duration;
 
-/// One bad field of a request.
+/// A validation error in one field of a request.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct FieldError {
-    /// Where.
+    /// The name or path of the field.
     pub field: String,
-    /// What is wrong with it.
+    /// Why the value is invalid.
     pub message: String,
 }
 
-/// A refusal, as `application/problem+json` has it.
+/// An error response of the API, parsed from an `application/problem+json` document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     /// The HTTP status.
     pub status: u16,
-    /// Stable and machine-readable; `http_<status>` when the answer was no problem document.
+    /// A stable, machine-readable error code. It is `http_<status>` if the response was not a problem document.
     pub code: String,
-    /// The same for every occurrence.
+    /// A short summary of this kind of error.
     pub title: String,
-    /// What exactly went wrong this time.
+    /// A description of this occurrence of the error.
     pub detail: String,
-    /// For the operator's logs.
+    /// The id with which an operator can find the request in the server's logs.
     pub trace_id: Option<String>,
-    /// Every bad field.
+    /// The invalid fields of the request, if any.
     pub errors: Vec<FieldError>,
-    /// When to come back.
+    /// How long to wait before retrying, if the server specified a delay.
     pub retry_after: Option<Duration>,
-    /// The message that is there already; with `duplicate_client_seq`.
+    /// For `duplicate_client_seq`, the message that already has that sequence number.
     pub existing: Option<Box<Message>>,
-    /// Which envelopes don't fit; with `device_mismatch`.
+    /// For `device_mismatch`, the devices whose envelopes are missing, unexpected or outdated.
     pub mismatch: Option<Box<Mismatch>>,
 }
 
@@ -60,7 +60,7 @@ struct ProblemDocument {
 }
 
 impl Problem {
-    /// Reads an answer of a status that is no success.
+    /// Builds a problem from an error response. The body need not be a problem document.
     #[must_use]
     pub fn from_answer(status: u16, retry_after: Option<Duration>, body: &Bytes) -> Self {
         match Self::parse(body) {
@@ -91,7 +91,7 @@ impl Problem {
         Self { code: code.to_owned(), title: title.to_owned(), ..Self::from_answer(status, None, &Bytes::new()) }
     }
 
-    /// Reads a problem document; `None` if it is none.
+    /// Parses a problem document. Returns `None` if `body` is not one.
     #[must_use]
     pub fn parse(body: &[u8]) -> Option<Self> {
         let document: ProblemDocument = crate::json::from_slice(body).ok()?;
@@ -116,7 +116,7 @@ impl Problem {
         })
     }
 
-    /// Whether the device was deleted since its token was issued.
+    /// Whether the error is `device_revoked`: the device was deleted after its token was issued.
     #[must_use]
     pub fn is_deletion(&self) -> bool {
         self.code == ErrorCode::DeviceRevoked.as_str()
@@ -131,7 +131,7 @@ impl Problem {
         }
     }
 
-    /// Whether the request may have been carried out all the same.
+    /// Whether the server may have executed the request despite the error.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {
         match ErrorCode::parse(&self.code) {
@@ -164,41 +164,41 @@ fn plain_text(body: &[u8]) -> Option<String> {
     is_line.then(|| text.to_owned())
 }
 
-/// Why a call did not succeed.
+/// The error of a REST request or a realtime operation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
-    /// The cluster said no.
+    /// The server returned an error response.
     #[error("{0}")]
     Refused(Box<Problem>),
-    /// No server took the request.
+    /// The request could not be sent to a server.
     #[error("cannot reach {server}: {reason}")]
     Unreachable {
-        /// The last one tried.
+        /// The last server that was tried.
         server: String,
-        /// What the operating system said.
+        /// The underlying network error.
         reason: String,
     },
-    /// The request was sent and the connection was lost: the outcome is unknown.
+    /// The connection was lost after the request was sent. The server may have executed it.
     #[error("lost the connection to {server}: {reason}")]
     Lost {
-        /// To which server.
+        /// The server that the request was sent to.
         server: String,
-        /// How it ended.
+        /// The underlying network error.
         reason: String,
     },
-    /// No answer before the deadline: the outcome is unknown.
+    /// No response arrived within this time. The server may have executed the request.
     #[error("no response within {} s", seconds(*.0))]
     TimedOut(Duration),
-    /// The answer is not what the contract says.
+    /// The response does not conform to the API, or the request could not be encoded.
     #[error("protocol error: {0}")]
     Protocol(String),
-    /// No token could be had.
+    /// The token source did not provide a usable token.
     #[error("no token: {0}")]
     Token(String),
-    /// Too many sends are waiting already.
+    /// Too many sends are already waiting for a response.
     #[error("too many sends are queued")]
     Full,
-    /// The client was closed.
+    /// The connection was closed or has ended permanently.
     #[error("the connection was closed: {0}")]
     Closed(String),
 }
@@ -210,7 +210,7 @@ fn seconds(time: Duration) -> String {
 }
 
 impl ClientError {
-    /// A short stable name for counting.
+    /// Returns a stable error code: the server's code, or that of a local error, such as `timed_out`.
     #[must_use]
     pub fn code(&self) -> &str {
         match self {
@@ -225,7 +225,7 @@ impl ClientError {
         }
     }
 
-    /// Whether the same request, with the same keys, may succeed when it is sent again.
+    /// Whether a retry of the request with the same idempotency key may succeed.
     #[must_use]
     pub fn retryable(&self) -> bool {
         match self {
@@ -235,7 +235,7 @@ impl ClientError {
         }
     }
 
-    /// Whether the request may have been carried out all the same.
+    /// Whether the server may have executed the request despite the error.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {
         match self {
@@ -245,7 +245,7 @@ impl ClientError {
         }
     }
 
-    /// The refusal, if that is what this is.
+    /// Returns the server's error response, or `None` for any other kind of error.
     #[must_use]
     pub fn problem(&self) -> Option<&Problem> {
         match self {

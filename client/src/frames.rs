@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::borrow::Cow;
 
-/// The text was no frame.
+/// The error for text that is not a valid frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid frame ({t}): {reason}")]
 pub struct InvalidFrame {
@@ -23,27 +23,27 @@ pub struct InvalidFrame {
     reason: String,
 }
 
-/// A frame with its place in the connection.
+/// A frame from the server, with its sequence number.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Incoming {
-    /// Starts at 1, no gaps; 0 when the server named none.
+    /// The frame's number on this connection. It counts from 1 without gaps, and is 0 if the frame has none.
     pub frame_seq: u64,
-    /// What it says.
+    /// The frame's content.
     pub frame: ServerFrame,
 }
 
-/// `hello`.
+/// A `hello` frame, which the server sends first on every connection.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Hello {
     /// The connection's id.
     pub connection_id: String,
-    /// Whose it is.
+    /// The authenticated user.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// Which device's.
+    /// The connected device.
     #[serde(with = "shown")]
     pub device_id: DeviceId,
-    /// Seconds between pings.
+    /// The interval between the server's pings, in seconds.
     #[serde(default = "default_ping_interval")]
     pub ping_interval_s: u64,
 }
@@ -52,43 +52,43 @@ fn default_ping_interval() -> u64 {
     30
 }
 
-/// `thread`: something about a thread changed.
+/// A `thread` frame: a thread was created or changed.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct ThreadFrame {
-    /// Which.
+    /// The thread that changed.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// Its number among the thread's events.
+    /// The sequence number of this event in the thread.
     #[serde(default)]
     pub seq: u64,
-    /// `created`, `participant_added`, …
+    /// The kind of change, such as `created` or `participant_added`.
     pub op: String,
-    /// All other members.
+    /// The frame's remaining JSON fields, which depend on `op`.
     #[serde(flatten)]
     pub rest: Map<String, Value>,
 }
 
-/// What a [`ThreadFrame`] says, as far as it is understood.
+/// The change that a [`ThreadFrame`] reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ThreadChange<'a> {
-    /// The thread was made.
+    /// The thread was created.
     Created,
-    /// A user joined.
+    /// The user with this id joined or was added.
     Added(&'a str),
-    /// A user left or was removed.
+    /// The user with this id left or was removed.
     Removed(&'a str),
-    /// Anything else.
+    /// Any other change, with the frame's `op`.
     Other(&'a str),
 }
 
 impl ThreadFrame {
-    /// The thread, of `created` and of the `participant_added` that tells a user that it was added itself.
+    /// Returns the thread in the frame. `created` includes it, as does `participant_added` for the added user.
     #[must_use]
     pub fn thread(&self) -> Option<Thread> {
         self.rest.get("thread").and_then(|thread| Thread::deserialize(thread).ok())
     }
 
-    /// What changed.
+    /// Returns the change that the frame reports.
     #[must_use]
     pub fn change(&self) -> ThreadChange<'_> {
         let user = self.rest.get("user_id").or_else(|| self.rest.get("participant").and_then(|p| p.get("user_id")));
@@ -101,18 +101,18 @@ impl ThreadFrame {
     }
 }
 
-/// `delivered` or `read`.
+/// A `delivered` or `read` frame: a user has received or read messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceiptFrame {
-    /// Which of the two.
+    /// Whether the messages were delivered or read.
     pub kind: ReceiptKind,
-    /// In which thread.
+    /// The thread that contains the messages.
     pub thread_id: ThreadId,
-    /// The newest message covered.
+    /// The newest message that the receipt covers.
     pub up_to: MessageId,
-    /// Who got or read it; the user itself when it read on another of its devices.
+    /// The user who received or read the messages. It is the current user after a read on another of their devices.
     pub by: UserId,
-    /// RFC 3339.
+    /// When the messages were delivered or read, in RFC 3339.
     pub at: String,
 }
 
@@ -128,94 +128,94 @@ struct ReceiptWire {
     at: String,
 }
 
-/// `gap`: events of a thread were skipped and are to be read over REST.
+/// A `gap` frame: the server skipped events of a thread. Fetch them with a [`GapReader`](crate::GapReader).
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Gap {
-    /// In which thread.
+    /// The thread whose events were skipped.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// The rest is `?changed_since=after_seq`.
+    /// The sequence number of the last event before the gap. Pass it as [`crate::HistoryQuery::changed_since`].
     pub after_seq: u64,
-    /// Exclusive; `None` is the start.
+    /// The id of the last message before the gap, or `None` if the gap begins at the start of the thread.
     #[serde(default)]
     pub after_id: Option<String>,
-    /// Exclusive.
+    /// The exclusive upper bound of the skipped message ids.
     #[serde(default)]
     pub before_id: Option<String>,
 }
 
-/// `edit`: a message says something else now.
+/// An `edit` frame: a message was edited.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct EditFrame {
-    /// In which thread.
+    /// The thread that contains the message.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// Which message.
+    /// The edited message.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// What it says; `None` where there is nothing for this device.
+    /// The new ciphertext. It is `None` in a readable thread, or if the edit was not encrypted for this device.
     #[serde(default, with = "base64_option")]
     pub ciphertext: Option<Bytes>,
-    /// RFC 3339.
+    /// When the message was edited, in RFC 3339.
     #[serde(default)]
     pub edited_at: String,
 }
 
-/// `del`: a message says nothing any more.
+/// A `del` frame: a message was deleted or has expired.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct DeleteFrame {
-    /// In which thread.
+    /// The thread that contains the message.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// Which message.
+    /// The deleted message.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// `sender`, `moderator` or `expired`.
+    /// The cause of the deletion: `sender`, `moderator` or `expired`.
     #[serde(default)]
     pub reason: String,
 }
 
-/// `reaction`: an emoji came or went.
+/// A `reaction` frame: a reaction was added or removed.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct ReactionFrame {
-    /// In which thread.
+    /// The thread that contains the message.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// On which message.
+    /// The message that the reaction belongs to.
     #[serde(with = "shown")]
     pub id: MessageId,
-    /// Which.
+    /// The emoji.
     pub emoji: String,
-    /// Whose.
+    /// The user who added or removed the reaction.
     #[serde(with = "shown")]
     pub by: UserId,
     /// `added` or `removed`.
     pub op: String,
 }
 
-/// `typing`.
+/// A `typing` frame: a user started or stopped typing.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct TypingFrame {
-    /// Where.
+    /// The thread in which the user is typing.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// Who.
+    /// The user who is typing.
     #[serde(with = "shown")]
     pub user_id: UserId,
-    /// Seconds until it is over by itself; 0 when it is over now.
+    /// The number of seconds until the indicator expires, or 0 if the user has stopped typing.
     #[serde(default)]
     pub ttl_s: u64,
 }
 
-/// `presence`.
+/// A `presence` frame: a user's online status changed.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct PresenceFrame {
-    /// Who.
+    /// The user whose status changed.
     #[serde(with = "shown")]
     pub user_id: UserId,
     /// `online`, `away` or `offline`.
     pub status: String,
-    /// RFC 3339.
+    /// When the user was last online, in RFC 3339, if that is available.
     #[serde(default)]
     pub last_seen: Option<String>,
 }
@@ -232,57 +232,57 @@ struct PrekeysWire {
     remaining: u32,
 }
 
-/// What a server says.
+/// A frame that the server sends on a realtime connection.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ServerFrame {
-    /// The connection stands.
+    /// The connection is established.
     Hello(Hello),
-    /// A message.
+    /// A new or replayed message.
     Message(Box<Message>),
-    /// A thread changed.
+    /// A thread was created or changed.
     Thread(Box<ThreadFrame>),
     /// A message was edited.
     Edit(Box<EditFrame>),
-    /// A message was deleted or disappeared.
+    /// A message was deleted or has expired.
     Delete(Box<DeleteFrame>),
-    /// A reaction came or went.
+    /// A reaction was added or removed.
     Reaction(Box<ReactionFrame>),
-    /// Somebody types, or stopped.
+    /// A user started or stopped typing.
     Typing(Box<TypingFrame>),
-    /// Somebody came or went.
+    /// A user's online status changed.
     Presence(Box<PresenceFrame>),
     /// A user's devices changed.
     Devices(UserId),
-    /// This device has so few one-time keys left.
+    /// This device is running out of one-time prekeys. The value is the number that remain.
     PrekeysLow(u32),
-    /// A receipt.
+    /// Messages were delivered or read.
     Receipt(Box<ReceiptFrame>),
-    /// Replay is complete.
+    /// All events that the device missed while it was offline have been replayed.
     CaughtUp,
-    /// A named hole.
+    /// The server skipped events, which the client must fetch over REST.
     Gap(Box<Gap>),
-    /// An answer to `send`.
+    /// The response to a successful `send` frame.
     Sent {
-        /// Of the send.
+        /// The `request_id` of the `send` frame.
         request_id: String,
         /// The committed message.
         sent: Box<Sent>,
     },
-    /// A refusal.
+    /// The server rejected a frame.
     Error {
-        /// Of the frame it answers, if that named one.
+        /// The `request_id` of the rejected frame, if it had one.
         request_id: Option<String>,
-        /// Why.
+        /// The error.
         problem: Box<Problem>,
     },
-    /// An answer to `subscribe`.
+    /// The response to a `subscribe` frame.
     Subscribed {
-        /// Of the subscribe.
+        /// The `request_id` of the `subscribe` frame.
         request_id: String,
     },
-    /// To be answered with `pong`.
+    /// A heartbeat. The client must reply with [`ClientFrame::Pong`].
     Ping,
-    /// A kind this client does not know.
+    /// A frame of a type that this enum does not cover. The value is its `t` field.
     Other(String),
 }
 
@@ -303,10 +303,10 @@ fn body<T: DeserializeOwned>(t: &str, text: &str) -> Result<T, InvalidFrame> {
 }
 
 impl Incoming {
-    /// Reads a text frame.
+    /// Parses the text of a frame.
     ///
     /// # Errors
-    /// [`InvalidFrame`] when it is no JSON object with a `t`, or lacks what its kind must have.
+    /// Returns [`InvalidFrame`] if the text is not a JSON object with a `t` field, or lacks a required field.
     pub fn parse(text: &str) -> Result<Self, InvalidFrame> {
         let head: Head<'_> = body_borrowed(text)?;
         let t = head.t.as_ref();
@@ -360,74 +360,74 @@ fn receipt(kind: ReceiptKind, t: &str, text: &str) -> Result<ServerFrame, Invali
     Ok(ServerFrame::Receipt(Box::new(ReceiptFrame { kind, thread_id, up_to, by, at })))
 }
 
-/// What a device says.
+/// A frame that a client sends on a realtime connection.
 #[derive(Debug, Clone, Serialize)]
 #[serde(tag = "t", rename_all = "snake_case")]
 pub enum ClientFrame {
-    /// The first frame of a connection that carried no token.
+    /// Authenticates a connection that was opened without a token, or replaces the connection's token.
     Auth {
         /// The bearer token.
         token: String,
     },
-    /// This frame and all before it are taken.
+    /// Acknowledges a frame and all earlier frames, so that the server does not replay them.
     ClientAck {
-        /// The frame's number.
+        /// The [`Incoming::frame_seq`] of the last processed frame on this connection.
         frame_seq: u64,
     },
-    /// Answers `ping`.
+    /// The reply to [`ServerFrame::Ping`].
     Pong,
     /// Sends a message.
     Send {
-        /// Names the answer.
+        /// An id of your choice, which the server repeats in its `sent` or `error` frame.
         request_id: String,
-        /// The draft's key.
+        /// The idempotency key, from [`Draft::key`].
         idempotency_key: String,
-        /// Where to.
+        /// The thread to send the message to.
         #[serde(with = "shown")]
         thread_id: ThreadId,
         /// The message.
         #[serde(flatten)]
         draft: Draft,
-        /// Devices may be left out.
+        /// Whether the envelopes may omit devices; see [`Draft::allow_mismatch`].
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         allow_mismatch: bool,
     },
-    /// The user has read up to here.
+    /// Marks messages as read.
     Read {
-        /// In this thread.
+        /// The thread that contains the messages.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// This message and all before it.
+        /// The last message to mark. All earlier messages are marked too.
         #[serde(with = "shown")]
         up_to: MessageId,
     },
-    /// The user types, or stopped.
+    /// Reports that the user started or stopped typing.
     Typing {
-        /// Where.
+        /// The thread in which the user is typing.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// Whether it is over.
+        /// Whether the user has stopped typing.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         stop: bool,
     },
-    /// The user is there, or away.
+    /// Sets the user's presence on this device.
     Presence {
         /// `online` or `away`.
         status: &'static str,
     },
-    /// The device has what came by other ways.
+    /// Marks messages as delivered that the device obtained in another way, such as over REST.
     Delivered {
-        /// In this thread.
+        /// The thread that contains the messages.
         #[serde(with = "shown")]
         thread_id: ThreadId,
-        /// This message and all before it.
+        /// The last message to mark. All earlier messages are marked too.
         #[serde(with = "shown")]
         up_to: MessageId,
     },
 }
 
 impl ClientFrame {
-    /// A `send` frame.
+    /// Creates a `send` frame from a draft.
     #[must_use]
     pub fn send(request_id: impl Into<String>, thread_id: ThreadId, draft: &Draft) -> Self {
         Self::Send {
@@ -439,7 +439,7 @@ impl ClientFrame {
         }
     }
 
-    /// The frame's text.
+    /// Serializes the frame as JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("frames hold strings and numbers alone")

@@ -16,7 +16,10 @@ use messenger_proto::ids::ThreadId;
 /// Rows asked for at a time.
 const PAGE: u32 = 100;
 
-/// The reading of one gap.
+/// Fetches the messages that a [`Gap`] skipped, one page at a time.
+///
+/// The pages contain the current state of every message that was created or changed since the gap began, oldest change
+/// first. They can overlap with the frames that follow the gap.
 #[derive(Debug, Clone)]
 pub struct GapReader {
     thread: ThreadId,
@@ -27,31 +30,32 @@ pub struct GapReader {
 }
 
 impl GapReader {
-    /// Begins with a gap.
+    /// Creates a reader that starts at the beginning of a gap.
     #[must_use]
     pub fn of(gap: &Gap) -> Self {
         Self { thread: gap.thread_id, after_seq: gap.after_seq, cursor: None, is_over: false }
     }
 
-    /// Goes on, if `before` read of the same gap; begins otherwise. The last page is read again: there may be more by now.
+    /// Continues with the reader `before` if it was reading the same gap, and otherwise starts at the beginning. Use it
+    /// when a reconnect reports a gap again. A finished reader fetches its last page again, because it may have grown.
     #[must_use]
     pub fn resume(before: Option<Self>, gap: &Gap) -> Self {
         let same = before.filter(|before| (before.thread, before.after_seq) == (gap.thread_id, gap.after_seq));
         same.map_or_else(|| Self::of(gap), |same| Self { is_over: false, ..same })
     }
 
-    /// The next page; `None` when all was read. One that fails is read again by the next call.
+    /// Fetches the next page. Returns `None` after the last one.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails. The next call requests the same page again.
     pub async fn next(&mut self, rest: &Rest) -> Result<Option<Vec<Message>>, ClientError> {
         Ok(self.next_full(rest).await?.map(|page| page.into_iter().map(|full| full.message).collect()))
     }
 
-    /// The same, with the texts of readable messages.
+    /// Like [`GapReader::next`], but includes the text of messages in a readable thread.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn next_full(&mut self, rest: &Rest) -> Result<Option<Vec<FullMessage>>, ClientError> {
         if self.is_over {
             return Ok(None);

@@ -20,23 +20,23 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-/// Bytes of an answer's body at most.
-const ANSWER_MAX: usize = 32 * 1024 * 1024;
+/// The maximum size of a response body, in bytes. An import's output can have 64 MiB, and a final line that marks it as truncated.
+const ANSWER_MAX: usize = 65 * 1024 * 1024;
 
-/// Why there is no answer.
+/// Why a [`Connection`] received no response.
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
-    /// The request surely did not reach the server.
+    /// The request did not reach the server.
     #[error("{0}")]
     NotSent(String),
-    /// It may have reached the server.
+    /// The connection failed, and the request may have reached the server.
     #[error("{0}")]
     Lost(String),
 }
 
 type Driver = http1::Connection<TokioIo<Wire>, Full<Bytes>>;
 
-/// One connection to one server.
+/// A persistent HTTP/1.1 connection to one server. Unlike [`Rest`](crate::Rest), it adds no token and never retries.
 #[derive(Debug)]
 pub struct Connection {
     host: HeaderValue,
@@ -46,10 +46,10 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects.
+    /// Opens a connection.
     ///
     /// # Errors
-    /// [`TransportError::NotSent`] when there is no connection within `limit`.
+    /// Returns [`TransportError::NotSent`] if connecting fails or takes longer than `limit`.
     pub async fn open(server: &ServerUrl, limit: Duration) -> Result<Self, TransportError> {
         let stream = wire::open(server, limit).await?;
         let host = HeaderValue::from_str(server.authority()).map_err(|e| TransportError::NotSent(e.to_string()))?;
@@ -60,13 +60,13 @@ impl Connection {
         Ok(Self { host, sender, driver: Some(driver), in_exchange: false })
     }
 
-    /// Whether another exchange can be tried.
+    /// Whether the connection can send another request. It cannot after a request has failed or was cancelled.
     #[must_use]
     pub fn usable(&self) -> bool {
         !self.in_exchange && self.driver.is_some() && !self.sender.is_closed()
     }
 
-    /// [`Connection::usable`], after a look whether the server has closed it meanwhile.
+    /// Like [`Connection::usable`], but first checks whether the server has closed the connection.
     #[must_use]
     pub fn alive(&mut self) -> bool {
         if let Some(driver) = self.driver.as_mut()
@@ -77,10 +77,10 @@ impl Connection {
         self.usable()
     }
 
-    /// Sends a request and reads the whole answer.
+    /// Sends a request and reads the complete response, whatever its status. The body is limited to 65 MiB.
     ///
     /// # Errors
-    /// [`TransportError`]; the connection is then no longer usable.
+    /// Returns [`TransportError`] if no complete response arrives. Do not reuse the connection after that.
     pub async fn exchange(&mut self, call: &Call) -> Result<Answer, TransportError> {
         let request = self.request(call)?;
         if !self.usable() {
@@ -93,10 +93,10 @@ impl Connection {
         Ok(answer)
     }
 
-    /// Sends a last request, and gives its answer to be read as it comes; there is no bound on how long that is.
+    /// Sends a final request, and returns a response whose body can be streamed. The body has no size limit.
     ///
     /// # Errors
-    /// [`TransportError`].
+    /// Returns [`TransportError`] if the response headers do not arrive.
     pub async fn download(mut self, call: &Call) -> Result<Download, TransportError> {
         let request = self.request(call)?;
         let Self { sender, driver, .. } = &mut self;
@@ -123,7 +123,7 @@ impl Connection {
     }
 }
 
-/// An answer that is read as it comes.
+/// A response whose body is streamed; see [`Connection::download`].
 #[derive(Debug)]
 pub struct Download {
     /// The HTTP status.
@@ -139,10 +139,10 @@ impl Download {
         (200..300).contains(&self.status)
     }
 
-    /// The next piece; `None` at the end.
+    /// Returns the next chunk of the body, or `None` at its end.
     ///
     /// # Errors
-    /// [`TransportError::Lost`] when the rest does not come.
+    /// Returns [`TransportError::Lost`] if the connection fails before the body is complete.
     pub async fn next(&mut self) -> Result<Option<Bytes>, TransportError> {
         loop {
             let frame = driven(&mut self.connection.driver, self.body.frame()).await;

@@ -1,12 +1,29 @@
-//! Rust client of a Messenger cluster, for REST and realtime.
+//! Rust client for the REST and realtime APIs of a Messenger cluster.
 //!
-//! Owns: addresses, tokens, typed REST calls, typed realtime frames, reconnection, retries with stable keys.
-//! Must not know: anything of a node's inside; only what the client contract says.
-//! Invariants: a request that is sent again carries the same idempotency key and body; every wait has a deadline;
-//! every queue has a bound.
+//! Most applications need only [`messenger::Messenger`]. It signs in, encrypts and stores messages, and delivers them
+//! through outages and restarts. Use the lower-level types to control each request or to avoid a local store:
 //!
-//! Without the feature `os`, which is there unless it is left out, no module needs an operating system: models and encryption
-//! are left, over a network ([`Caller`], [`Sender`]) and a disk ([`e2e::StorageBackend`]) that the caller gives.
+//! | Type | Purpose |
+//! |---|---|
+//! | [`accounts::Accounts`] | Registers users and signs them in. |
+//! | [`TokenSource`] | Supplies bearer tokens to the other types. |
+//! | [`Rest`] | Sends REST requests, and retries them on the next node. |
+//! | [`Live`] | Maintains a realtime connection, and acknowledges frames. |
+//! | [`Socket`] | Reads and writes frames on a single WebSocket connection. |
+//! | [`e2e::E2e`] | Provides end-to-end encryption. |
+//!
+//! # Features
+//!
+//! The default feature `os` enables everything that needs sockets, TLS or files. Without it, the crate contains only
+//! the data types and the encryption, and you supply the network ([`Caller`], [`Sender`]) and the storage
+//! ([`e2e::StorageBackend`]).
+//!
+//! # Design
+//!
+//! Owns: addresses, tokens, typed REST calls, typed realtime frames, reconnection and retries.
+//! Must not know: the internals of a node. The crate uses only the public API.
+//! Invariants: a retried request has the same idempotency key and body. Every wait has a deadline, and every queue has
+//! a size limit.
 
 #![forbid(unsafe_code)]
 
@@ -94,7 +111,7 @@ pub use token::{Mint, NoToken, TokenFuture, TokenSource, bearer_of};
 #[cfg(feature = "os")]
 pub use wire::{InvalidTrust, Trust};
 
-/// A fresh idempotency key: 128 random bits, in hexadecimal.
+/// Returns a new idempotency key: 128 random bits in hexadecimal.
 #[must_use]
 pub fn fresh_key() -> String {
     format!("{:032x}", rand::random::<u128>())

@@ -34,38 +34,40 @@ pub(super) const COMMANDS_MAX: usize = 256;
 /// Message ids remembered against repeats.
 const SEEN_MAX: usize = 65_536;
 
-/// When frames are acknowledged.
+/// Whether a [`Live`] connection acknowledges frames.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AckMode {
-    /// When the user has taken them.
+    /// A frame is acknowledged when the application requests the next event or calls [`Live::close`].
     Auto,
-    /// Never: for tests of replay.
+    /// Frames are never acknowledged. This is intended for tests of replay.
     Never,
 }
 
-/// How a [`Live`] connection behaves.
+/// The settings of a [`Live`] connection.
 #[derive(Debug, Clone)]
 pub struct LiveConfig {
-    /// Any nodes of one cluster.
+    /// One or more nodes of the same cluster.
     pub servers: Servers,
-    /// Whose connection this is.
+    /// The source of the bearer tokens that authenticate the connection.
     pub token: TokenSource,
-    /// The token's device.
+    /// The device to connect as. It must be the device that the tokens were issued for.
     pub device: DeviceId,
-    /// When to acknowledge.
+    /// Whether frames are acknowledged. Default: [`AckMode::Auto`].
     pub acks: AckMode,
-    /// Where an earlier run of this device stopped, beyond what it acknowledged.
+    /// The last message that an earlier run processed. If later messages were already acknowledged, the server replays
+    /// them too. Default: `None`, which replays only unacknowledged events.
     pub last_seen: Option<MessageId>,
-    /// A handshake ends after this.
+    /// The timeout for opening a connection. Default: 5 s.
     pub handshake: Duration,
-    /// A send fails after this, however many tries it took; `None` lets it wait as long as the connection may come back.
+    /// The timeout of a send, including its retries. With `None`, a send waits until the connection ends permanently.
+    /// Default: 30 s.
     pub send_deadline: Option<Duration>,
-    /// Between tries.
+    /// The delay between reconnects and between retries of a send.
     pub pause: Pause,
 }
 
 impl LiveConfig {
-    /// The usual.
+    /// Creates a configuration with the default settings.
     #[must_use]
     pub fn new(servers: Servers, token: TokenSource, device: DeviceId) -> Self {
         Self {
@@ -81,21 +83,21 @@ impl LiveConfig {
     }
 }
 
-/// Why a connection will not come back by itself.
+/// Why a [`Live`] connection ended permanently.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EndReason {
     /// The same device connected elsewhere.
     Replaced,
-    /// The token is not, or no longer, accepted.
+    /// The server rejected the token, or the token source failed to provide one.
     Unauthenticated(String),
-    /// The server refuses this device for another reason.
+    /// The server rejected the connection with another error that is not retryable.
     Refused(Box<Problem>),
-    /// The protocol was not kept, by one side or the other.
+    /// The server closed the connection because of a protocol violation.
     Protocol(String),
 }
 
 impl EndReason {
-    /// Whether the device was deleted: its user is to sign in again, for a token that was issued since.
+    /// Whether the device was deleted. The user must then sign in again to obtain a new token.
     #[must_use]
     pub fn is_deletion(&self) -> bool {
         let named = format!("({})", ErrorCode::DeviceRevoked.as_str());
@@ -114,24 +116,24 @@ impl fmt::Display for EndReason {
     }
 }
 
-/// What a connection gives its user.
+/// An event of a [`Live`] connection.
 #[derive(Debug, Clone, PartialEq)]
 pub enum LiveEvent {
-    /// It stands, for the first time or again.
+    /// The connection was established or re-established.
     Connected {
-        /// With which server.
+        /// The URL of the server.
         server: String,
-        /// As the server greeted.
+        /// The server's `hello` frame.
         hello: Hello,
     },
-    /// It broke and will be tried again.
+    /// The connection was lost or an attempt to connect failed. The client reconnects automatically.
     Disconnected {
-        /// Why.
+        /// A description of the failure.
         reason: String,
     },
-    /// A frame; never `ping`, `hello` or an answer to a send.
+    /// A frame from the server. `ping`, `hello` and responses to sends are handled internally and not reported.
     Frame(ServerFrame),
-    /// It is over for good.
+    /// The connection ended permanently. This is the last event.
     Ended(EndReason),
 }
 
@@ -151,7 +153,29 @@ pub(super) struct Taken {
     pub(super) last_seen: Option<MessageId>,
 }
 
-/// A standing connection. Dropping it closes the socket.
+/// A realtime connection that reconnects automatically, acknowledges frames and drops duplicate messages.
+///
+/// Dropping it closes the socket. Call [`Live::close`] instead to acknowledge the last event first.
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::{Live, LiveConfig, LiveEvent, ServerFrame, Servers, TokenSource};
+///
+/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
+/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
+/// let mut live = Live::connect(LiveConfig::new(servers, TokenSource::fixed(token), "laptop".parse()?));
+/// while let Some(event) = live.next().await {
+///     match event {
+///         // Store the message here, because the next call to `next` acknowledges it.
+///         LiveEvent::Frame(ServerFrame::Message(message)) => println!("message from {}", message.sender_id),
+///         LiveEvent::Ended(reason) => eprintln!("the connection ended: {reason}"),
+///         _ => {}
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
 pub struct Live {
     sender: LiveSender,
     events: mpsc::Receiver<Item>,
@@ -162,7 +186,7 @@ pub struct Live {
     task: JoinHandle<()>,
 }
 
-/// Sends through a [`Live`] connection; clones are cheap.
+/// A handle that sends messages through a [`Live`] connection. Clones are cheap.
 #[derive(Clone)]
 pub struct LiveSender {
     commands: mpsc::Sender<Command>,
@@ -170,7 +194,7 @@ pub struct LiveSender {
 }
 
 impl Live {
-    /// Starts connecting; must be called within a Tokio runtime.
+    /// Starts connecting in the background. It must be called within a Tokio runtime.
     #[must_use]
     pub fn connect(config: LiveConfig) -> Self {
         Self::start(config, None)
@@ -188,18 +212,19 @@ impl Live {
         Self { sender, events, taken, given: None, seen: Seen::new(SEEN_MAX), closing, task }
     }
 
-    /// A handle that sends, for another task.
+    /// Returns a handle with which other tasks can send.
     #[must_use]
     pub fn sender(&self) -> LiveSender {
         self.sender.clone()
     }
 
-    /// The next event; `None` after [`LiveEvent::Ended`]. What was given before now counts as taken. May be cancelled.
+    /// Acknowledges the previous event and waits for the next one. Returns `None` after [`LiveEvent::Ended`]. It is
+    /// cancel-safe.
     pub async fn next(&mut self) -> Option<LiveEvent> {
         self.next_full().await.map(|(event, _)| event)
     }
 
-    /// The same, with the text if the event is a message or an edit in a readable thread.
+    /// Like [`Live::next`], but also returns the text if the event is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> Option<(LiveEvent, Option<Readable>)> {
         self.next_detailed().await.map(|(event, detail)| (event, detail.readable))
     }
@@ -238,17 +263,17 @@ impl Live {
     /// Sends a message; see [`LiveSender::send`].
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// The same as for [`LiveSender::send`].
     pub async fn send(&self, thread: ThreadId, draft: Draft) -> Result<Sent, ClientError> {
         self.sender.send(thread, draft).await
     }
 
-    /// Moves the read mark; see [`LiveSender::read`].
+    /// Marks a thread as read up to a message; see [`LiveSender::read`].
     pub async fn read(&self, thread: ThreadId, up_to: MessageId) {
         self.sender.read(thread, up_to).await;
     }
 
-    /// Acknowledges what was given, says goodbye and waits, for a bounded time, until it is done.
+    /// Acknowledges the last event and closes the connection. It waits up to three seconds for that to finish.
     pub async fn close(mut self) {
         self.take_given();
         let Self { mut events, taken, closing, task, .. } = self;
@@ -261,18 +286,19 @@ impl Live {
 }
 
 impl LiveSender {
-    /// Sends a message and comes back when it is committed, over as many connections as that takes.
+    /// Sends a message and waits until it is committed. After a reconnect, it is resent with the same idempotency key.
     ///
     /// # Errors
-    /// [`ClientError`]: refused for good, timed out, or the connection ended.
+    /// Returns [`ClientError`] if the message is permanently rejected, [`LiveConfig::send_deadline`] passes, or the
+    /// connection ends permanently.
     pub async fn send(&self, thread: ThreadId, draft: Draft) -> Result<Sent, ClientError> {
         self.commit(thread, Unsent::Draft { draft, readers: Readers::People, files: Vec::new() }).await
     }
 
-    /// The same for plain text in a readable thread.
+    /// Like [`LiveSender::send`], for plain text in a readable thread.
     ///
     /// # Errors
-    /// As [`LiveSender::send`].
+    /// The same as for [`LiveSender::send`].
     pub async fn send_text(&self, thread: ThreadId, draft: TextDraft) -> Result<Sent, ClientError> {
         self.commit(thread, Unsent::Text(draft)).await
     }
@@ -285,18 +311,18 @@ impl LiveSender {
         }
     }
 
-    /// Takes a message in, in the order of the calls, and comes back when it has its place in the queue.
+    /// Queues a message without waiting until it is committed. Messages are sent in the order of the calls.
     ///
     /// # Errors
-    /// [`ClientError::Closed`].
+    /// Returns [`ClientError::Closed`] if the connection was closed or has ended permanently.
     pub async fn begin(&self, thread: ThreadId, draft: Draft) -> Result<Sending, ClientError> {
         self.begin_for(Readers::People, thread, draft, Vec::new()).await
     }
 
-    /// The same for plain text in a readable thread.
+    /// Like [`LiveSender::begin`], for plain text in a readable thread.
     ///
     /// # Errors
-    /// [`ClientError::Closed`].
+    /// Returns [`ClientError::Closed`] if the connection was closed or has ended permanently.
     pub async fn begin_text(&self, thread: ThreadId, draft: TextDraft) -> Result<Sending, ClientError> {
         self.enqueue(thread, Unsent::Text(draft)).await
     }
@@ -319,13 +345,14 @@ impl LiveSender {
         Ok(sending)
     }
 
-    /// Says that the user types, or stopped; nothing when there is no connection, or when too much waits already.
+    /// Reports that the user is typing or, with `stop`, has stopped. The report may be dropped if the connection is
+    /// down or its queue is full.
     pub fn typing(&self, thread_id: ThreadId, stop: bool) {
         // Whoever does not hear of it misses nothing.
         let _ = self.commands.try_send(Command::Remark(ClientFrame::Typing { thread_id, stop }));
     }
 
-    /// Moves the read mark, now or when the connection is back.
+    /// Marks a thread as read up to a message. If the connection is down, the position is sent after the reconnect.
     pub async fn read(&self, thread: ThreadId, up_to: MessageId) {
         // Without a task there is nobody to tell.
         let _ = self.commands.send(Command::Read { thread, up_to }).await;
@@ -348,7 +375,7 @@ impl Sender for LiveSender {
     }
 }
 
-/// A message on its way. Dropping it gives it up; it may be committed all the same.
+/// A queued send, from [`LiveSender::begin`]. Dropping it stops the retries, but the message may still be committed.
 #[derive(Debug)]
 pub struct Sending {
     answer: oneshot::Receiver<Result<Sent, ClientError>>,
@@ -356,10 +383,10 @@ pub struct Sending {
 }
 
 impl Sending {
-    /// Comes back when the message is committed.
+    /// Waits until the message is committed.
     ///
     /// # Errors
-    /// [`ClientError`]: refused for good, timed out, or the connection ended.
+    /// The same as for [`LiveSender::send`].
     pub async fn committed(self) -> Result<Sent, ClientError> {
         let answer = match self.limit {
             Some((limit, deadline)) => {

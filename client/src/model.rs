@@ -20,16 +20,16 @@ use wire_message::WireMessage;
 /// A member of a thread.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Participant {
-    /// Who.
+    /// The member's user id.
     #[serde(with = "shown")]
     pub user_id: UserId,
     /// `admin` or `member`.
     pub role: String,
-    /// RFC 3339.
+    /// When the member joined, in RFC 3339.
     pub joined_at: String,
 }
 
-/// A thread.
+/// A conversation: a direct thread, a group or a channel.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thread {
     /// Its id.
@@ -38,113 +38,114 @@ pub struct Thread {
     /// `1_TO_1`, `GROUP` or `CHANNEL`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// Groups may have one.
+    /// The title of a group or a channel, if it has one.
     #[serde(default)]
     pub title: Option<String>,
-    /// Groups may have one.
+    /// The description of a group or a channel, if it has one.
     #[serde(default)]
     pub description: Option<String>,
-    /// RFC 3339.
+    /// When the thread was created, in RFC 3339.
     pub created_at: String,
-    /// Present members; in a channel, only the user and some admins.
+    /// The current members. In a channel, this lists only the current user and some admins.
     pub participants: Vec<Participant>,
-    /// The newest message.
+    /// The id of the newest message, if there is one.
     #[serde(default, with = "shown_option")]
     pub last_msg_id: Option<MessageId>,
-    /// The newest event's number.
+    /// The sequence number of the newest event.
     #[serde(default)]
     pub last_seq: u64,
 }
 
-/// How far the viewer's own message got.
+/// The delivery and read counts of a message that the current user sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceiptCounts {
-    /// Recipients in all.
+    /// The total number of recipients.
     pub of: u32,
-    /// How many devices' users have it.
+    /// The number of recipients to whom it was delivered.
     pub delivered: u32,
-    /// How many have read it.
+    /// The number of recipients who have read it.
     pub read: u32,
 }
 
-/// A message.
+/// A message as the server returns it. For its text in a readable thread, see [`crate::readable::FullMessage`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "WireMessage")]
 pub struct Message {
-    /// Its id; increases along the thread's order.
+    /// The message's id. Ids increase along a thread.
     #[serde(with = "shown")]
     pub id: MessageId,
     /// Its thread.
     #[serde(with = "shown")]
     pub thread_id: ThreadId,
-    /// Its number among the thread's events.
+    /// The message's sequence number among the thread's events.
     pub seq: u64,
-    /// Who sent it.
+    /// The user who sent it.
     #[serde(with = "shown")]
     pub sender_id: UserId,
-    /// From which device.
+    /// The device that sent it.
     #[serde(with = "shown")]
     pub sender_device_id: DeviceId,
-    /// The device's own number for it.
+    /// The sequence number that the sending device assigned; see [`Draft::client_seq`].
     pub client_seq: u64,
-    /// The content; `None` once deleted, and where envelopes were sent and none for this device.
+    /// The encrypted content. It is `None` if the message is deleted, is in a readable thread, or has envelopes but
+    /// none for this device.
     #[serde(with = "base64_option")]
     pub ciphertext: Option<Bytes>,
     /// `text`, `image_ref`, …, or `control` if the sender labelled this device's envelope as a control message.
     pub content_type: String,
-    /// What it answers.
+    /// The message that this one replies to.
     #[serde(with = "shown_option")]
     pub reply_to_msg_id: Option<MessageId>,
-    /// RFC 3339.
+    /// When the message was committed, in RFC 3339.
     pub created_at: String,
-    /// Whether only a tombstone is left.
+    /// Whether the message was deleted. It then has no content.
     pub deleted: bool,
-    /// RFC 3339; `None` of what was never edited.
+    /// When the message was last edited, in RFC 3339, or `None` if it was never edited.
     pub edited_at: Option<String>,
-    /// Each emoji, and who put it there.
+    /// The reactions, grouped by emoji.
     pub reactions: Vec<Reaction>,
-    /// Only in answers to the sender.
+    /// The delivery and read counts. Only the sender receives them.
     pub receipts: Option<ReceiptCounts>,
 }
 
-/// An emoji on a message.
+/// The reactions to a message with one emoji.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reaction {
-    /// Which.
+    /// The emoji.
     pub emoji: String,
-    /// Whose.
+    /// The ids of the users who reacted with it.
     pub by: Vec<String>,
 }
 
-/// Where a message stands for one recipient.
+/// The delivery state of a message for one recipient.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recipient {
-    /// Who.
+    /// The recipient's user id.
     #[serde(with = "shown")]
     pub recipient_id: UserId,
     /// `SENT`, `DELIVERED`, `READ` or `FAILED`.
     pub state: String,
-    /// RFC 3339.
+    /// When the message was delivered, in RFC 3339.
     #[serde(default)]
     pub delivered_at: Option<String>,
-    /// RFC 3339.
+    /// When the message was read, in RFC 3339.
     #[serde(default)]
     pub read_at: Option<String>,
 }
 
-/// A thread in its viewer's list.
+/// An entry of the current user's thread list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadSummary {
-    /// The thread's own members.
+    /// The thread.
     #[serde(flatten)]
     pub thread: Thread,
-    /// The newest message, whole.
+    /// The newest message.
     #[serde(default)]
     pub last_message: Option<Message>,
-    /// The viewer's read mark.
+    /// The last message that the user has marked as read.
     #[serde(default, with = "shown_option")]
     pub last_read_msg_id: Option<MessageId>,
-    /// Others' messages after the read mark, at most 999.
+    /// The number of other users' messages after that one, up to 999.
     #[serde(default)]
     pub unread_count: u32,
 }
@@ -152,9 +153,9 @@ pub struct ThreadSummary {
 /// A page of the thread list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadPage {
-    /// Latest activity first.
+    /// The threads, most recently active first.
     pub threads: Vec<ThreadSummary>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -162,9 +163,9 @@ pub struct ThreadPage {
 /// A page of a thread's history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessagePage {
-    /// Newest first, or oldest first after `since`.
+    /// The messages, newest first. With `since` or `changed_since`, the oldest is first.
     pub messages: Vec<Message>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -181,68 +182,69 @@ pub(super) struct RecipientList {
     pub(super) recipients: Vec<Recipient>,
 }
 
-/// What `POST /v1/threads` takes.
+/// A thread to create; the body of `POST /v1/threads`.
 #[derive(Debug, Clone, Serialize)]
 pub struct NewThread {
     /// `1_TO_1` or `GROUP`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// Users to invite.
+    /// The ids of the users to add besides the creator.
     pub participants: Vec<String>,
-    /// For groups.
+    /// The title of a group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
 }
 
 impl NewThread {
-    /// The one thread with another user.
+    /// Describes the direct thread with another user.
     #[must_use]
     pub fn one_to_one(with: &UserId) -> Self {
         Self { kind: "1_TO_1", participants: vec![with.to_string()], title: None }
     }
 
-    /// A group.
+    /// Describes a group of the creator and `members`.
     #[must_use]
     pub fn group(title: Option<String>, members: &[UserId]) -> Self {
         Self { kind: "GROUP", participants: members.iter().map(ToString::to_string).collect(), title }
     }
 }
 
-/// What a message says.
+/// The encrypted content of a message.
 #[derive(Debug, Clone, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Content {
-    /// The same bytes for every device.
+    /// One ciphertext that every device receives.
     Ciphertext(#[serde(with = "base64_bytes")] Bytes),
-    /// Each device its own.
+    /// A separate ciphertext for each device.
     Envelopes(Vec<Envelope>),
 }
 
-/// A message to be sent; every try of it carries the same key, number and bytes.
+/// A message to send to an encrypted thread. Retry with the same draft, so that the server can detect a duplicate.
 #[derive(Debug, Clone, Serialize)]
 pub struct Draft {
-    /// The `Idempotency-Key`; a header over REST, a member of the frame over the socket.
+    /// The idempotency key. It is sent as the `Idempotency-Key` header, or as a field of the `send` frame.
     #[serde(skip)]
     pub key: String,
-    /// The device's own number, unique within the thread.
+    /// A sequence number that the sending device chooses. A device must not use a number twice in a thread.
     #[serde(with = "shown_number")]
     pub client_seq: ClientSeq,
-    /// What it says.
+    /// The encrypted content.
     #[serde(flatten)]
     pub content: Content,
-    /// What it answers.
+    /// The message that this one replies to.
     #[serde(skip_serializing_if = "Option::is_none", with = "shown_option")]
     pub reply_to_msg_id: Option<MessageId>,
-    /// Seconds until it expires undelivered.
+    /// The lifetime of a disappearing message, in seconds. Delivery fails for recipients that it has not reached by
+    /// then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl_seconds: Option<u64>,
-    /// Of envelopes: devices may be left out. A query over REST, a member of the frame over the socket.
+    /// Whether the server accepts envelopes that omit some devices, instead of returning `device_mismatch`.
     #[serde(skip)]
     pub allow_mismatch: bool,
 }
 
 impl Draft {
-    /// A message under a fresh key.
+    /// Creates a draft with one ciphertext for all devices and a new idempotency key.
     #[must_use]
     pub fn new(client_seq: ClientSeq, ciphertext: impl Into<Bytes>) -> Self {
         Self {
@@ -255,19 +257,19 @@ impl Draft {
         }
     }
 
-    /// A message of which each device gets its own envelope, under a fresh key.
+    /// Creates a draft with an envelope for each device and a new idempotency key.
     #[must_use]
     pub fn of_envelopes(client_seq: ClientSeq, envelopes: Vec<Envelope>) -> Self {
         Self { content: Content::Envelopes(envelopes), ..Self::new(client_seq, Bytes::new()) }
     }
 }
 
-/// Who is to read a message.
+/// Whether a message is intended for users or only for their devices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Readers {
-    /// People, on their devices.
+    /// An ordinary message, which is shown to users.
     People,
-    /// Devices alone: its envelopes say so, and it does not count as unread.
+    /// A control message between devices. Its envelopes have the type `control`, and it does not count as unread.
     Devices,
 }
 
@@ -342,27 +344,27 @@ mod shown_number {
     }
 }
 
-/// A message that is committed.
+/// The result of a successful send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sent {
-    /// As the cluster has it.
+    /// The committed message.
     pub message: Message,
-    /// Whether this answer repeats an earlier one.
+    /// Whether an earlier attempt had already committed the message.
     pub replayed: bool,
 }
 
 /// Which part of a thread's history to read.
 #[derive(Debug, Clone, Default)]
 pub struct HistoryQuery {
-    /// Rows at most; the cluster's default otherwise.
+    /// The maximum number of messages in the page. `None` uses the server's default.
     pub page_size: Option<u32>,
-    /// Continues an earlier page.
+    /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
-    /// Oldest first from after this message id or time.
+    /// Returns the messages after this message id or time, oldest first.
     pub since: Option<String>,
-    /// Newest first from before this message.
+    /// Returns the messages before this one, newest first.
     pub before: Option<MessageId>,
-    /// Those created or changed after this event, oldest change first.
+    /// Returns the messages that were created or changed after this event sequence number, oldest change first.
     pub changed_since: Option<u64>,
 }
 

@@ -34,23 +34,23 @@ pub(crate) const REPLAYED: &str = "idempotent-replayed";
 /// A try of a call that carries much ends after this.
 const MUCH: Duration = Duration::from_secs(30);
 
-/// How a [`Rest`] client behaves.
+/// The settings of a [`Rest`] client.
 #[derive(Debug, Clone)]
 pub struct RestConfig {
-    /// Any nodes of one cluster.
+    /// One or more nodes of the same cluster.
     pub servers: Servers,
-    /// Whose calls these are.
+    /// The source of the bearer tokens that authenticate the requests.
     pub token: TokenSource,
-    /// A call ends after this, however many tries it took.
+    /// The timeout of a request, including its retries.
     pub deadline: Duration,
-    /// One try ends after this; the next server is asked.
+    /// The timeout of one attempt, after which the next server is tried.
     pub attempt: Duration,
-    /// Between tries.
+    /// The delay between attempts.
     pub pause: Pause,
 }
 
 impl RestConfig {
-    /// The usual: 15 s in all, 5 s a try.
+    /// Creates a configuration with the default timeouts: 15 s for a request and 5 s for an attempt.
     #[must_use]
     pub fn new(servers: Servers, token: TokenSource) -> Self {
         Self {
@@ -71,14 +71,31 @@ struct Inner {
     is_persistent: bool,
 }
 
-/// One user's calls to a cluster; clones share connections.
+/// A REST client for one user. It retries temporary failures on the next server. Clones share their connections.
+///
+/// It does not encrypt messages; see [`crate::e2e`]. Use [`Rest::call`] for routes that have no method.
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::{Rest, RestConfig, Servers, TokenSource};
+///
+/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
+/// let servers = Servers::new(vec!["https://chat.example".parse()?])?;
+/// let rest = Rest::new(RestConfig::new(servers, TokenSource::fixed(token)));
+/// for entry in rest.threads(Some(20), None).await?.threads {
+///     println!("{}: {} unread", entry.thread.id, entry.unread_count);
+/// }
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Rest {
     inner: Arc<Inner>,
 }
 
 impl Rest {
-    /// A client; connects when it is first used.
+    /// Creates a client. It connects when the first request is sent.
     #[must_use]
     pub fn new(config: RestConfig) -> Self {
         Self::with_policy(config, false)
@@ -100,36 +117,36 @@ impl Rest {
         Self { inner: Arc::new(Inner { config, pool, token: Mutex::new(None), is_persistent }) }
     }
 
-    /// Creates a thread, or finds the one of the pair.
+    /// Creates an encrypted thread, or returns the two users' existing direct thread. `key` is the idempotency key.
     ///
     /// # Errors
-    /// [`ClientError`], as every call here.
+    /// Returns [`ClientError`] if the request fails.
     pub async fn create_thread(&self, thread: &NewThread, key: &str) -> Result<Thread, ClientError> {
         let call =
             Call::new(Method::POST, "/v1/threads").body(to_json(thread)?).header(IDEMPOTENCY_KEY, key_value(key)?);
         from_json(&self.call(call).await?)
     }
 
-    /// A thread.
+    /// Returns a thread.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn thread(&self, thread: ThreadId) -> Result<Thread, ClientError> {
         from_json(&self.call(endpoints::thread(thread)).await?)
     }
 
-    /// A page of the viewer's threads.
+    /// Returns a page of the user's threads. `cursor` is the `next_cursor` of the previous page.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn threads(&self, page_size: Option<u32>, cursor: Option<&str>) -> Result<ThreadPage, ClientError> {
         from_json(&self.call(endpoints::thread_page(page_size, cursor)).await?)
     }
 
-    /// Invites users to a group.
+    /// Adds users to a group or a channel, and returns the updated thread.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn add_participants(&self, thread: ThreadId, users: &[UserId]) -> Result<Thread, ClientError> {
         let users: Vec<&str> = users.iter().map(UserId::as_str).collect();
         let call = Call::new(Method::POST, format!("/v1/threads/{thread}/participants"))
@@ -138,55 +155,55 @@ impl Rest {
         from_json(&self.call(call).await?)
     }
 
-    /// Removes a user, or leaves.
+    /// Removes a user from a group or a channel. To leave, pass the current user.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn remove_participant(&self, thread: ThreadId, user: &UserId) -> Result<(), ClientError> {
         let mut path = format!("/v1/threads/{thread}/participants/");
         encode_query(user.as_str(), &mut path);
         self.call(Call::new(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Sends a message; comes back when it is committed.
+    /// Sends a message and waits until it is committed.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn send(&self, thread: ThreadId, draft: &Draft) -> Result<Sent, ClientError> {
         let answer = endpoints::send(self, Readers::People, thread, draft, &[]).await?;
         Ok(Sent { message: from_json(&answer)?, replayed: answer.header(REPLAYED) == Some("true") })
     }
 
-    /// A page of a thread's history.
+    /// Returns a page of a thread's history.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn messages(&self, thread: ThreadId, query: &HistoryQuery) -> Result<MessagePage, ClientError> {
         let target = format!("/v1/threads/{thread}/messages{}", query.to_query());
         from_json(&self.call(Call::new(Method::GET, target)).await?)
     }
 
-    /// One message.
+    /// Returns a message.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn message(&self, message: MessageId) -> Result<Message, ClientError> {
         from_json(&self.call(Call::new(Method::GET, format!("/v1/messages/{message}"))).await?)
     }
 
-    /// Where a message stands for each recipient.
+    /// Returns the delivery state of a message for each recipient.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn recipients(&self, message: MessageId) -> Result<Vec<Recipient>, ClientError> {
         let answer = self.call(Call::new(Method::GET, format!("/v1/messages/{message}/recipients"))).await?;
         from_json::<RecipientList>(&answer).map(|list| list.recipients)
     }
 
-    /// Moves the viewer's read mark.
+    /// Marks a thread as read up to and including a message.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn mark_read(&self, thread: ThreadId, up_to: MessageId) -> Result<(), ClientError> {
         let call = Call::new(Method::POST, format!("/v1/threads/{thread}/read"))
             .body(to_json(&serde_json::json!({ "up_to_msg_id": up_to.to_string() }))?)
@@ -194,26 +211,26 @@ impl Rest {
         self.call(call).await.map(drop)
     }
 
-    /// Edits a message of the viewer's own.
+    /// Replaces the content of one of the user's messages.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn edit(&self, message: MessageId, content: &Content) -> Result<Message, ClientError> {
         endpoints::edit(self, message, content, None).await
     }
 
-    /// Deletes a message of the viewer's own.
+    /// Deletes a message for all members.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn delete(&self, message: MessageId) -> Result<(), ClientError> {
         self.call(Call::new(Method::DELETE, format!("/v1/messages/{message}"))).await.map(drop)
     }
 
-    /// Puts an emoji on a message.
+    /// Adds a reaction to a message, and returns the updated message.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn react(&self, message: MessageId, emoji: &str) -> Result<Message, ClientError> {
         let call = Call::new(Method::POST, format!("/v1/messages/{message}/reactions"))
             .body(to_json(&serde_json::json!({ "emoji": emoji }))?)
@@ -221,70 +238,71 @@ impl Rest {
         from_json(&self.call(call).await?)
     }
 
-    /// Takes an emoji of the viewer's off a message.
+    /// Removes one of the user's reactions from a message.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn unreact(&self, message: MessageId, emoji: &str) -> Result<(), ClientError> {
         let path = format!("/v1/messages/{message}/reactions/{}", encoded(emoji));
         self.call(Call::new(Method::DELETE, path)).await.map(drop)
     }
 
-    /// Keeps a user away from the viewer, or lets it near again.
+    /// Blocks or unblocks a user.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn set_block(&self, user: &UserId, blocked: bool) -> Result<(), ClientError> {
         let method = if blocked { Method::PUT } else { Method::DELETE };
         let path = format!("/v1/users/me/blocks/{}", encoded(user.as_str()));
         self.call(Call::new(method, path)).await.map(drop)
     }
 
-    /// Whom the viewer keeps away.
+    /// Returns the ids of the users whom the current user has blocked.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn blocks(&self) -> Result<Vec<String>, ClientError> {
         from_json::<BlockList>(&self.call(Call::new(Method::GET, "/v1/users/me/blocks")).await?).map(|list| list.blocks)
     }
 
-    /// A user's devices that have keys published.
+    /// Returns the devices of a user that have published keys.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn devices(&self, user: &UserId) -> Result<Vec<Device>, ClientError> {
         Ok(endpoints::devices(self, user).await?.iter().map(crate::devices::ListedDevice::device).collect())
     }
 
-    /// Publishes the keys of the token's own device. Doing it again with the same keys changes nothing.
+    /// Publishes the keys of the token's device. Repeating the call with the same keys has no effect.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn publish_keys(&self, device: &DeviceId, keys: &PublishKeys) -> Result<KeyCounts, ClientError> {
         Ok(KeyCounts { one_time: endpoints::publish_keys(self, device, keys, None).await?.one_time })
     }
 
-    /// How many one-time keys a device of the viewer's has left.
+    /// Returns how many one-time prekeys one of the user's devices has left.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn key_counts(&self, device: &DeviceId) -> Result<KeyCounts, ClientError> {
         Ok(KeyCounts { one_time: endpoints::key_counts(self, device).await?.one_time })
     }
 
-    /// Takes what it needs to write to a user's devices, or to one of them; under one key the same at every try.
+    /// Claims a prekey bundle for each of a user's devices, or only for `device`. This consumes one-time prekeys. `key`
+    /// is the idempotency key: repeating the call with it returns the same bundles.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn take_keys(&self, user: &UserId, device: Option<&DeviceId>, key: &str) -> Result<Bundles, ClientError> {
         endpoints::take_keys(self, user, device, key).await
     }
 
-    /// Any request, with this client's token, tried at one server after the other until it succeeds, is refused for
-    /// good, or the deadline has come. The answer is a success.
+    /// Sends any request with this client's token, and returns the 2xx response. Temporary failures are retried on the
+    /// next server. Give a `POST` an `Idempotency-Key` header, so that a retry cannot execute it twice.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request is permanently rejected or has not succeeded by the deadline.
     pub async fn call(&self, call: Call) -> Result<Answer, ClientError> {
         self.call_inspecting(call, |_| ()).await
     }
@@ -341,11 +359,11 @@ impl Rest {
         }
     }
 
-    /// One try at one server, answered whatever the status, with no token but what the call names itself: for tests
-    /// of what a node says to bad input.
+    /// Sends a request once to the server at an index, without adding a token, and returns the response whatever its
+    /// status. This is intended for tests with invalid requests.
     ///
     /// # Errors
-    /// [`ClientError`] when there is no answer.
+    /// Returns [`ClientError`] if no response arrives.
     pub async fn raw(&self, server: usize, call: &Call) -> Result<Answer, ClientError> {
         self.attempt(server, call, Instant::now() + self.inner.config.deadline).await
     }

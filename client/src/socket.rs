@@ -28,36 +28,37 @@ use tokio_tungstenite::{WebSocketStream, client_async_with_config};
 /// A write that takes longer means the peer is gone.
 const WRITE_LIMIT: Duration = Duration::from_secs(10);
 
-/// What a connection needs.
+/// The settings of a [`Socket`].
 #[derive(Debug, Clone)]
 pub struct SocketConfig {
-    /// Where to.
+    /// The node to connect to.
     pub server: ServerUrl,
-    /// Whose.
+    /// The bearer token that authenticates the connection.
     pub token: Arc<str>,
-    /// Which device's; must be the token's.
+    /// The device to connect as. It must be the device that the token was issued for.
     pub device: DeviceId,
-    /// Resume from here, if that is earlier than what was acknowledged.
+    /// The last message that the device processed. If later messages were already acknowledged, the server replays them
+    /// too.
     pub last_seen: Option<MessageId>,
-    /// The handshake ends by then.
+    /// The timeout for opening the connection.
     pub limit: Duration,
 }
 
 /// Why a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CloseReason {
-    /// The close code; `None` when the connection broke off.
+    /// The WebSocket close code, or `None` if the connection ended without one.
     pub code: Option<u16>,
-    /// What the peer or the operating system said.
+    /// The reason in the close frame, or a description of the failure.
     pub reason: String,
 }
 
 impl CloseReason {
-    /// Token expired or revoked.
+    /// The close code for a token that has expired or was revoked.
     pub const UNAUTHENTICATED: u16 = 4401;
-    /// A newer connection of the same device took over.
+    /// The close code for a connection that a newer one of the same device has replaced.
     pub const REPLACED: u16 = 4409;
-    /// Protocol abuse.
+    /// The close code for a protocol violation, such as too many invalid frames.
     pub const POLICY: u16 = 1008;
 
     fn broken(reason: impl Into<String>) -> Self {
@@ -75,12 +76,12 @@ impl fmt::Display for CloseReason {
     }
 }
 
-/// What a connection gives.
+/// The result of reading from a [`Socket`].
 #[derive(Debug)]
 pub enum SocketItem {
-    /// A frame.
+    /// A frame from the server.
     Frame(Incoming),
-    /// It is over.
+    /// The connection ended, or the server sent an invalid frame.
     Closed(CloseReason),
 }
 
@@ -104,27 +105,71 @@ fn readable_of(frame: &ServerFrame, text: &str) -> Option<Readable> {
     Readable::of(&serde_json::from_str(text).ok()?)
 }
 
-/// A realtime connection.
+/// A single WebSocket connection to the realtime API.
+///
+/// The caller must reply to pings, acknowledge frames and reconnect. [`Live`](crate::Live) does that automatically.
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::{ClientFrame, ServerFrame, Socket, SocketConfig, SocketItem};
+/// use std::time::Duration;
+///
+/// # async fn example(token: &str) -> Result<(), Box<dyn std::error::Error>> {
+/// let config = SocketConfig {
+///     server: "https://chat.example".parse()?,
+///     token: token.into(),
+///     device: "laptop".parse()?,
+///     last_seen: None,
+///     limit: Duration::from_secs(5),
+/// };
+/// let mut socket = Socket::connect(&config).await?;
+/// while let SocketItem::Frame(incoming) = socket.next().await {
+///     let reply = match incoming.frame {
+///         ServerFrame::Ping => ClientFrame::Pong,
+///         frame => {
+///             println!("{frame:?}");
+///             ClientFrame::ClientAck { frame_seq: incoming.frame_seq }
+///         }
+///     };
+///     socket.send(&reply).await.map_err(|reason| reason.to_string())?;
+/// }
+/// # Ok(())
+/// # }
+/// ```
 pub struct Socket {
     stream: WebSocketStream<Wire>,
 }
 
 impl Socket {
-    /// Connects and upgrades, with the token in the `Authorization` header.
+    /// Opens a connection. The token is sent in the `Authorization` header.
     ///
     /// # Errors
-    /// [`ClientError`]: refused with the server's problem document, unreachable, or timed out.
+    /// Returns [`ClientError`] if the server rejects the connection, is unreachable or does not respond in time.
     pub async fn connect(config: &SocketConfig) -> Result<Self, ClientError> {
-        timeout(config.limit, Self::handshake(config)).await.map_err(|_| ClientError::TimedOut(config.limit))?
+        Self::connect_resuming(config, None).await
     }
 
-    async fn handshake(config: &SocketConfig) -> Result<Self, ClientError> {
+    /// Like [`Socket::connect`]. With a `resume_id`, which is `new` at first, the text of the `caught_up` frame has `revisions`.
+    ///
+    /// # Errors
+    /// The same as [`Socket::connect`].
+    pub async fn connect_resuming(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
+        let handshake = Self::handshake(config, resume_id);
+        timeout(config.limit, handshake).await.map_err(|_| ClientError::TimedOut(config.limit))?
+    }
+
+    async fn handshake(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
         let unreachable = |reason| ClientError::Unreachable { server: config.server.to_string(), reason };
         let mut url = format!("ws://{}/v1/realtime?device_id=", config.server.authority());
         encode_query(config.device.as_str(), &mut url);
         if let Some(id) = config.last_seen {
             url.push_str("&last_seen_id=");
             url.push_str(&id.to_string());
+        }
+        if let Some(id) = resume_id {
+            url.push_str("&resume_id=");
+            encode_query(id, &mut url);
         }
         let mut request = url.into_client_request().map_err(|e| ClientError::Protocol(e.to_string()))?;
         request.headers_mut().insert(AUTHORIZATION, bearer(&config.token)?);
@@ -149,12 +194,12 @@ impl Socket {
         }
     }
 
-    /// The next frame; may be cancelled without losing one.
+    /// Waits for the next frame. It is cancel-safe.
     pub async fn next(&mut self) -> SocketItem {
         self.next_full().await.0
     }
 
-    /// The same, with the text if the frame is a message or an edit in a readable thread.
+    /// Like [`Socket::next`], but also returns the text if the frame is a message or an edit in a readable thread.
     pub async fn next_full(&mut self) -> (SocketItem, Option<Readable>) {
         let (item, detail) = self.next_detailed().await;
         (item, detail.readable)
@@ -177,10 +222,10 @@ impl Socket {
         }
     }
 
-    /// The next text frame, unread.
+    /// Waits for the next frame, and returns its text without parsing it.
     ///
     /// # Errors
-    /// [`CloseReason`] when the connection is over.
+    /// Returns [`CloseReason`] if the connection has ended.
     pub async fn next_text(&mut self) -> Result<tungstenite::Utf8Bytes, CloseReason> {
         loop {
             match self.stream.next().await {
@@ -198,26 +243,26 @@ impl Socket {
         }
     }
 
-    /// Writes a frame.
+    /// Sends a frame.
     ///
     /// # Errors
-    /// [`CloseReason`] when the connection is over.
+    /// Returns [`CloseReason`] if the connection has ended or the write takes longer than ten seconds.
     pub async fn send(&mut self, frame: &ClientFrame) -> Result<(), CloseReason> {
         self.send_text(frame.to_json()).await
     }
 
-    /// Writes any text, a frame or not.
+    /// Sends text without checking that it is a valid frame.
     ///
     /// # Errors
-    /// [`CloseReason`] when the connection is over.
+    /// The same as for [`Socket::send`].
     pub async fn send_text(&mut self, text: impl Into<tungstenite::Utf8Bytes>) -> Result<(), CloseReason> {
         self.send_raw(WsMessage::Text(text.into())).await
     }
 
-    /// Writes any WebSocket message: for tests of what a node says to broken input.
+    /// Sends any WebSocket message. This is intended for tests with invalid input.
     ///
     /// # Errors
-    /// [`CloseReason`] when the connection is over.
+    /// The same as for [`Socket::send`].
     pub async fn send_raw(&mut self, message: WsMessage) -> Result<(), CloseReason> {
         match timeout(WRITE_LIMIT, self.stream.send(message)).await {
             Err(_) => Err(CloseReason::broken("the server stopped reading")),
@@ -226,7 +271,7 @@ impl Socket {
         }
     }
 
-    /// Says goodbye and waits a moment for the answer.
+    /// Closes the connection, and waits up to one second for the server to confirm.
     pub async fn close(mut self) {
         let farewell = async {
             if self.stream.close(None).await.is_ok() {

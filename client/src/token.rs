@@ -14,7 +14,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// No token could be made; says why, and holds no secret.
+/// The error of a token source that cannot provide a token. Its text gives the reason, and must not contain a secret.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct NoToken(pub String);
@@ -22,12 +22,13 @@ pub struct NoToken(pub String);
 /// The result of [`Mint::provide`].
 pub type TokenFuture<'a> = Pin<Box<dyn Future<Output = Result<String, ClientError>> + Send + 'a>>;
 
-/// Makes tokens: a signing key at hand, or whoever can be asked for one.
+/// Provides tokens on demand, for example by signing them or by requesting them from your server. See [`TokenSource`]
+/// for an example.
 pub trait Mint: Send + Sync {
-    /// A token that is good from now on.
+    /// Returns a token that is currently valid.
     ///
     /// # Errors
-    /// [`NoToken`].
+    /// Returns [`NoToken`] if no token is available.
     fn mint(&self) -> Result<String, NoToken>;
 
     /// Returns a token, for sources that must wait for one. Clients call this method, which calls [`Mint::mint`] by default.
@@ -39,19 +40,40 @@ pub trait Mint: Send + Sync {
         Box::pin(async move { self.mint().map_err(|error| ClientError::Token(error.0)) })
     }
 
-    /// Whether a device that was deleted comes back with the next token. Where its user is to sign in again first, its
-    /// connection ends instead ([`EndReason::is_deletion`](crate::EndReason::is_deletion)).
+    /// Whether the client requests a new token and continues after its device was deleted. The default is `true`.
+    /// Return `false` if the user must sign in again first. The connection then ends; see
+    /// [`EndReason::is_deletion`](crate::EndReason::is_deletion).
     fn revives(&self) -> bool {
         true
     }
 }
 
-/// Where a client takes its token from.
+/// The source of a client's bearer tokens. For an account, use [`Session::token`](crate::accounts::Session::token).
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::{Mint, NoToken, TokenSource};
+/// use std::sync::Arc;
+///
+/// // Reads the token from a file that another process keeps up to date.
+/// struct TokenFile;
+///
+/// impl Mint for TokenFile {
+///     fn mint(&self) -> Result<String, NoToken> {
+///         let text = std::fs::read_to_string("token.txt").map_err(|error| NoToken(error.to_string()))?;
+///         Ok(text.trim().to_owned())
+///     }
+/// }
+///
+/// let renewable = TokenSource::Minted(Arc::new(TokenFile));
+/// let fixed = TokenSource::fixed("an API key or a JWT");
+/// ```
 #[derive(Clone)]
 pub enum TokenSource {
-    /// One token, for as long as it lasts.
+    /// A single token or API key, which is never renewed.
     Fixed(Arc<str>),
-    /// Made whenever one is needed.
+    /// A provider that is called whenever the client needs a new token.
     Minted(Arc<dyn Mint>),
 }
 
@@ -65,16 +87,16 @@ impl fmt::Debug for TokenSource {
 }
 
 impl TokenSource {
-    /// A token given from outside.
+    /// Creates a source that always returns `token`, without surrounding whitespace.
     #[must_use]
     pub fn fixed(token: &str) -> Self {
         Self::Fixed(token.trim().into())
     }
 
-    /// A token.
+    /// Returns the fixed token, or the result of [`Mint::mint`].
     ///
     /// # Errors
-    /// [`NoToken`] when it is to be made and cannot be.
+    /// Returns [`NoToken`] if the provider has no token.
     pub fn token(&self) -> Result<Arc<str>, NoToken> {
         match self {
             Self::Fixed(token) => Ok(Arc::clone(token)),
@@ -103,7 +125,7 @@ impl TokenSource {
         matches!(self, Self::Minted(mint) if mint.revives())
     }
 
-    /// Whether asking again can give another token.
+    /// Whether the source can replace a token that has expired or was rejected.
     #[must_use]
     pub fn renews(&self) -> bool {
         matches!(self, Self::Minted(_))
@@ -153,7 +175,8 @@ pub(crate) fn life_of(token: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(exp).ok().map(|end| end.saturating_sub(now))
 }
 
-/// Whose a token says it is, unchecked: only its issuer can tell whether that is true.
+/// Returns the user and the device in a JWT's `sub` and `did` claims, or `None` if it lacks valid ones. The signature
+/// is not verified, so do not use the result for authorization.
 #[must_use]
 pub fn bearer_of(token: &str) -> Option<(UserId, DeviceId)> {
     #[derive(Deserialize)]

@@ -20,18 +20,18 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_util::either::Either;
 
-/// Authorities that can't be believed as they are.
+/// The error for CA certificates that are missing or invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid CA certificates: {0}")]
 pub struct InvalidTrust(String);
 
-/// Which authorities' word counts when a server says who it is.
+/// The certificate authorities that are trusted to verify a server's TLS certificate.
 #[derive(Clone, Default)]
 pub enum Trust {
-    /// Those of the operating system.
+    /// The operating system's certificate authorities.
     #[default]
     Platform,
-    /// These alone.
+    /// Only the authorities in this TLS configuration; see [`Trust::only`].
     Only(Arc<ClientConfig>),
 }
 
@@ -57,10 +57,10 @@ impl PartialEq for Trust {
 impl Eq for Trust {}
 
 impl Trust {
-    /// Believes these authorities alone: one or more certificates in PEM (RFC 7468).
+    /// Trusts only the given authorities. `pem` contains one or more certificates in PEM format (RFC 7468).
     ///
     /// # Errors
-    /// [`InvalidTrust`] when there is none, or one is no certificate.
+    /// Returns [`InvalidTrust`] if `pem` contains no certificate or an invalid one.
     pub fn only(pem: &[u8]) -> Result<Self, InvalidTrust> {
         let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
         let certificates = certificates.map_err(|error| InvalidTrust(error.to_string()))?;

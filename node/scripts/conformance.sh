@@ -83,7 +83,7 @@ check() {
 cat >"$dir/unknown.toml" <<TOML
 [checks]
 negative_data_rejection.expected-statuses = ["400", "401", "403", "404", "405", "406", "409", "413", "415", "422", "428", "429"]
-positive_data_acceptance.expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "422", "429", "5xx"]
+positive_data_acceptance.expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "412", "422", "429", "5xx"]
 TOML
 cp "$dir/unknown.toml" "$dir/known.toml"
 cat >>"$dir/known.toml" <<TOML

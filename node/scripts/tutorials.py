@@ -7,7 +7,7 @@ The pages run concurrently, each in an empty directory and on free ports. The in
     sh                        Commands for the main terminal. They must finish, and succeed.
     sh terminal=NAME          A program that keeps running in another terminal.
     text input terminal=NAME  Lines that the reader types into that program.
-    js file=NAME              A file that the reader saves.
+    js file=NAME              A file that the reader saves. Its language can also be jsx or html.
     text [terminal=NAME]      The expected output, by default of the terminal that was used last.
 
 In the main terminal, the expected output is everything that the last block printed. In other terminals, it is the next lines.
@@ -32,7 +32,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"^```([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-KIND = re.compile(r"sh( terminal=\w+)?|text( terminal=\w+)?|text input terminal=\w+|js file=[\w.-]+")
+KIND = re.compile(r"sh( terminal=\w+)?|text( terminal=\w+)?|text input terminal=\w+|(js|jsx|html) file=[\w.-]+")
 # Bash reports a killed background job at an unpredictable time.
 JOB_NOTICE = re.compile(r"^bash: line \d+: +\d+ Killed .*\n", re.MULTILINE)
 REPOSITORY_URL = "git+https://YOUR-GIT-HOST/messenger.git"
@@ -45,7 +45,7 @@ flock 9
 echo "$PWD/$(tail -n 1 sdk.name)"
 """
 # The ports that pages may use, and their distances from the base port.
-PORTS = {7401 + offset: offset for offset in (0, 1, 2, 100, 101, 102, 200, 201, 202)} | {8080: 50}
+PORTS = {7401 + offset: offset for offset in (0, 1, 2, 100, 101, 102, 200, 201, 202)} | {8080: 50, 8081: 51, 5173: 52}
 MAIN = "main"
 FINISHED = "[the block has finished]\n"
 STEP_SECONDS = 180
@@ -233,6 +233,7 @@ def environment_for(work: Path, base: int) -> dict[str, str]:
         # Without these, a command that finds no cluster in its directory would use the default ports.
         "MESSENGER_SERVER": ",".join(f"http://127.0.0.1:{base + node}" for node in range(3)),
         "MESSENGER_ADMIN": ",".join(f"http://127.0.0.1:{base + 200 + node}" for node in range(3)),
+        "NO_COLOR": "1",
         "no_proxy": f"127.0.0.1,{os.environ.get('no_proxy', '')}",
         "npm_config_prefer_offline": "true",
         "npm_config_audit": "false",

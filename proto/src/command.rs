@@ -45,7 +45,7 @@ use crate::version::Version;
 use crate::wake::{EndWake, Notify, Wake, WithdrawNotification};
 use crate::weight::{
     BASE, ITEM, of_change, of_delivered, of_keys, of_member_snapshot, of_new_thread, of_profile, of_profile_change,
-    of_sealed, of_sent, of_text, of_texts, of_upgraded_names,
+    of_sent, of_text, of_texts, of_upgraded_names,
 };
 use crate::wire::{Field, read_key, skip};
 use bytes::Bytes;
@@ -386,6 +386,8 @@ crate::wire_struct! {
         6 [ReadableThreads] => readable: bool,
         /// The thread is a channel. Since version 8.
         30 => channel: bool,
+        /// If set, the membership is unchanged: the thread reports its latest activity to a service account.
+        50 [ServiceAccounts] => active_at: Option<Millis>,
     }
 }
 

@@ -406,7 +406,7 @@ impl ErrorCode {
             Self::FileMissing => "The file is missing from storage",
             Self::MetadataNotRemoved => "The file's metadata could not be removed",
             Self::NotSearchable => "The server cannot search an encrypted thread",
-            Self::PreconditionFailed => "The protocol version is not supported",
+            Self::PreconditionFailed => "A precondition of the request is not met",
             Self::StorageFull => "File storage is full",
             Self::StorageUnavailable => "File storage is unavailable",
             Self::AssetProcessing => "The file is being processed",

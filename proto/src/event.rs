@@ -82,6 +82,7 @@ crate::wire_enum! {
         640 => Poll(crate::polls::PollChanged),
         /// Since version 9.
         641 => Previews(crate::link_previews::PreviewsChanged),
+        45 [MetadataUpdates] => Metadata(crate::message_update::MetadataChanged),
     }
 }
 
@@ -195,6 +196,7 @@ impl ThreadEventBody {
             Self::Resent(resent) => Some(&resent.of),
             Self::Poll(changed) => Some(&changed.of),
             Self::Previews(changed) => Some(&changed.of),
+            Self::Metadata(changed) => Some(&changed.of),
             Self::Message(_)
             | Self::Created(_)
             | Self::ParticipantAdded(_)

@@ -30,6 +30,7 @@ pub mod model;
 pub mod moderation;
 mod notifications;
 mod organization;
+pub mod precondition;
 pub mod query;
 pub mod reach;
 pub mod request;
@@ -46,19 +47,20 @@ pub use channels::{channel, channel_names, channel_reads, channel_wake};
 #[cfg(feature = "rpc")]
 pub use cluster::rpc;
 pub use cluster::{cold, meta, node_settings, node_stats, redundancy, restore, scrub, slot, split};
-pub use devices::{device_list, envelope, keys, private_data};
+pub use devices::{device_list, envelope, keys, private_data, user_state};
 pub use files::{asset, asset_repair, file_name};
 pub use imports::{claims, import};
 pub use integrations::app_home;
 pub use integrations::app_post;
 pub use integrations::card;
 pub use integrations::streams;
+pub use integrations::view_names;
 pub use integrations::{api_key, app, bot_commands, delivery, incoming_webhook, send_check, slack_app, task, webhook};
 pub use messages::{
     activity, custom_emoji, edit_history, emoji, expiry, later, mention_text, message_batch, own_deletions, pins,
     replies, unread, unread_messages,
 };
-pub use messages::{link_previews, polls, url_text};
+pub use messages::{link_previews, message_update, polls, system_messages, url_text};
 pub use moderation::{administration, audit, compliance, preserved, retention};
 pub use notifications::{decision, digest, keywords, mail, message_filter, push, wake};
 pub use organization::guests;
@@ -72,7 +74,7 @@ use threads::encryption;
 pub use threads::{
     inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy, thread_update,
 };
-pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, sidebar};
+pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, service_accounts, sidebar};
 
 #[cfg(test)]
 mod tests;

@@ -22,13 +22,15 @@ crate::wire_code! {
 }
 
 crate::wire_code! {
-    /// What a message's ciphertext stands for; opaque otherwise.
+    /// The kind of a message's content.
     pub enum ContentType {
         1 => Text = "text",
         2 => ImageRef = "image_ref",
         3 => VideoRef = "video_ref",
         4 => AudioRef = "audio_ref",
         5 => FileRef = "file_ref",
+        /// See [`crate::system_messages`].
+        6 [SystemMessages] => System = "system",
     }
 }
 

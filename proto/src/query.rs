@@ -277,6 +277,9 @@ crate::wire_struct! {
         1 => threads: Vec<UserThread>,
         /// Those it left, if they were asked for: the last first, at most [`crate::limits::DEPARTURES_MAX`].
         2 => left: Vec<UserThread>,
+        /// The user is in more than [`crate::service_accounts::RECENT_THREADS_MAX`] threads, and `threads` has only the most
+        /// recently active.
+        50 [ServiceAccounts] => is_partial: bool,
     }
 }
 

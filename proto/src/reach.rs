@@ -59,6 +59,7 @@ names_slots! {
     ActivityQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     SummariesQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     ResumeQuery => |query| query.threads.iter().map(|from| Slot::of_thread(from.thread));
+    crate::user_state::WakeQuery => |query| query.resume.slots();
     crate::privacy::PresenceMembersQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     crate::replies::FollowedQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     unread::UnreadQuery => |query| query.threads.iter().copied().map(Slot::of_thread);

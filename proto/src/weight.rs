@@ -4,7 +4,7 @@
 //! is a constant.
 //! Must not know: limits.
 
-use crate::command::{CreateThread, OutboxDelivered, SendMessage};
+use crate::command::{CreateThread, EditMessage, OutboxDelivered, SendMessage};
 use crate::envelope::{Envelope, Envelopes};
 use crate::event::{Event, ThreadEventBody};
 use crate::keys::{Prekey, PublishedKeys};
@@ -47,6 +47,7 @@ pub fn of_event(event: &Event) -> usize {
                     ThreadEventBody::Previews(changed) => {
                         changed.current.as_ref().map_or(0, crate::link_previews::CurrentPreviews::weight)
                     }
+                    ThreadEventBody::Metadata(changed) => crate::metadata::size_of(changed.current.as_ref()),
                     ThreadEventBody::Shown(shown) => shown.to.len() * ITEM,
                     ThreadEventBody::ParticipantRemoved(_)
                     | ThreadEventBody::Deleted(_)
@@ -117,6 +118,14 @@ pub(crate) fn of_sent(op: &SendMessage) -> usize {
     op.ciphertext.len() + of_texts(&op.attachments) + of_sealed(op.envelopes.as_ref()) + extras
 }
 
+/// The size in bytes of an edit.
+pub(crate) fn of_edit(op: &EditMessage) -> usize {
+    let texts = [&op.reason, &op.card, &op.slack_source];
+    op.ciphertext.len()
+        + of_sealed(op.envelopes.as_ref())
+        + texts.into_iter().map(|text| of_text(text.as_ref())).sum::<usize>()
+}
+
 /// Bytes of a thread to be made.
 pub(crate) fn of_new_thread(op: &CreateThread) -> usize {
     (op.others.len() + op.requests.len()) * ITEM
@@ -169,6 +178,7 @@ pub(crate) fn of_profile_change(op: &UpdateProfile) -> usize {
         + of_change(op.picture.as_ref())
         + of_change(op.status_message.as_ref())
         + crate::metadata::size_of(op.metadata.as_ref())
+        + crate::precondition::weight(op.if_match.as_ref())
 }
 
 /// The size in bytes of upgraded names.

@@ -18,6 +18,7 @@ pub mod send_phase;
 pub mod setting;
 pub mod snapshot;
 pub mod store;
+pub mod thread_table;
 pub mod timer_coalescing;
 pub mod trace;
 pub mod transport;

@@ -339,17 +339,25 @@ impl Router {
         self.shared.directory.round_trip
     }
 
-    /// Subscribes to a shard's stream.
+    /// Subscribes to a shard's stream. `topics` lists the subscriber's current topics, whenever a source is opened.
     #[must_use]
-    pub fn subscribe(&self, shard: ShardId) -> (Interest, Subscription) {
-        subscribe::open(self.shared.clone(), shard, None)
+    pub fn subscribe(
+        &self,
+        shard: ShardId,
+        topics: impl Fn() -> Vec<Topic> + Send + Sync + 'static,
+    ) -> (Interest, Subscription) {
+        subscribe::open(self.shared.clone(), shard, Box::new(topics), false)
     }
 
     /// Subscribes to topics that a split has moved to `shard`. Events may have been missed, so the stream yields a
     /// [`subscribe::SubscriptionItem::Reset`] as soon as its source has confirmed the topics.
     #[must_use]
-    pub fn resubscribe(&self, shard: ShardId, topics: Vec<Topic>) -> (Interest, Subscription) {
-        subscribe::open(self.shared.clone(), shard, Some(topics))
+    pub fn resubscribe(
+        &self,
+        shard: ShardId,
+        topics: impl Fn() -> Vec<Topic> + Send + Sync + 'static,
+    ) -> (Interest, Subscription) {
+        subscribe::open(self.shared.clone(), shard, Box::new(topics), true)
     }
 }
 

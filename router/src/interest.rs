@@ -1,13 +1,13 @@
-//! Topics of a subscription, and which of them the source has confirmed.
+//! Changes to the topics of a subscription, and which of them the source has confirmed.
 //!
-//! Owns: the set of topics, the changes not sent yet, and when a topic counts as in force.
-//! Must not know: channels, sources.
-//! Invariants: pure; changes to one topic coalesce, so what waits is bounded by the number of topics touched; a stamp is
-//! covered only by a change that leaves nothing of its time unsent.
+//! Owns: the changes that have not been sent, and when an addition counts as confirmed.
+//! Must not know: channels, sources, or the whole set of topics, which the subscriber stores.
+//! Invariants: pure; the changes to one topic are sent in order or combined, so the number of topics bounds the queue; a stamp is
+//! covered only by a change that leaves nothing unsent.
 
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::rpc::InterestChange;
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::VecDeque;
 use tokio::time::Instant;
 
 /// Topics in one change at most: about 100 KB.
@@ -24,61 +24,65 @@ pub enum Topic {
     User(UserId),
 }
 
-/// A point in the history of the set; grows with every change.
-pub(crate) type Stamp = u64;
+/// The number of an addition of topics. The subscriber assigns it, and each must be greater than the last.
+pub type Stamp = u64;
 
-/// The set of topics.
+/// The stamp of the topics that a subscription opens with.
+pub const INITIAL_STAMP: Stamp = 1;
+
+/// A topic, and whether it is added or removed.
+type Edit = (Topic, bool);
+
+/// The changes that wait to be sent.
 #[derive(Debug, Default)]
-pub(crate) struct Wanted {
-    /// Each topic has the stamp of its addition. Threads have a separate table, because their ids are half the size of a [`Topic`].
-    threads: HashMap<ThreadId, Stamp>,
-    users: HashMap<UserId, Stamp>,
-    unsent: BTreeSet<Topic>,
-    /// Something has to be said even if there is no topic: a new source answers once it heard all.
+pub(crate) struct Unsent {
+    /// Oldest first.
+    edits: VecDeque<Edit>,
+    /// The length of `edits` after the last compaction.
+    compacted: usize,
+    /// A new source receives a change even if there are no topics, because its confirmation triggers the reset.
     greet: bool,
-    now: Stamp,
+    latest: Stamp,
 }
 
-impl Wanted {
-    /// Adds a topic; the stamp that has to be covered for it to be in force.
-    pub(crate) fn add(&mut self, topic: Topic) -> Stamp {
-        let next = self.now + 1;
-        let stamp = match &topic {
-            Topic::Thread(thread) => *self.threads.entry(*thread).or_insert(next),
-            Topic::User(user) => *self.users.entry(user.clone()).or_insert(next),
-        };
-        if stamp == next {
-            self.now = next;
-            self.unsent.insert(topic);
-        }
-        stamp
+impl Unsent {
+    pub(crate) fn add(&mut self, topics: Vec<Topic>, stamp: Stamp) {
+        self.latest = self.latest.max(stamp);
+        self.push(topics, true);
     }
 
-    /// Removes a topic, if it is present.
-    pub(crate) fn remove(&mut self, topic: Topic) {
-        let removed = match &topic {
-            Topic::Thread(thread) => self.threads.remove(thread),
-            Topic::User(user) => self.users.remove(user),
-        };
-        if removed.is_some() {
-            self.now += 1;
-            self.unsent.insert(topic);
+    pub(crate) fn remove(&mut self, topics: Vec<Topic>) {
+        self.push(topics, false);
+    }
+
+    fn push(&mut self, topics: Vec<Topic>, is_added: bool) {
+        self.edits.extend(topics.into_iter().map(|topic| (topic, is_added)));
+        if self.edits.len() > 2 * self.compacted.max(CHANGE_MAX) {
+            let edits = std::mem::take(&mut self.edits);
+            self.compact(edits.into());
         }
     }
 
-    /// Queues every topic for a new source.
-    pub(crate) fn start_over(&mut self) {
-        let threads = self.threads.keys().copied().map(Topic::Thread);
-        self.unsent = threads.chain(self.users.keys().cloned().map(Topic::User)).collect();
-        self.greet = true;
+    fn compact(&mut self, edits: Vec<Edit>) {
+        self.edits = combined(edits).into();
+        self.compacted = self.edits.len();
+    }
+
+    /// Queues every topic for a new source. The waiting edits follow them, because they may be newer than the list.
+    pub(crate) fn start_over(&mut self, topics: Vec<Topic>) {
+        let waiting = std::mem::take(&mut self.edits);
+        let edits = topics.into_iter().map(|topic| (topic, true)).chain(waiting).collect();
+        // Otherwise, each source that ends early would leave another copy of the list.
+        self.compact(edits);
+        (self.greet, self.latest) = (true, self.latest.max(INITIAL_STAMP));
     }
 
     /// Whether there is something to send.
     pub(crate) fn has_news(&self) -> bool {
-        self.greet || !self.unsent.is_empty()
+        self.greet || !self.edits.is_empty()
     }
 
-    /// The next change to send, and what it covers once in force, if it leaves nothing unsent.
+    /// The next change to send, and the stamp that its confirmation covers if it leaves nothing unsent.
     fn take(&mut self, version: u64) -> (InterestChange, Option<Stamp>) {
         let mut change = InterestChange {
             version,
@@ -87,18 +91,37 @@ impl Wanted {
             add_users: Vec::new(),
             remove_users: Vec::new(),
         };
-        for _ in 0..CHANGE_MAX {
-            let Some(topic) = self.unsent.pop_first() else { break };
-            match topic {
-                Topic::Thread(thread) if self.threads.contains_key(&thread) => change.add_threads.push(thread),
-                Topic::Thread(thread) => change.remove_threads.push(thread),
-                Topic::User(user) if self.users.contains_key(&user) => change.add_users.push(user),
-                Topic::User(user) => change.remove_users.push(user),
+        let edits: Vec<Edit> = if self.edits.len() > CHANGE_MAX {
+            self.edits.drain(..CHANGE_MAX).collect()
+        } else {
+            self.compacted = 0;
+            std::mem::take(&mut self.edits).into()
+        };
+        for edit in combined(edits) {
+            match edit {
+                (Topic::Thread(thread), true) => change.add_threads.push(thread),
+                (Topic::Thread(thread), false) => change.remove_threads.push(thread),
+                (Topic::User(user), true) => change.add_users.push(user),
+                (Topic::User(user), false) => change.remove_users.push(user),
             }
         }
         self.greet = false;
-        (change, self.unsent.is_empty().then_some(self.now))
+        (change, self.edits.is_empty().then_some(self.latest))
     }
+}
+
+/// The last edit of each topic. A session's threads arrive in order of id, so sorting usually takes one pass.
+fn combined(mut edits: Vec<Edit>) -> Vec<Edit> {
+    // The sort is stable, so a topic's edits keep their order.
+    edits.sort_by(|left, right| left.0.cmp(&right.0));
+    edits.dedup_by(|later, earlier| {
+        let is_same = later.0 == earlier.0;
+        if is_same {
+            earlier.1 = later.1;
+        }
+        is_same
+    });
+    edits
 }
 
 /// The changes one source has been sent and not yet put in force.
@@ -127,9 +150,9 @@ impl UnderWay {
     }
 
     /// The next change, with a version of its own.
-    pub(crate) fn send(&mut self, wanted: &mut Wanted, now: Instant) -> InterestChange {
+    pub(crate) fn send(&mut self, unsent: &mut Unsent, now: Instant) -> InterestChange {
         self.version += 1;
-        let (change, covers) = wanted.take(self.version);
+        let (change, covers) = unsent.take(self.version);
         self.changes.push_back(Change { version: self.version, covers, sent_at: now });
         change
     }
@@ -148,55 +171,59 @@ impl UnderWay {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use std::collections::BTreeMap;
+    use std::collections::{BTreeMap, BTreeSet};
 
-    fn thread(id: u8) -> Topic {
-        Topic::Thread(ThreadId([id; 16]))
+    fn thread(id: usize) -> Topic {
+        Topic::Thread(ThreadId((id as u128).to_be_bytes()))
     }
 
     #[test]
     fn a_large_set_goes_in_pieces_and_only_the_last_covers_it() {
-        let mut wanted = Wanted::default();
-        let mut stamp = 0;
-        for id in 0..=CHANGE_MAX as u128 {
-            stamp = wanted.add(Topic::Thread(ThreadId(id.to_be_bytes())));
-        }
-        let mut under_way = UnderWay::default();
-        let now = Instant::now();
-        assert_eq!(under_way.send(&mut wanted, now).add_threads.len(), CHANGE_MAX);
-        assert_eq!(under_way.send(&mut wanted, now).add_threads.len(), 1);
-        assert!(!wanted.has_news());
+        let (mut unsent, mut under_way, now) = (Unsent::default(), UnderWay::default(), Instant::now());
+        unsent.add((0..=CHANGE_MAX).map(thread).collect(), 2);
+        assert_eq!(under_way.send(&mut unsent, now).add_threads.len(), CHANGE_MAX);
+        assert_eq!(under_way.send(&mut unsent, now).add_threads.len(), 1);
+        assert!(!unsent.has_news());
         assert_eq!(under_way.in_force(1), None);
-        assert_eq!(under_way.in_force(2), Some(stamp));
+        assert_eq!(under_way.in_force(2), Some(2));
+        assert_eq!(unsent.edits.capacity(), 0);
     }
 
     #[test]
-    fn adding_twice_waits_for_the_first_addition() {
-        let mut wanted = Wanted::default();
-        let stamp = wanted.add(thread(1));
-        wanted.add(thread(2));
-        assert_eq!(wanted.add(thread(1)), stamp);
+    fn without_a_source_the_queue_is_bounded_by_the_topics() {
+        let (mut unsent, topics) = (Unsent::default(), || (0..100).map(thread).collect::<Vec<_>>());
+        for stamp in 2..200 {
+            unsent.add(topics(), stamp);
+            unsent.remove(topics());
+            assert!(unsent.edits.len() <= 2 * CHANGE_MAX);
+        }
+        for _ in 0..3 {
+            unsent.start_over(topics());
+        }
+        assert_eq!(unsent.edits.len(), 100);
+        assert_eq!(unsent.take(1).0.remove_threads.len(), 100, "a waiting removal overrides the list");
     }
 
     #[test]
     fn a_new_source_is_greeted_even_without_topics() {
-        let mut wanted = Wanted::default();
-        assert!(!wanted.has_news());
-        wanted.start_over();
-        assert!(wanted.has_news());
+        let mut unsent = Unsent::default();
+        assert!(!unsent.has_news());
+        unsent.start_over(Vec::new());
+        assert!(unsent.has_news());
         let mut under_way = UnderWay::default();
-        let change = under_way.send(&mut wanted, Instant::now());
+        let change = under_way.send(&mut unsent, Instant::now());
         assert_eq!((change.version, change.add_threads.len()), (1, 0));
-        assert!(!wanted.has_news());
+        assert!(!unsent.has_news());
+        assert_eq!(under_way.in_force(1), Some(INITIAL_STAMP));
     }
 
     #[test]
     fn a_flood_of_changes_is_held_back() {
-        let (mut wanted, mut under_way) = (Wanted::default(), UnderWay::default());
+        let (mut unsent, mut under_way) = (Unsent::default(), UnderWay::default());
         for id in 0..UNDER_WAY_MAX {
             assert!(under_way.has_room());
-            wanted.add(thread(id as u8));
-            under_way.send(&mut wanted, Instant::now());
+            unsent.remove(vec![thread(id)]);
+            under_way.send(&mut unsent, Instant::now());
         }
         assert!(!under_way.has_room());
         under_way.in_force(1);
@@ -204,12 +231,12 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever is done in whatever order, a source that follows the changes ends up with the set, and a covered
-        /// stamp means that its topic is there unless it was taken away again.
+        /// After any sequence, a source that follows the changes has the subscriber's topics, and at any time it has those whose
+        /// stamp is covered.
         #[test]
-        fn the_source_follows(steps in prop::collection::vec((0_u8..5, 0_u8..6), 1..80)) {
-            let (mut wanted, mut under_way) = (Wanted::default(), UnderWay::default());
-            let (mut model, mut source) = (BTreeSet::new(), BTreeSet::new());
+        fn the_source_follows(steps in prop::collection::vec((0_u8..5, 0_usize..6), 1..80)) {
+            let (mut unsent, mut under_way) = (Unsent::default(), UnderWay::default());
+            let (mut stamps, mut source) = (BTreeMap::<Topic, Stamp>::new(), BTreeSet::new());
             let follow = |change: InterestChange, source: &mut BTreeSet<Topic>| {
                 source.extend(change.add_threads.into_iter().map(Topic::Thread));
                 for thread in change.remove_threads {
@@ -217,36 +244,35 @@ mod tests {
                 }
                 change.version
             };
-            let mut stamps = BTreeMap::new();
-            for (step, id) in steps {
+            for (stamp, (step, id)) in (INITIAL_STAMP + 1..).zip(steps) {
                 match step {
                     0 | 1 => {
-                        stamps.insert(thread(id), wanted.add(thread(id)));
-                        model.insert(thread(id));
+                        stamps.insert(thread(id), stamp);
+                        unsent.add(vec![thread(id)], stamp);
                     }
                     2 => {
-                        wanted.remove(thread(id));
-                        model.remove(&thread(id));
+                        stamps.remove(&thread(id));
+                        unsent.remove(vec![thread(id)]);
                     }
                     3 => {
-                        wanted.start_over();
+                        unsent.start_over(stamps.keys().cloned().collect());
                         (under_way, source) = (UnderWay::default(), BTreeSet::new());
                     }
-                    _ if wanted.has_news() && under_way.has_room() => {
-                        let version = follow(under_way.send(&mut wanted, Instant::now()), &mut source);
+                    _ if unsent.has_news() && under_way.has_room() => {
+                        let version = follow(under_way.send(&mut unsent, Instant::now()), &mut source);
                         let covered = under_way.in_force(version).unwrap_or(0);
-                        for topic in &model {
-                            prop_assert!(stamps[topic] > covered || source.contains(topic));
+                        for (topic, added) in &stamps {
+                            prop_assert!(*added > covered || source.contains(topic));
                         }
                     }
                     _ => {}
                 }
             }
-            while wanted.has_news() {
-                let version = follow(under_way.send(&mut wanted, Instant::now()), &mut source);
+            while unsent.has_news() {
+                let version = follow(under_way.send(&mut unsent, Instant::now()), &mut source);
                 prop_assert!(under_way.in_force(version).is_some());
             }
-            prop_assert_eq!(source, model);
+            prop_assert_eq!(source, stamps.into_keys().collect::<BTreeSet<_>>());
         }
     }
 }

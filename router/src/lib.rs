@@ -38,5 +38,5 @@ pub use directory::SlotWatch;
 pub use forward::Router;
 pub use grouped::Group;
 pub use reach::Reach;
-pub use subscribe::{Interest, Subscription, SubscriptionItem, Topic};
+pub use subscribe::{INITIAL_STAMP, Interest, Stamp, Subscription, SubscriptionItem, Topic};
 pub use transport::{CallError, ShardStream, ShardTransport};

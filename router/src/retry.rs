@@ -243,6 +243,7 @@ mod tests {
                 requested: false,
                 readable: false,
                 channel: false,
+                active_at: None,
             }),
         })
     }

@@ -50,7 +50,9 @@ impl Source {
         let cluster = service.shared.directory.watch();
         let was_placed = service.is_placed(node);
         let reset_due = reopened && !bug_injection::is(Bug::SubscriptionSkips);
-        service.topics.wanted().start_over();
+        // The list is read without the queue's lock, because it takes the subscriber's.
+        let topics = (service.list_topics)();
+        service.topics.unsent().start_over(topics);
         Self { node, stream, cluster, was_placed, under_way: UnderWay::default(), reset_due }
     }
 
@@ -58,12 +60,12 @@ impl Source {
     pub(crate) async fn next(&mut self, service: &Service) -> Result<SubscriptionItem, End> {
         let (changes, items) = &mut self.stream;
         loop {
-            let has_news = service.topics.wanted().has_news() && self.under_way.has_room();
+            let has_news = service.topics.unsent().has_news() && self.under_way.has_room();
             tokio::select! {
                 biased;
                 slot = changes.reserve(), if has_news => {
                     let slot = slot.map_err(|_| End::Closed)?;
-                    slot.send(self.under_way.send(&mut service.topics.wanted(), Instant::now()));
+                    slot.send(self.under_way.send(&mut service.topics.unsent(), Instant::now()));
                 }
                 moved = self.cluster.changed(), if self.cluster.has_changed().is_ok() => {
                     if moved.is_ok() && self.was_placed && !service.is_placed(self.node) {

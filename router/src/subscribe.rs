@@ -8,7 +8,7 @@
 
 use crate::backoff::Backoff;
 use crate::forward::Shared;
-use crate::interest::{Stamp, Wanted};
+use crate::interest::Unsent;
 use crate::metric_names as names;
 use crate::nearest::open_nearer;
 use crate::source::{End, Source};
@@ -24,7 +24,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-pub use crate::interest::Topic;
+pub use crate::interest::{INITIAL_STAMP, Stamp, Topic};
 
 /// Between attempts to open a stream.
 const BACKOFF: Backoff = Backoff { min: Duration::from_millis(50), max: Duration::from_secs(1) };
@@ -33,7 +33,12 @@ const OPEN_MAX: Duration = Duration::from_secs(3);
 /// A source that lasted so long was sound: its end is no failure of its node.
 const SOUND: Duration = Duration::from_secs(5);
 
-/// What one subscription wants to hear: a set of topics; a cheap handle to clone.
+/// Lists all current topics of a subscription, for each new source.
+pub(crate) type ListTopics = Box<dyn Fn() -> Vec<Topic> + Send + Sync>;
+
+/// The handle that reports changes to a subscription's topics; cheap to clone.
+///
+/// The subscriber stores the set of topics. It reports each change after making it, and in the order in which it made them.
 #[derive(Debug, Clone)]
 pub struct Interest {
     topics: Arc<SharedTopics>,
@@ -43,26 +48,28 @@ pub struct Interest {
 /// Where wishes are left for whoever takes the subscription's items.
 #[derive(Debug, Default)]
 pub(crate) struct SharedTopics {
-    wanted: Mutex<Wanted>,
+    unsent: Mutex<Unsent>,
     pub(crate) news: Notify,
     has_source: AtomicBool,
 }
 
 impl SharedTopics {
-    pub(crate) fn wanted(&self) -> MutexGuard<'_, Wanted> {
-        // Each method of the set leaves it whole.
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn unsent(&self) -> MutexGuard<'_, Unsent> {
+        // Each method leaves the queue consistent.
+        self.unsent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Interest {
-    /// Adds topics immediately, and returns a future that completes once the source has confirmed them all. Every event that the
-    /// source applies to them from then on arrives, or a [`SubscriptionItem::Reset`] does. The future also completes when the
-    /// subscription is dropped. It waits while there is no source, or no task polls the subscription.
-    ///
-    /// A topic counts once, however often it is added. Dropping the future leaves the topics added.
-    pub fn add(&self, topics: Vec<Topic>) -> impl Future<Output = ()> + Send + use<> {
-        let stamp = self.change(|wanted| topics.into_iter().map(|topic| wanted.add(topic)).max().unwrap_or(0));
+    /// Adds topics. Their stamp must be greater than [`INITIAL_STAMP`] and than that of every earlier addition.
+    pub fn add(&self, topics: Vec<Topic>, stamp: Stamp) {
+        self.change(topics, |unsent, topics| unsent.add(topics, stamp));
+    }
+
+    /// Completes once the source has confirmed all additions up to `stamp`. Every event that the source applies to their topics from
+    /// then on arrives, or a [`SubscriptionItem::Reset`] does. The future also completes when the subscription is dropped. An
+    /// addition stays unconfirmed while there is no source, or no task polls the subscription.
+    pub fn confirmed(&self, stamp: Stamp) -> impl Future<Output = ()> + Send + use<> {
         let mut in_force = self.in_force.clone();
         async move {
             // An error means that the subscription was dropped.
@@ -77,24 +84,16 @@ impl Interest {
     }
 
     /// Removes topics. A few more of their events may arrive.
-    pub fn remove(&self, topics: impl IntoIterator<Item = Topic>) {
-        self.change(|wanted| {
-            for topic in topics {
-                wanted.remove(topic);
-            }
-        });
+    pub fn remove(&self, topics: Vec<Topic>) {
+        self.change(topics, Unsent::remove);
     }
 
-    /// Changes the set under one lock, and wakes the subscription if it has a change to send.
-    fn change<T>(&self, apply: impl FnOnce(&mut Wanted) -> T) -> T {
-        let mut wanted = self.topics.wanted();
-        let result = apply(&mut wanted);
-        let has_news = wanted.has_news();
-        drop(wanted);
-        if has_news {
+    /// Queues a change and wakes the subscription, unless there are no topics.
+    fn change(&self, topics: Vec<Topic>, queue: impl FnOnce(&mut Unsent, Vec<Topic>)) {
+        if !topics.is_empty() {
+            queue(&mut self.topics.unsent(), topics);
             self.topics.news.notify_one();
         }
-        result
     }
 }
 
@@ -111,17 +110,18 @@ pub enum SubscriptionItem {
 /// waits for its next item does all of the work, within a Tokio runtime; what nobody takes stays where it comes from.
 pub type Subscription = BoxStream<'static, SubscriptionItem>;
 
-/// Opens a subscription, which finds its source once somebody waits for an item. `moved` are topics that another subscription
-/// carried until now.
-pub(crate) fn open(router: Opaque<Shared>, shard: ShardId, moved: Option<Vec<Topic>>) -> (Interest, Subscription) {
+/// Opens a subscription, which finds its source when it is first polled. `is_moved` means that another subscription carried its
+/// topics until now.
+pub(crate) fn open(
+    router: Opaque<Shared>,
+    shard: ShardId,
+    list_topics: ListTopics,
+    is_moved: bool,
+) -> (Interest, Subscription) {
     let (covered, in_force) = watch::channel(0);
     let topics = Arc::new(SharedTopics::default());
-    let opened = moved.is_some();
-    for topic in moved.into_iter().flatten() {
-        topics.wanted().add(topic);
-    }
-    let service = Service { shared: router, shard, topics: Arc::clone(&topics), covered };
-    let sources = Sources { service, current: None, turn: 0, failures: 0, opened };
+    let service = Service { shared: router, shard, topics: Arc::clone(&topics), list_topics, covered };
+    let sources = Sources { service, current: None, turn: 0, failures: 0, opened: is_moved };
     let items = stream::unfold(sources, |mut sources| async move { Some((sources.next().await, sources)) });
     (Interest { topics, in_force }, items.boxed())
 }
@@ -131,6 +131,7 @@ pub(crate) struct Service {
     pub(crate) shared: Opaque<Shared>,
     shard: ShardId,
     pub(crate) topics: Arc<SharedTopics>,
+    pub(crate) list_topics: ListTopics,
     pub(crate) covered: watch::Sender<Stamp>,
 }
 

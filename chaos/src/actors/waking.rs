@@ -14,7 +14,7 @@ use messenger_tests::device::{Device, number};
 use messenger_tests::socket::{Next, Socket, handshake};
 use rand::RngExt;
 use rand::rngs::StdRng;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
@@ -102,7 +102,8 @@ impl Phone {
     async fn wake(&mut self, stage: &Stage, random: &mut StdRng) -> bool {
         stage.pause(random, SLEEP).await;
         let (at, client) = (stage.clock.now(), &self.clients[random.random_range(0..self.clients.len())]);
-        let has_caught_up = timeout(WAKE_WITHIN, catch_up(client, &mut self.received)).await == Ok(true);
+        let receive = |message: &Value| self.received.extend([number(message, "seq")]);
+        let has_caught_up = matches!(timeout(WAKE_WITHIN, catch_up(client, None, receive)).await, Ok(Some(_)));
         let missed = has_caught_up.then(|| self.sent.difference(&self.received).copied().collect());
         let page = self.lister.ask(random, |rest: Rest| async move { rest.threads(None, None).await }).await;
         let unread = page.map(|(_, page, _)| page.threads.first().map_or(0, |thread| thread.unread_count));
@@ -111,18 +112,23 @@ impl Phone {
     }
 }
 
-/// Connects, adds the replayed messages to `received`, acknowledges them and closes. Returns whether `caught_up` arrived.
-async fn catch_up(phone: &Device, received: &mut BTreeSet<u64>) -> bool {
-    let request = handshake(phone.http.addr(), &format!("device_id={}", phone.device), Some(&phone.token));
-    let Ok(mut socket) = Socket::try_open(phone.http.addr(), request).await else { return false };
+/// Connects, passes the replayed messages to `receive`, acknowledges them and closes. Returns the `caught_up` frame if it arrived.
+pub(crate) async fn catch_up(
+    phone: &Device,
+    resume_id: Option<&str>,
+    mut receive: impl FnMut(&Value),
+) -> Option<Value> {
+    let resume = resume_id.map(|id| format!("&resume_id={id}")).unwrap_or_default();
+    let request = handshake(phone.http.addr(), &format!("device_id={}{resume}", phone.device), Some(&phone.token));
+    let mut socket = Socket::try_open(phone.http.addr(), request).await.ok()?;
     while let Next::Frame(frame) = socket.next_within(WAKE_WITHIN).await {
         if frame["t"] == "msg" {
-            received.insert(number(&frame, "seq"));
+            receive(&frame);
         } else if frame["t"] == "caught_up" {
             socket.try_say(&json!({"t": "client_ack", "frame_seq": frame["frame_seq"]})).await;
             socket.close().await;
-            return true;
+            return Some(frame);
         }
     }
-    false
+    None
 }

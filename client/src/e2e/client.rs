@@ -34,25 +34,25 @@ const PAGES_MAX: usize = 20;
 /// So often a message is sealed anew before it is given back: devices do not change that fast.
 const SEALS_MAX: usize = 8;
 
-/// Why something was not done.
+/// The error of an [`E2e`] operation.
 #[derive(Debug, thiserror::Error)]
 pub enum E2eError {
-    /// The cluster did not.
+    /// A request failed.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// The message cannot be sealed, or the store failed.
+    /// The message could not be encrypted, or the store failed.
     #[error(transparent)]
     Seal(#[from] SealError),
-    /// Nobody but this device could read it.
+    /// No other member of the thread has a device with usable keys.
     #[error("no other participant has a device yet")]
     Nobody,
-    /// Another device began a backup, whose key this one has not.
+    /// Another device created a backup, and this device lacks its recovery key.
     #[error("a backup already exists: restore it with its recovery key or from another device, or delete it")]
     BackupExists,
-    /// The recovery key opens no backup of this user's.
+    /// The recovery key does not match the user's backup, or there is no backup.
     #[error("this recovery key does not match your backup")]
     WrongRecoveryKey,
-    /// The devices changed at every try.
+    /// The devices, keys or members changed during every attempt.
     #[error("the conversation's device list keeps changing")]
     Changing,
 }
@@ -64,7 +64,7 @@ impl From<StoreError> for E2eError {
 }
 
 impl E2eError {
-    /// Whether the message may be in all the same.
+    /// Whether the server may have executed the request despite the error.
     #[must_use]
     pub fn may_have_had_effects(&self) -> bool {
         match self {
@@ -73,7 +73,7 @@ impl E2eError {
         }
     }
 
-    /// Whether it is worth trying the same again later.
+    /// Whether the error is temporary, so that the same call may succeed later.
     #[must_use]
     pub fn passes(&self) -> bool {
         match self {
@@ -96,14 +96,38 @@ pub(super) fn unless_rejected<T>(result: Result<T, impl Into<E2eError>>) -> Resu
     }
 }
 
-/// What the client has to tell besides its answer.
+/// A callback that receives [`News`] about devices.
 pub type Told = Arc<dyn Fn(News) + Send + Sync>;
 
-/// [`E2e`] over this crate's own connections.
+/// An [`E2e`] client that sends its requests with [`Rest`].
 #[cfg(feature = "os")]
 pub type E2eClient = E2e<Rest>;
 
-/// Works between a key store and the cluster; clones share everything.
+/// The encryption client. It publishes a [`KeyStore`]'s keys, fetches those of other devices, and sends encrypted
+/// messages. Clones share all state.
+///
+/// To decrypt an incoming message, pass it to [`KeyStore::receive`].
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::e2e::{E2e, KeyStore, News};
+/// use messenger_client::{NewThread, Rest, fresh_key};
+/// use std::{path::Path, sync::Arc};
+///
+/// # async fn example(rest: Rest) -> Result<(), Box<dyn std::error::Error>> {
+/// // The user and the device must be those of the REST client's token.
+/// let store = Arc::new(KeyStore::open(Path::new("ann-data"), "ann".parse()?, "laptop".parse()?)?);
+/// let e2e = E2e::new(rest.clone(), Arc::clone(&store), Arc::new(|news: News| println!("{news:?}")));
+/// e2e.publish().await?;
+///
+/// let thread = rest.create_thread(&NewThread::one_to_one(&"ben".parse()?), &fresh_key()).await?;
+/// let members = thread.participants.iter().map(|member| member.user_id.clone()).collect();
+/// let number = store.queue(thread.id, "Hello")?;
+/// e2e.deliver(&rest, thread.id, number, members).await?;
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct E2e<C> {
     pub(super) caller: C,
@@ -114,13 +138,13 @@ pub struct E2e<C> {
 }
 
 impl<C: Caller> E2e<C> {
-    /// A client; what it learns about devices goes to `told`.
+    /// Creates a client. `told` is called when a device is added, is removed, or has new or invalid keys.
     #[must_use]
     pub fn new(caller: C, key_store: Arc<KeyStore>, told: Told) -> Self {
         Self { caller, key_store, directory: Arc::default(), told, notified: Arc::new(drop) }
     }
 
-    /// The same client, which also reports [`Notice`]s. A program that shows conversations should show them.
+    /// Sets the callback that receives [`Notice`]s. A program that shows conversations should show them.
     #[must_use]
     pub fn with_notices(self, notified: Arc<dyn Fn(Notice) + Send + Sync>) -> Self {
         Self { notified, ..self }
@@ -151,8 +175,11 @@ impl<C: Caller> E2e<C> {
         (self.notified)(notice);
     }
 
-    /// Sends a queued message, and returns when it is committed and stored. `members` are the thread's members as the caller knows
-    /// them; any other recipient is reported. A message that is encrypted with a group key is sent over REST, not by `sender`.
+    /// Encrypts and sends a message from [`KeyStore::queue`], and waits until it is committed and stored. Returns
+    /// `None` if the message is not queued.
+    ///
+    /// `members` are the thread's members as the caller knows them; any other recipient is reported. A message that is
+    /// encrypted with a group key is sent over REST, not by `sender`.
     ///
     /// # Errors
     /// [`E2eError`]; the message stays queued. The code `unexpected_recipient` means that the cluster lists a third user in a
@@ -263,10 +290,11 @@ impl<C: Caller> E2e<C> {
         Err(E2eError::Changing)
     }
 
-    /// Asks for messages that this device could not read, and sends again what other devices ask for.
+    /// Requests resends of the messages that this device could not decrypt, and serves such requests from other
+    /// devices.
     ///
     /// # Errors
-    /// [`E2eError`]; what is not sent yet is sent by the next call.
+    /// Returns [`E2eError`] if a request or the store fails. The next call sends the rest.
     pub async fn recover(&self, sender: &impl Sender) -> Result<(), E2eError> {
         self.compare_read_marks().await?;
         for _ in 0..ROUNDS_MAX {
@@ -311,10 +339,10 @@ impl<C: Caller> E2e<C> {
         Ok(())
     }
 
-    /// Edits a message of this device's.
+    /// Replaces the text of one of the user's encrypted messages. `members` is the same as for [`E2e::deliver`].
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn edit(
         &self,
         thread: ThreadId,
@@ -325,10 +353,10 @@ impl<C: Caller> E2e<C> {
         self.edit_with_reason(thread, message, text, members, None).await
     }
 
-    /// The same with a reason for the edit history. The reason is not encrypted.
+    /// Like [`E2e::edit`], with a reason for the edit history. The reason is not encrypted.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn edit_with_reason(
         &self,
         thread: ThreadId,

@@ -55,7 +55,7 @@ impl KeyStore {
     /// the user agrees.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn compared(&self, user: &UserId) -> Result<(), StoreError> {
         let current = self.peers(user)?.into_iter().filter(|(_, peer)| !peer.gone);
         let compared: Vec<_> =
@@ -68,18 +68,18 @@ impl KeyStore {
         })
     }
 
-    /// Releases all held requests, and returns the devices that made them.
+    /// Agrees to all resend requests that await the user's consent, and returns the devices that made them.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn agree_to_resend(&self) -> Result<BTreeSet<DeviceRef>, StoreError> {
         self.agree_to_resend_to(None)
     }
 
-    /// Releases the held requests of one user's devices, or of all, and returns the devices that made them.
+    /// Like [`KeyStore::agree_to_resend`], but only for the devices of `user`, unless that is `None`.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn agree_to_resend_to(&self, user: Option<&UserId>) -> Result<BTreeSet<DeviceRef>, StoreError> {
         self.store.write(|tx| {
             let mut held = BTreeSet::new();

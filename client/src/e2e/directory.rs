@@ -77,7 +77,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// A user's devices, if they are known.
+    /// Returns a user's devices, or `None` if they are not cached.
     #[must_use]
     pub fn of(&self, user: &UserId) -> Option<&[Device]> {
         self.known.get(user).map(Vec::as_slice)
@@ -129,7 +129,7 @@ impl KeyStore {
 }
 
 impl<C: Caller> E2e<C> {
-    /// Drops what is cached about a user's devices, because they changed.
+    /// Removes a user's devices from the cache. Call it when they have changed.
     pub fn forget(&self, user: &UserId) {
         let mut directory = self.directory();
         directory.known.remove(user);
@@ -140,7 +140,7 @@ impl<C: Caller> E2e<C> {
     /// change, pass the user to [`E2e::devices_of`] to find out whether the warning still applies.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn has_warning(&self, user: &UserId) -> Result<bool, StoreError> {
         let peers = self.key_store.peers(user)?;
         // A warning from the backup can concern a device that this one has not fetched yet.
@@ -154,7 +154,7 @@ impl<C: Caller> E2e<C> {
         self.directory().rosters.retain(|(of, _)| *of != thread);
     }
 
-    /// Drops the whole cache, because changes may have been missed.
+    /// Clears the cache of devices. Call it when changes may have been missed, such as after a reconnect.
     pub fn forget_all(&self) {
         let mut directory = self.directory();
         directory.known.clear();
@@ -173,7 +173,7 @@ impl<C: Caller> E2e<C> {
     /// Returns the current devices of these users, each with a session. Devices with invalid keys are left out.
     ///
     /// # Errors
-    /// [`E2eError::Client`], or the store failed.
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn devices_of(&self, users: &[UserId]) -> Result<Vec<(UserId, Device)>, E2eError> {
         let mut found = Vec::new();
         for user in users {

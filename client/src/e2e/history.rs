@@ -39,27 +39,27 @@ pub(super) fn files_of(row: Option<FilesRow>) -> Vec<MessageFile> {
 }
 
 impl KeyStore {
-    /// The newest messages of a thread that this device has, oldest first.
+    /// Returns the last `count` stored messages of a thread, oldest first.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn history(&self, thread: ThreadId, count: usize) -> Result<Vec<Record>, StoreError> {
         let rows = self.store.read(|view| view.last_with_prefix::<Record>(HISTORY, &thread.0, count))?;
         Ok(rows.into_iter().rev().map(|(_, record)| record).collect())
     }
 
-    /// One message.
+    /// Returns a stored message, or `None` if this device does not have it.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn record(&self, thread: ThreadId, id: MessageId) -> Result<Option<Record>, StoreError> {
         self.store.read(|view| view.get(HISTORY, &message_key(thread, id)))
     }
 
-    /// The last messages of a thread before one of them, oldest first.
+    /// Returns the last `count` stored messages that precede `before` in a thread, oldest first.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn history_before(&self, thread: ThreadId, before: MessageId, count: usize) -> Result<Vec<Record>, StoreError> {
         let (first, end) = (&thread.0[..], message_key(thread, before));
         let rows = self.store.read(|view| view.last_between::<Record>(HISTORY, first, &end, count))?;
@@ -89,10 +89,10 @@ impl KeyStore {
         Ok(rows.into_iter().map(|(_, record)| record).collect())
     }
 
-    /// The newest message of each thread.
+    /// Returns the newest stored message of each thread.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn latest(&self) -> Result<Vec<Record>, StoreError> {
         self.store.read(|view| {
             let (mut found, mut end) = (Vec::new(), END.to_vec());
@@ -104,19 +104,20 @@ impl KeyStore {
         })
     }
 
-    /// Messages that contain a text, or a file whose name does, whatever its case, of one thread or all; the newest first.
+    /// Returns up to `count` stored messages whose text or file names contain `text` in any letter case, newest first.
+    /// It searches one thread, or all threads if `thread` is `None`.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn search(&self, text: &str, thread: Option<ThreadId>, count: usize) -> Result<Vec<Record>, StoreError> {
         let wanted = text.to_lowercase();
         self.search_by(thread, count, |said| said.to_lowercase().contains(&wanted))
     }
 
-    /// The same by a rule of the caller's: a browser knows letters itself, and need not load a table of them.
+    /// Like [`KeyStore::search`], but `is_wanted` decides whether a text or a file name matches.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn search_by(
         &self,
         thread: Option<ThreadId>,
@@ -165,19 +166,19 @@ impl KeyStore {
         Ok(count)
     }
 
-    /// Which message another one answers, if any.
+    /// Returns the id of the message that a stored message replies to, if any.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn reply_to(&self, thread: ThreadId, id: MessageId) -> Result<Option<MessageId>, StoreError> {
         let row: Option<ReplyRow> = self.store.read(|view| view.get(REPLIES, &message_key(thread, id)))?;
         Ok(row.map(|row| row.to))
     }
 
-    /// The files of a message.
+    /// Returns the attachments of a stored message.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn files(&self, thread: ThreadId, id: MessageId) -> Result<Vec<MessageFile>, StoreError> {
         self.store.read(|view| view.get(FILES, &message_key(thread, id))).map(files_of)
     }

@@ -31,40 +31,42 @@ use std::sync::atomic::Ordering;
 /// Reactions kept with a message; the contract's own bound is the same.
 const REACTIONS_MAX: usize = messenger_proto::limits::MESSAGE_REACTIONS_MAX;
 
-/// What became of something that came.
+/// The result of storing a message or a change to one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Received {
-    /// The message as it is kept now.
+    /// The message as it is now stored.
     pub record: Record,
-    /// Whether it was not there before.
+    /// Whether the message was stored for the first time.
     pub is_new: bool,
-    /// What was learned on the way.
+    /// The changes of devices that were detected during decryption.
     pub news: Vec<News>,
 }
 
-/// What became of a message that came.
+/// The result of [`KeyStore::receive`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(clippy::large_enum_variant, reason = "nearly every arrival is a message")]
 pub enum Arrival {
-    /// It says something.
+    /// A message to show to the user.
     Message(Received),
-    /// Devices settle something with it, and nobody is shown it.
+    /// A message that must not be shown, such as a control message between devices.
     Control(ControlReceived),
 }
 
 impl KeyStore {
-    /// Takes a message: reads it, once, and keeps it. When this comes back it may be acknowledged.
+    /// Decrypts and stores a message. Its frame can be acknowledged once this returns. It is safe to pass the same
+    /// message again. A message that cannot be decrypted is stored as [`RecordKind::Unreadable`].
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn receive(&self, message: &Message) -> Result<Arrival, StoreError> {
         self.receive_naming(message, Vec::new())
     }
 
-    /// The same for a message of which it is known which files it names. Of encrypted ones that stands inside.
+    /// Like [`KeyStore::receive`], and stores `files` as the attachments if the message is unencrypted. An encrypted
+    /// message lists its attachments inside the ciphertext.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn receive_naming(&self, message: &Message, files: Vec<MessageFile>) -> Result<Arrival, StoreError> {
         self.store.write(|tx| {
             if message.ciphertext.is_some() {
@@ -96,10 +98,11 @@ impl KeyStore {
         })
     }
 
-    /// The same for those who are only interested in what is said: anything else is nothing new, and says nothing.
+    /// Like [`KeyStore::receive`], for callers that ignore control messages. For those, it returns an empty record of
+    /// the kind [`RecordKind::Absent`], with `is_new` set to `false`.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn take(&self, message: &Message) -> Result<Received, StoreError> {
         match self.receive(message)? {
             Arrival::Message(received) => Ok(received),
@@ -110,11 +113,11 @@ impl KeyStore {
         }
     }
 
-    /// Takes a message that was read from the thread's history, if this device lacks it and it came unencrypted; `None` otherwise.
-    /// What came encrypted is opened in the order of the replay alone.
+    /// Stores a message that was fetched from a thread's history, if it is unencrypted and this device lacks it.
+    /// Returns `None` otherwise. Encrypted messages are skipped, because they must be decrypted in replay order.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn receive_plain(&self, message: &Message) -> Result<Option<Record>, StoreError> {
         let is_readable = message.ciphertext.as_ref().is_some_and(|ciphertext| !is_encrypted(ciphertext));
         if !is_readable || self.record(message.thread_id, message.id)?.is_some() {
@@ -202,10 +205,10 @@ impl KeyStore {
         Ok(is_own && tx.get::<OutgoingRow>(OUTBOX, &outgoing_key(record.number))?.is_some())
     }
 
-    /// Takes an edit; `None` when the message is not known here.
+    /// Decrypts and applies an edit. Returns `None` if the message is not stored.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn edited(&self, frame: &EditFrame) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| match tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? {
             Some(record) => self.apply_edit(tx, record, frame.ciphertext.as_ref(), &frame.edited_at).map(Some),
@@ -274,10 +277,11 @@ impl KeyStore {
         put(tx, record, read.news)
     }
 
-    /// This device edited a message of its user's. The event of that says nothing to this device: it is known by its time.
+    /// Stores the new text of a message that this device edited, because the `edit` frame has no ciphertext for the
+    /// editing device. `edited_at` is the time in the server's response. Returns `None` if the message is not stored.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn edited_here(
         &self,
         thread: ThreadId,
@@ -301,10 +305,11 @@ impl KeyStore {
         })
     }
 
-    /// Takes a deletion; what the message said is gone here too. `None` when the message is not known.
+    /// Applies a deletion, which erases the message's text, attachments and reactions from the store. Returns `None` if
+    /// the message is not stored.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn deleted(&self, frame: &DeleteFrame) -> Result<Option<Received>, StoreError> {
         let kind = if frame.reason == "expired" { RecordKind::Expired } else { RecordKind::Deleted };
         self.store.write(|tx| match tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? {
@@ -328,10 +333,10 @@ impl KeyStore {
         put(tx, record, Vec::new())
     }
 
-    /// Takes a reaction; `None` when the message is not known, or nothing changes.
+    /// Adds or removes a reaction. Returns `None` if the message is not stored or nothing changed.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn reacted(&self, frame: &ReactionFrame) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let Some(mut record) = tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? else {

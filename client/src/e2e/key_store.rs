@@ -29,18 +29,18 @@ const FALLBACK_AGE: Duration = Duration::from_hours(7 * 24);
 /// Registration ids are this large at most: other clients keep them in 31 bits.
 const REGISTRATION_MAX: u64 = 0x7fff_ffff;
 
-/// What the person should hear about devices.
+/// A change of devices or recipients that the application should show to the user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum News {
-    /// A known user has another device, which no known account key has signed.
+    /// A known user has a new device that is not signed by a known account key.
     NewDevice(DeviceRef),
-    /// A device has other keys than before, or presents a new account key.
+    /// A device's keys have changed, or it presents a new account key.
     NewKeys(DeviceRef),
-    /// A device is gone.
+    /// A device was removed.
     Gone(DeviceRef),
-    /// What a device published is not believed, and it is not written to.
+    /// A device's published keys are invalid or exhausted, so messages are not encrypted for it.
     NotBelieved(DeviceRef, BadBundle),
-    /// Somebody is in the conversation who was not before, and is written to.
+    /// Messages are now also encrypted for this user, who was not among the members that the caller passed.
     Joined(UserId),
 }
 
@@ -59,7 +59,28 @@ pub enum Notice {
     MemberUnverified(ThreadId, UserId),
 }
 
-/// A device's own state.
+/// The encrypted local store of one device: its keys, sessions, message history and outbox.
+///
+/// Its methods never use the network, and block until their changes are on disk. See [`E2e`](super::E2e) for sending.
+/// When you receive over a realtime connection, also call [`KeyStore::replays`] and [`KeyStore::caught_up`].
+///
+/// # Examples
+///
+/// ```no_run
+/// use messenger_client::e2e::{Arrival, KeyStore, RecordKind};
+/// use std::path::Path;
+///
+/// # fn example(message: messenger_client::Message) -> Result<(), Box<dyn std::error::Error>> {
+/// let store = KeyStore::open(Path::new("ben-data"), "ben".parse()?, "phone".parse()?)?;
+/// // `message` is from a realtime connection.
+/// if let Arrival::Message(received) = store.receive(&message)? {
+///     if received.is_new && received.record.kind == RecordKind::Encrypted {
+///         println!("{}: {}", received.record.sender, received.record.text);
+///     }
+/// }
+/// # Ok(())
+/// # }
+/// ```
 pub struct KeyStore {
     pub(super) store: Arc<Store>,
     pub(super) user: UserId,
@@ -70,20 +91,20 @@ pub struct KeyStore {
 }
 
 impl KeyStore {
-    /// Opens the key store in a directory, which is made if there is none, with new keys.
+    /// Opens the key store in a directory. If there is none, it creates the directory and generates new keys.
     ///
     /// # Errors
-    /// [`StoreError`]: in use, damaged, or not to be read.
+    /// Returns [`StoreError`] if the store is in use, is damaged or cannot be read.
     #[cfg(feature = "os")]
     pub fn open(directory: &Path, user: UserId, device: DeviceId) -> Result<Self, StoreError> {
         Self::over(Store::open(directory, &ALL)?, user, device)
     }
 
-    /// Opens the key store on a disk of the caller's, which is empty at first; every value on it is encrypted with the key.
-    /// Whoever calls sees to it that nobody else writes there.
+    /// Opens the key store on storage that the caller provides, and generates new keys if that is empty. Every stored
+    /// value is encrypted with `key`. The caller must ensure that nothing else writes to the storage.
     ///
     /// # Errors
-    /// [`StoreError`]: damaged, of another key, or not to be read.
+    /// Returns [`StoreError`] if the store is damaged, was encrypted with another key or cannot be read.
     pub fn open_on(
         disk: impl StorageBackend,
         key: &[u8; 32],
@@ -114,15 +135,17 @@ impl KeyStore {
         Ok(key_store)
     }
 
-    /// A connection was made: what comes from now on is what was missed, thread after thread.
+    /// Marks the start of a replay, in which missed messages arrive thread by thread instead of in the order of their
+    /// encryption. Call it whenever a realtime connection is established.
     pub fn replays(&self) {
         self.in_replay.store(true, Ordering::Relaxed);
     }
 
-    /// That is over: what it takes to read messages in any order is forgotten.
+    /// Marks the end of a replay. Call it on a `caught_up` frame. It decrypts the remaining [deferred
+    /// messages](KeyStore::waiting_messages), and deletes the session state that was kept for the replay.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn caught_up(&self) -> Result<(), StoreError> {
         let mut waiting = self.waiting_messages()?;
         while waiting.next_batch()?.is_some() {}
@@ -141,13 +164,13 @@ impl KeyStore {
         })
     }
 
-    /// Whose it is.
+    /// Returns the user who owns the store.
     #[must_use]
     pub fn user(&self) -> &UserId {
         &self.user
     }
 
-    /// Which device's.
+    /// Returns the device that the store belongs to.
     #[must_use]
     pub fn device(&self) -> &DeviceId {
         &self.device
@@ -162,35 +185,35 @@ impl KeyStore {
         row.ok_or(StoreError::Damaged("the keys are missing"))
     }
 
-    /// This device's identity.
+    /// Returns this device's public identity keys.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn identity(&self) -> Result<Identity, StoreError> {
         Ok(Identity::of(&sessions::restore_account(&self.account_row()?.pickle)?))
     }
 
-    /// Names this device's set of keys.
+    /// Returns the registration id, which identifies this device's current set of keys.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn registration(&self) -> Result<u64, StoreError> {
         Ok(self.account_row()?.registration)
     }
 
-    /// Whether the cluster ever took keys of this registration.
+    /// Whether the cluster has ever accepted keys with the current registration id.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn is_published(&self) -> Result<bool, StoreError> {
         Ok(self.account_row()?.published)
     }
 
-    /// What to publish when the cluster holds so many of this device's one-time keys. Until [`KeyStore::published`] says
-    /// that it arrived, the same keys are answered again.
+    /// Returns the keys to publish, given that the cluster holds `in_store` of this device's one-time prekeys. It
+    /// returns the same one-time prekeys until [`KeyStore::published`] is called.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn publication(&self, in_store: u32) -> Result<PublishKeys, StoreError> {
         self.store.write(|tx| {
             let (mut row, mut own) = account(tx)?;
@@ -215,10 +238,10 @@ impl KeyStore {
         })
     }
 
-    /// A publication arrived.
+    /// Records that the cluster accepted the keys from [`KeyStore::publication`].
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn published(&self, keys: &PublishKeys) -> Result<(), StoreError> {
         self.store.write(|tx| {
             let (mut row, _) = account(tx)?;
@@ -228,11 +251,11 @@ impl KeyStore {
         })
     }
 
-    /// The cluster does not take this registration any more: a new set of keys, under a new one. Sessions are of the old
-    /// set and go with it; history stays.
+    /// Generates new identity keys and a new registration id. Call it if the cluster no longer accepts the current
+    /// ones. All sessions are deleted, and the message history is kept.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn renew_keys(&self) -> Result<(), StoreError> {
         self.store.write(|tx| {
             let (old, _) = account(tx)?;
@@ -246,11 +269,11 @@ impl KeyStore {
         })
     }
 
-    /// The cluster was restored, and does not know which one-time keys it gave before: others are published, by the same device
-    /// under another registration. Its sessions go on.
+    /// Generates a new registration id, and keeps the identity keys and sessions. Call it if the cluster was restored
+    /// from a backup and no longer knows which one-time prekeys it has handed out. Then publish the keys again.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn register_anew(&self) -> Result<(), StoreError> {
         self.store.write(|tx| {
             let (row, _) = account(tx)?;
@@ -259,19 +282,19 @@ impl KeyStore {
         })
     }
 
-    /// Keeps what a thread is, under the name it was asked for.
+    /// Stores a copy of a thread under a name that the caller chooses, for use while offline.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn remember(&self, name: &str, thread: &Thread) -> Result<(), StoreError> {
         let json = serde_json::to_vec(thread).map(Bytes::from).map_err(StoreError::database)?;
         self.store.write(|tx| tx.put(THREADS, name.as_bytes(), &ThreadRow { json }))
     }
 
-    /// What a thread was when it was last entered.
+    /// Returns the thread that [`KeyStore::remember`] last stored under a name.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn remembered(&self, name: &str) -> Result<Option<Thread>, StoreError> {
         let row: Option<ThreadRow> = self.store.read(|view| view.get(THREADS, name.as_bytes()))?;
         Ok(row.and_then(|row| crate::json::from_slice(&row.json).ok()))

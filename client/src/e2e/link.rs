@@ -44,7 +44,7 @@ messenger_proto::wire_struct! {
     struct Offer { 1 => commitment: Bytes, 2 => public: Bytes }
 }
 
-/// A new device that waits for the recovery key.
+/// The state of a new device's request for the recovery key; see [`E2e::ask_for_key`].
 pub struct Asking {
     sas: Option<Sas>,
     public: Curve25519PublicKey,
@@ -71,18 +71,18 @@ impl Asking {
     }
 }
 
-/// How far that is.
+/// The progress of a request for the recovery key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Asked {
-    /// No other device has answered yet.
+    /// No other device has responded yet.
     Waiting,
     /// The user enters this code on the other device. See also [`Asking::needs_confirmation`].
     Code(String),
-    /// It is here.
+    /// The recovery key has arrived, and the user has confirmed the link.
     Received(RecoveryKey),
 }
 
-/// A device that is about to hand over the recovery key.
+/// The state of an offer to send the recovery key to a new device; see [`E2e::offer_key`].
 pub struct Offering {
     pub(super) device: DeviceId,
     commitment: Bytes,
@@ -139,10 +139,10 @@ impl<C: Caller> E2e<C> {
         Ok(endpoints::change_data(&self.caller, no_steps(device).into(), false).await?)
     }
 
-    /// Asks the user's other devices for the recovery key. Look every second how far it is ([`E2e::asked`]).
+    /// Requests the recovery key from the user's other devices. Then call [`E2e::asked`] about once a second.
     ///
     /// # Errors
-    /// [`E2eError::Client`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn ask_for_key(&self) -> Result<Asking, E2eError> {
         let sas = Sas::new();
         let public = sas.public_key();
@@ -171,10 +171,11 @@ impl<C: Caller> E2e<C> {
         Ok(())
     }
 
-    /// How far a request is.
+    /// Advances a request for the recovery key, and returns its progress.
     ///
     /// # Errors
-    /// [`E2eError`]; with a store's error it is over.
+    /// Returns [`E2eError`] if a request fails. Invalid data from the other device is reported as
+    /// [`StoreError::Damaged`], and the link must then be restarted.
     pub async fn asked(&self, asking: &mut Asking) -> Result<Asked, E2eError> {
         let device = self.key_store.device();
         if let Some(key) = asking.received {
@@ -213,7 +214,7 @@ impl<C: Caller> E2e<C> {
     /// the key; this has no effect before [`Asking::needs_confirmation`]. If not, the request ends.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn confirm_link(&self, asking: &mut Asking, is_accepted: bool) -> Result<(), E2eError> {
         match asking.offered.take() {
             Some(key) if is_accepted => {
@@ -231,10 +232,11 @@ impl<C: Caller> E2e<C> {
         Ok(())
     }
 
-    /// Whether another device was given a wrong code, so that this one has to ask anew. Worth a look while it shows its code.
+    /// Whether the request was withdrawn because a wrong code was entered on the other device. This device must then
+    /// make a new request. Poll it while the code is displayed.
     ///
     /// # Errors
-    /// [`E2eError::Client`].
+    /// Returns [`E2eError::Client`] if the request fails.
     pub async fn is_refused(&self, asking: &Asking) -> Result<bool, E2eError> {
         Ok(asking.received.is_none() && !self.asks_with(self.key_store.device(), &asking.commitment).await?)
     }
@@ -255,19 +257,21 @@ impl<C: Caller> E2e<C> {
         Ok(page.entries.into_iter().filter_map(read).filter(is_recent).collect())
     }
 
-    /// Other devices of this user that wait for the recovery key.
+    /// Returns the user's other devices that have a pending request for the recovery key. Requests expire after ten
+    /// minutes.
     ///
     /// # Errors
-    /// [`E2eError::Client`].
+    /// Returns [`E2eError::Client`] if the request fails.
     pub async fn asking_devices(&self) -> Result<Vec<DeviceId>, E2eError> {
         let asks = self.asks().await?.into_iter().map(|(device, _)| device);
         Ok(asks.filter(|device| device != self.key_store.device()).collect())
     }
 
-    /// Another device that waits and can show fewer messages, so that this one is to answer though it may ask, too.
+    /// Returns a device that is requesting the recovery key and has fewer messages than this one. Ties are decided by
+    /// device id. This device should [offer the key](E2e::offer_key) to it, even if it has made a request itself.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn lesser_device(&self) -> Result<Option<DeviceId>, E2eError> {
         let asks = self.asks().await?;
         let device = self.key_store.device();
@@ -280,11 +284,12 @@ impl<C: Caller> E2e<C> {
         Ok(asks.into_iter().find(is_lesser).map(|(asking, _)| asking))
     }
 
-    /// Answers a device that waits, and asks for nothing any more. It shows a code then; look every second whether it does
-    /// ([`E2e::is_shown`]).
+    /// Responds to a device's request for the recovery key, and withdraws this device's own request. The other device
+    /// then displays a code. Call [`E2e::is_shown`] about once a second until it does.
     ///
     /// # Errors
-    /// [`E2eError::Client`]; a store's error if it waits no more.
+    /// Returns [`E2eError::Client`] if a request fails. If the device has no valid request, the error is
+    /// [`StoreError::Damaged`].
     pub async fn offer_key(&self, device: DeviceId) -> Result<Offering, E2eError> {
         let ask = self.written(ASKS, &device).await?.ok_or(()).map_err(broken)?;
         let Ask { commitment, .. } = Ask::decode_from(ask).map_err(broken)?;
@@ -297,10 +302,11 @@ impl<C: Caller> E2e<C> {
         Ok(Offering { device, commitment, sas: Some(sas), public, secret: None, info: String::new() })
     }
 
-    /// Whether the other device shows its code.
+    /// Whether the other device is displaying its code, so that the user can enter it.
     ///
     /// # Errors
-    /// [`E2eError`]; with a store's error it is over: somebody may stand between the devices.
+    /// Returns [`E2eError`] if the request fails. [`StoreError::Damaged`] means that the response was invalid and may
+    /// have been tampered with. The link must then be restarted.
     pub async fn is_shown(&self, offering: &mut Offering) -> Result<bool, E2eError> {
         if offering.secret.is_some() {
             return Ok(true);
@@ -316,19 +322,20 @@ impl<C: Caller> E2e<C> {
         Ok(true)
     }
 
-    /// Whether a device still waits for what it was offered. One that was closed meanwhile asks anew, or not at all.
+    /// Whether the request that an offer responds to is still pending. It is not if the other device has withdrawn it
+    /// or made a new one.
     ///
     /// # Errors
-    /// [`E2eError::Client`].
+    /// Returns [`E2eError::Client`] if the request fails.
     pub async fn is_awaited(&self, offering: &Offering) -> Result<bool, E2eError> {
         self.asks_with(&offering.device, &offering.commitment).await
     }
 
-    /// Hands over the recovery key if the person entered the code that the other device shows; whether that was so. A wrong code
-    /// ends it. A backup begins if there is none.
+    /// Sends the recovery key if `entered` is the code that the other device displays, and returns whether it is. A
+    /// wrong code ends the link. Before the key is sent, the backup is created if necessary and brought up to date.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn give_key(&self, offering: Offering, entered: &str) -> Result<bool, E2eError> {
         let secret = offering.secret.as_ref().ok_or(()).map_err(broken)?;
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();

@@ -80,11 +80,12 @@ impl KeyStore {
         }
     }
 
-    /// How far a thread was read by somebody who was shown everything this device could read of it up to a message: no
-    /// further than to before the first of others' that it still may get.
+    /// Returns the position to mark as read after the user has seen a thread up to `shown_to`. The position stops
+    /// before the first message from another user that this device could not decrypt and may still receive. Returns
+    /// `None` if no stored message precedes that one.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn read_up_to(&self, thread: ThreadId, shown_to: MessageId) -> Result<Option<MessageId>, StoreError> {
         self.store.read(|view| {
             for (key, _) in view.with_prefix::<MissingRow>(MISSING, &thread.0)? {
@@ -104,20 +105,22 @@ impl KeyStore {
         })
     }
 
-    /// Messages of a thread that this device could not read and may still get.
+    /// Returns the messages of a thread that this device could not decrypt and may still receive. It stops waiting for
+    /// a message after seven days.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn awaited(&self, thread: ThreadId) -> Result<BTreeSet<MessageId>, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<MissingRow>(MISSING, &thread.0))?;
         let awaited = rows.iter().filter(|(_, row)| is_within(row.since, GIVEN_UP_AFTER));
         Ok(awaited.filter_map(|(key, _)| message_of(key).map(|(_, id)| id)).collect())
     }
 
-    /// How long until a device may be asked for what this one misses of it; `None` when nothing is to be asked for.
+    /// Returns the time until the next attempt to obtain a missing message is due, or `None` if there is nothing to
+    /// request. Call [`E2e::fetch_keys`](super::E2e::fetch_keys) and [`E2e::recover`](super::E2e::recover) then.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn next_request(&self) -> Result<Option<Duration>, StoreError> {
         self.store.read(|view| {
             let mut next = view.last_with_prefix::<LookupRow>(LOOKUPS, b"", 1)?.pop().map(|_| Duration::ZERO);
@@ -138,21 +141,22 @@ impl KeyStore {
         })
     }
 
-    /// Threads with messages that were never for this device, which its user may have read on another.
+    /// Returns the threads with messages that were not encrypted for this device, and that the user may have read on
+    /// another. Those messages are not requested until [`KeyStore::read_elsewhere`] is called.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn perhaps_read_elsewhere(&self) -> Result<BTreeSet<ThreadId>, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<MissingRow>(MISSING, b""))?;
         let unclear = rows.iter().filter(|(_, row)| row.perhaps_read);
         Ok(unclear.filter_map(|(key, _)| message_of(key).map(|(thread, _)| thread)).collect())
     }
 
-    /// The user has read a thread up to here, on whatever device. What was never for this one is not asked for then, and the
-    /// rest is.
+    /// Records the user's read position in a thread, from any device. Messages that were not encrypted for this device
+    /// are requested from their senders only if they come after that position.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn read_elsewhere(&self, thread: ThreadId, up_to: Option<MessageId>) -> Result<(), StoreError> {
         self.store.write(|tx| {
             for (key, row) in tx.with_prefix::<MissingRow>(MISSING, &thread.0)? {
@@ -172,7 +176,7 @@ impl KeyStore {
     /// [`E2e::recover`](super::E2e::recover) may then obtain it. This includes control messages, which have no record.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn is_missing(&self, thread: ThreadId, id: MessageId) -> Result<bool, StoreError> {
         let key = message_key(thread, id);
         self.store.read(|view| {

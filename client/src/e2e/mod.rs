@@ -1,10 +1,16 @@
 //! End-to-end encryption between the devices of a conversation.
 //!
-//! Owns: a device's keys, its sessions with other devices and its group keys (Olm and Megolm, by vodozemac), what is
-//! inside an envelope, safety numbers, and the store that all of it lives in.
-//! Must not know: terminals, and what a conversation looks like.
-//! Invariants: whatever advanced a ratchet is on disk before its result leaves: a ciphertext before it is sent, a text
-//! before it is shown or its frame acknowledged; each in one atomic write with what belongs to it.
+//! A [`KeyStore`] holds a device's keys, messages and outbox, and encrypts and decrypts without using the network.
+//! [`E2e`] connects it to a cluster, and has an example. [`Messenger`](crate::messenger::Messenger) manages both for
+//! you.
+//!
+//! # Design
+//!
+//! Owns: a device's keys, its sessions and group keys (Olm and Megolm, from vodozemac), the format of envelopes, safety
+//! numbers, and the store that holds them.
+//! Must not know: how a conversation is displayed.
+//! Invariants: a change to a ratchet is stored atomically with its result before that result is used. A ciphertext is
+//! on disk before it is sent, and a text before it is shown or its frame is acknowledged.
 
 mod backup;
 mod client;
@@ -53,12 +59,12 @@ pub use backup::BackupState;
 #[cfg(feature = "os")]
 pub use client::E2eClient;
 pub use client::{E2e, E2eError, Told};
-/// The same under other names, for programs that use them.
+/// Aliases of [`E2eClient`] and [`E2eError`], which are kept for compatibility.
 #[cfg(feature = "os")]
 pub use client::{E2eClient as Courier, E2eError as CourierError};
 pub use directory::Directory;
 pub use inbox::{Arrival, Received};
-/// The same under another name, for programs that use it.
+/// An alias of [`KeyStore`], which is kept for compatibility.
 pub use key_store::KeyStore as Vault;
 pub use key_store::{KeyStore, News, Notice};
 pub use keys::identity::{BadBundle, Identity};

@@ -23,32 +23,33 @@ use bytes::Bytes;
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use std::collections::BTreeSet;
 
-/// A message that waits.
+/// A message in the outbox.
 #[derive(Debug, Clone)]
 pub struct Outgoing {
-    /// Its number; those that were taken later have higher ones.
+    /// The message's sequence number on this device. Messages that were queued later have higher numbers.
     pub number: ClientSeq,
-    /// Where to.
+    /// The thread to send it to.
     pub thread: ThreadId,
-    /// What it says.
+    /// The text.
     pub text: String,
-    /// As it was sealed, if it was sealed with an envelope for every device.
+    /// The encrypted message, if it has been encrypted with an envelope for every device.
     pub draft: Option<Draft>,
 }
 
-/// Why a message was not sealed.
+/// Why a message could not be queued or encrypted.
 #[derive(Debug, thiserror::Error)]
 pub enum SealError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// It is too long for one message, or for so many devices.
+    /// The message is too long, or too long to encrypt separately for this number of devices.
     #[error("{}", too_long(*.0))]
     TooLong(usize),
-    /// There is no session with a device: it takes a bundle first.
+    /// There is no session with a device, so its prekey bundle must be fetched first. The values are the user id and
+    /// the device id.
     #[error("the keys of {0}'s device {1} are missing")]
     NoSession(String, String),
-    /// It does not wait any more.
+    /// The message is no longer in the outbox.
     #[error("the message was already sent")]
     NotWaiting,
 }
@@ -142,18 +143,18 @@ pub(super) fn enqueue(
 }
 
 impl KeyStore {
-    /// Takes a message to be sent.
+    /// Adds a message to the outbox and returns its number. Send it with [`E2e::deliver`](super::E2e::deliver).
     ///
     /// # Errors
-    /// [`SealError::TooLong`], or the store failed.
+    /// Returns [`SealError::TooLong`] if the text exceeds [`TEXT_MAX`], or [`SealError::Store`] if the store fails.
     pub fn queue(&self, thread: ThreadId, text: &str) -> Result<ClientSeq, SealError> {
         self.queue_reply(thread, text, None)
     }
 
-    /// The same for a message that answers another. Which one it answers is encrypted with its text.
+    /// Like [`KeyStore::queue`], for a reply. The id in `reply_to` is encrypted with the text.
     ///
     /// # Errors
-    /// As [`KeyStore::queue`].
+    /// The same as for [`KeyStore::queue`].
     pub fn queue_reply(
         &self,
         thread: ThreadId,
@@ -163,10 +164,11 @@ impl KeyStore {
         self.queue_files(thread, text, reply_to, &Files::default())
     }
 
-    /// The same for a message with files, which were uploaded before. The text is their caption, and may be empty.
+    /// Like [`KeyStore::queue_reply`], with files that have already been uploaded. The text is their caption, and may
+    /// be empty.
     ///
     /// # Errors
-    /// As [`KeyStore::queue`]; what is said of the files counts as text.
+    /// The same as for [`KeyStore::queue`]. The metadata of the files counts toward the length limit.
     pub fn queue_files(
         &self,
         thread: ThreadId,
@@ -177,10 +179,10 @@ impl KeyStore {
         self.store.write(|tx| enqueue(tx, thread, text, reply_to, files))
     }
 
-    /// What waits of what the person wrote, of every thread, in the order it was taken.
+    /// Returns the queued messages of all encrypted threads, oldest first. Control messages are excluded.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn waiting(&self) -> Result<Vec<Outgoing>, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<OutgoingRow>(OUTBOX, b""))?;
         let number = |key: &[u8]| key.try_into().map(u64::from_be_bytes).ok().map(ClientSeq);
@@ -188,28 +190,28 @@ impl KeyStore {
         Ok(written.filter_map(|(key, row)| Some(read(number(&key)?, row))).collect())
     }
 
-    /// What a message answers that waits.
+    /// Returns the id of the message that a queued message replies to, if any.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn outgoing_reply_to(&self, number: ClientSeq) -> Result<Option<MessageId>, StoreError> {
         let row: Option<OutgoingRow> = self.store.read(|view| view.get(OUTBOX, &outgoing_key(number)))?;
         Ok(row.and_then(|row| row.reply_to))
     }
 
-    /// The files of a message that waits.
+    /// Returns the attachments of a queued message.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn outgoing_files(&self, number: ClientSeq) -> Result<Vec<MessageFile>, StoreError> {
         let row: Option<OutgoingRow> = self.store.read(|view| view.get(OUTBOX, &outgoing_key(number)))?;
         Ok(row.map_or_else(Vec::new, |row| row.files))
     }
 
-    /// A message that waits; `None` when it does not.
+    /// Returns a queued message, or `None` if it is not in the outbox.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn outgoing(&self, number: ClientSeq) -> Result<Option<Outgoing>, StoreError> {
         let row: Option<OutgoingRow> = self.store.read(|view| view.get(OUTBOX, &outgoing_key(number)))?;
         Ok(row.map(|row| read(number, row)))
@@ -219,20 +221,22 @@ impl KeyStore {
         self.store.read(|view| view.get(OUTBOX, &outgoing_key(number)))
     }
 
-    /// A message will not be sent.
+    /// Removes a message from the outbox. If a send was already attempted, the message may still be delivered.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn give_up(&self, number: ClientSeq) -> Result<(), StoreError> {
         self.store.write(|tx| tx.delete(OUTBOX, &outgoing_key(number)))
     }
 
-    /// Seals a message for these devices, less this one. Envelopes that an earlier sealing made for a device, and that
-    /// still are for its present keys, are kept. Only once the cluster refused the earlier ones may this be called again.
-    /// With `allow_mismatch` the cluster is told that a device may be left out.
+    /// Encrypts a queued message with an envelope for each of `devices` except this one. `allow_mismatch` sets
+    /// [`Draft::allow_mismatch`].
+    ///
+    /// Call it again for the same message only after the cluster has rejected the previous draft, because each draft
+    /// has a new idempotency key. Envelopes for devices whose keys have not changed are reused.
     ///
     /// # Errors
-    /// [`SealError`].
+    /// Returns [`SealError`] if the message is not queued or is too long, a session is missing, or the store fails.
     pub fn seal(
         &self,
         number: ClientSeq,
@@ -298,10 +302,10 @@ impl KeyStore {
         })
     }
 
-    /// Seals the new text of one of the user's messages, with an envelope for each device.
+    /// Encrypts the new text of one of the user's messages, with an envelope for each device.
     ///
     /// # Errors
-    /// [`SealError`].
+    /// Returns [`SealError`] if the text is too long, a session is missing, or the store fails.
     pub fn seal_edit(
         &self,
         thread: ThreadId,

@@ -10,7 +10,7 @@ use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 use messenger_proto::wire::{Wire, WireError};
 use vodozemac::olm::OlmMessage;
 
-/// Bytes of a message's text at most.
+/// The maximum size of an encrypted message's text, in bytes of UTF-8.
 pub const TEXT_MAX: usize = 60_000;
 /// The version of payloads this client writes, and the newest it reads.
 pub(super) const VERSION: u32 = 1;

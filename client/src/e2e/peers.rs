@@ -94,10 +94,11 @@ impl KeyStore {
         Ok(self.peers(&self.user)?.iter().any(|(id, _)| id == device))
     }
 
-    /// Compares a user's devices with the known ones. Returns those that are gone, and those that need a bundle.
+    /// Compares a user's current devices with the stored ones, and records removals. Returns [`News`] about the removed
+    /// devices, and the ids of the devices for which a prekey bundle must be fetched.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn compare(&self, user: &UserId, devices: &[Device]) -> Result<(Vec<News>, Vec<DeviceId>), StoreError> {
         self.store.write(|tx| {
             let mut news = Vec::new();
@@ -139,7 +140,7 @@ impl KeyStore {
     /// Returns a user's devices that have not replied for so long that a new session must replace the current one.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn unanswering(&self, user: &UserId) -> Result<Vec<DeviceId>, StoreError> {
         let worn = self.peers(user)?.into_iter().filter(|(_, peer)| !peer.gone && sessions::is_worn(&peer.sessions));
         Ok(worn.map(|(device, _)| device).collect())
@@ -151,10 +152,10 @@ impl KeyStore {
         Ok(rows.into_iter().filter_map(|(key, peer)| Some((peer_of(&key)?.device_id, peer))).collect())
     }
 
-    /// Records that all devices of a user are known, so that a further one is reported.
+    /// Records that all current devices of a user are known, so that any further device is reported as new.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn met(&self, user: &UserId) -> Result<(), StoreError> {
         self.store.write(|tx| met(tx, user, None))
     }
@@ -162,7 +163,7 @@ impl KeyStore {
     /// Starts a session with a device, if its bundle is valid.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn learn(&self, user: &UserId, bundle: &Bundle) -> Result<Vec<News>, StoreError> {
         self.store.write(|tx| {
             let (_, own) = account(tx)?;
@@ -281,7 +282,7 @@ impl KeyStore {
     /// Returns the identities of a user's current devices that are known, including this device's own.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn identities(&self, user: &UserId) -> Result<Vec<(DeviceId, Identity)>, StoreError> {
         let current = self.peers(user)?.into_iter().filter(|(_, peer)| !peer.gone);
         let mut found: Vec<_> =

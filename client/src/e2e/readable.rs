@@ -23,11 +23,11 @@ use crate::files::Files;
 use crate::frames::EditFrame;
 use crate::marks::root_of;
 use crate::model::Message;
-use crate::readable::{CONTENT_MAX, Extras, Readable, TextDraft};
+use crate::readable::{Author, CONTENT_MAX, Extras, Readable, TextDraft};
 use crate::rest::Rest;
 use crate::store::{StoreError, Table, Tx};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 /// By thread and message: the [`Extras`] of readable messages that have any, and the roots of deleted replies.
 const EXTRAS: Table = Table::new("extras");
@@ -54,16 +54,16 @@ pub(crate) fn readable_record(message: &Message, readable: &Readable) -> Record 
 /// Erases the mentions, the metadata and the card of a message that is being deleted. It stays in its reply thread.
 pub(super) fn erase_extras(tx: &mut Tx<'_>, record: &Record) -> Result<(), StoreError> {
     let key = message_key(record.thread, record.id);
-    let root_id = match tx.get::<Extras>(EXTRAS, &key)? {
-        Some(extras) => extras.root_id,
+    let kept = match tx.get::<Extras>(EXTRAS, &key)? {
+        Some(extras) => extras.erased(),
         None if record.kind == RecordKind::Encrypted => {
             let Some(root) = root_of(&record.text, beside(tx, &key)?.0) else { return Ok(()) };
             tx.delete(REPLIES, &key)?;
-            Some(root)
+            Extras { root_id: Some(root), ..Extras::default() }
         }
         None => return Ok(()),
     };
-    tx.put(EXTRAS, &key, &Extras { root_id, ..Extras::default() })
+    tx.put(EXTRAS, &key, &kept)
 }
 
 /// See [`KeyStore::queue_readable`].
@@ -96,6 +96,14 @@ impl KeyStore {
         Ok(self.store.read(|view| view.get(EXTRAS, &message_key(thread, id)))?.unwrap_or_default())
     }
 
+    /// Returns who wrote a stored message.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub fn author(&self, record: &Record) -> Result<Author, StoreError> {
+        Ok(self.extras(record.thread, record.id)?.author(!record.edited_at.is_empty()))
+    }
+
     /// Whether a thread is pinned as readable.
     pub(crate) fn is_readable(&self, thread: ThreadId) -> Result<bool, StoreError> {
         self.has_pin(READABLE_THREADS, thread)
@@ -116,7 +124,7 @@ impl KeyStore {
     /// readable or the user deleted the message for themselves.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn receive_readable(&self, message: &Message, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let key = message_key(message.thread_id, message.id);
@@ -141,7 +149,7 @@ impl KeyStore {
                 Some(_) | None => {}
             }
             tx.put(HISTORY, &key, &record)?;
-            if readable.extras != Extras::default() || extras.has_card_or_stream() {
+            if readable.extras != Extras::default() || extras.has_card_or_stream() || !extras.metadata.is_empty() {
                 tx.put(EXTRAS, &key, &readable.extras)?;
             }
             tx.delete(MISSING, &key)?;
@@ -153,7 +161,7 @@ impl KeyStore {
     /// its thread is not pinned as readable.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn edited_readable(&self, frame: &EditFrame, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
             let key = message_key(frame.thread_id, frame.id);
@@ -180,6 +188,30 @@ impl KeyStore {
         })
     }
 
+    /// Applies a `metadata` frame. Returns `None` if the message is not stored or is deleted, or if its thread is not pinned as
+    /// readable.
+    ///
+    /// # Errors
+    /// Returns [`StoreError`] if the store fails.
+    pub fn metadata_changed(
+        &self,
+        thread: ThreadId,
+        id: MessageId,
+        metadata: &Map<String, Value>,
+    ) -> Result<Option<Received>, StoreError> {
+        let metadata = if metadata.is_empty() { String::new() } else { Value::Object(metadata.clone()).to_string() };
+        self.store.write(|tx| {
+            let key = message_key(thread, id);
+            let Some(record) = tx.get::<Record>(HISTORY, &key)? else { return Ok(None) };
+            if !is_readable(tx, thread)? || record.kind != RecordKind::Plain {
+                return Ok(None);
+            }
+            let before: Extras = tx.get(EXTRAS, &key)?.unwrap_or_default();
+            tx.put(EXTRAS, &key, &Extras { metadata: metadata.clone(), ..before })?;
+            Ok(Some(Received { record, is_new: false, news: Vec::new() }))
+        })
+    }
+
     /// Queues plain text and unencrypted files for [`E2e::deliver_readable`].
     ///
     /// # Errors
@@ -198,7 +230,7 @@ impl KeyStore {
     /// Returns the queued plain-text messages of all threads, oldest first.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn waiting_readable(&self) -> Result<Vec<Outgoing>, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<OutgoingRow>(READABLE_OUTBOX, b""))?;
         let outgoing = rows.into_iter().filter_map(|(key, row)| {
@@ -211,7 +243,7 @@ impl KeyStore {
     /// Removes a message from the queue of plain text.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn give_up_readable(&self, number: ClientSeq) -> Result<(), StoreError> {
         self.store.write(|tx| tx.delete(READABLE_OUTBOX, &outgoing_key(number)))
     }

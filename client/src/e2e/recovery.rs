@@ -47,16 +47,17 @@ const RESENT_MAX: usize = 16;
 const ASKS: &str = "(this device could not read a message, and asks for it again)";
 const ANSWERS: &str = "(a message is sent again to a device that could not read it)";
 
-/// What came of a message that nobody is shown.
+/// The result of processing a control message, which is not shown to the user.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ControlReceived {
-    /// Messages of this device that its sender could not read, and asks for.
+    /// The number of messages that the sender could not decrypt and asks this device to resend.
     pub requested: usize,
-    /// They are not sent before the person agrees: the sender has other keys than the person was shown.
+    /// Whether the resend waits for the user's consent, because the requesting device's keys are not verified. See
+    /// [`KeyStore::agree_to_resend_to`].
     pub is_held: bool,
-    /// Messages that can be read now: as they were kept before, and as they are now.
+    /// The messages that became readable, each as its previous and its new record.
     pub restored: Vec<(Record, Record)>,
-    /// What was learned on the way.
+    /// The changes of devices that were detected during decryption.
     pub news: Vec<News>,
 }
 

@@ -37,7 +37,7 @@ impl KeyStore {
     /// Records that a thread is encrypted, permanently.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn pin_encrypted(&self, thread: ThreadId) -> Result<(), StoreError> {
         self.store.write(|tx| pin_encrypted(tx, thread))
     }
@@ -47,7 +47,7 @@ impl KeyStore {
     /// A signed group is always encrypted.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn was_encrypted(&self, thread: ThreadId) -> Result<bool, StoreError> {
         if thread.is_signed_group() {
             return Ok(true);
@@ -66,7 +66,7 @@ impl KeyStore {
     /// seen as encrypted stays encrypted. The store accepts and sends plain text only in a thread that is pinned as readable.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     #[cfg(feature = "os")]
     pub fn pin_encryption(&self, thread: ThreadId, reported: Encryption) -> Result<Encryption, StoreError> {
         if self.has_pin(ENCRYPTED_THREADS, thread)? {

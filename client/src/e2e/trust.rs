@@ -183,7 +183,7 @@ impl KeyStore {
     /// Returns the warnings about other users' devices. They survive restarts, and are included in the backup.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn key_warnings(&self) -> Result<Vec<KeyWarning>, StoreError> {
         self.store.read(|view| {
             let mut found = Vec::new();
@@ -209,7 +209,7 @@ impl KeyStore {
     /// that the user has seen. Unknown ids are ignored.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn accept_keys(&self, user: &UserId, ids: &[String]) -> Result<(), StoreError> {
         self.store.write(|tx| {
             let mut row = user_row(tx, user)?;
@@ -226,7 +226,7 @@ impl KeyStore {
     /// that it covers are accepted.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn set_verified(&self, user: &UserId, number: Option<&str>) -> Result<(), StoreError> {
         let (peers, mut covered) = (self.peers(user)?, self.user_row(user)?.warnings);
         covered.retain(|warning| peers.iter().any(|(_, peer)| still_presents(peer, warning)));
@@ -244,7 +244,7 @@ impl KeyStore {
     /// Returns the number from [`KeyStore::set_verified`]. It differs from the current one if keys have changed since.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn verified_number(&self, user: &UserId) -> Result<Option<String>, StoreError> {
         Ok(Some(self.user_row(user)?.verified).filter(|number| !number.is_empty()))
     }

@@ -36,7 +36,7 @@ impl KeyStore {
     /// Returns the earlier texts of an encrypted message that this device has decrypted, oldest first and without the current one.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn versions(&self, thread: ThreadId, id: MessageId) -> Result<Vec<Record>, StoreError> {
         let key = message_key(thread, id);
         let rows = self.store.read(|view| view.last_with_prefix::<Record>(VERSIONS, &key, EARLIER_MAX))?;

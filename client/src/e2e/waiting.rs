@@ -32,16 +32,16 @@ const CHAIN: usize = 32;
 /// What the record of a message that waits says.
 const WAITS: &str = "it is opened once the messages before it have come";
 
-/// A message that waited and was opened.
+/// A deferred message that was processed at the end of a replay.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opened {
-    /// Its record until then.
+    /// The record that was stored while the message was deferred.
     pub before: Record,
-    /// What came of it.
+    /// The result of decrypting it.
     pub now: Arrival,
 }
 
-/// Opens what waits, batch by batch. Each batch is one write.
+/// Decrypts deferred messages in batches; see [`KeyStore::waiting_messages`]. Each batch is one atomic write.
 pub struct WaitingReader<'v> {
     key_store: &'v KeyStore,
     /// The last one is next.
@@ -49,7 +49,8 @@ pub struct WaitingReader<'v> {
 }
 
 impl Record {
-    /// Whether this is a message of a replay that is opened once the messages before it have come.
+    /// Whether decryption of this message is deferred until the end of the replay, because earlier messages of its
+    /// session may still arrive.
     #[must_use]
     pub fn waits(&self) -> bool {
         self.kind == RecordKind::Unreadable && self.text == WAITS
@@ -88,11 +89,11 @@ pub(super) fn wait(
 }
 
 impl KeyStore {
-    /// What waits for the end of the replay. It is to be read when that has come, before [`KeyStore::caught_up`], which
-    /// otherwise opens it without telling.
+    /// Returns a reader that decrypts the messages that were deferred during a replay. Read it to the end when the
+    /// replay is complete, before [`KeyStore::caught_up`], which otherwise decrypts them without reporting them.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn waiting_messages(&self) -> Result<WaitingReader<'_>, StoreError> {
         // Message ids are times: any one of a chain tells which chain was written first.
         let mut chains: BTreeMap<[u8; CHAIN], MessageId> = BTreeMap::new();
@@ -143,10 +144,10 @@ impl KeyStore {
 }
 
 impl WaitingReader<'_> {
-    /// The next ones, opened; `None` when nothing is left.
+    /// Decrypts and returns the next batch, or `None` if no messages are left.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn next_batch(&mut self) -> Result<Option<Vec<Opened>>, StoreError> {
         while let Some(chain) = self.chains.last() {
             let opened = self.key_store.store.write(|tx| {

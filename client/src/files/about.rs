@@ -12,7 +12,7 @@ use prost::encoding::WireType;
 use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 
-/// Files of a message at most.
+/// The maximum number of files in a message.
 pub const FILES_MAX: usize = 16;
 /// Bytes of a key.
 pub(crate) const KEY: usize = 32;
@@ -21,61 +21,61 @@ const WAVEFORM_MAX: usize = 64;
 /// Bytes of a preview at most.
 const PREVIEW_MAX: usize = 1024;
 
-/// A file that a message names. What is not known of it is empty or 0.
+/// A file that is attached to a message. Fields whose value is unknown are empty or 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct MessageFile {
-    /// By which the cluster knows it.
+    /// The file's id on the cluster.
     #[serde(with = "shown")]
     pub id: AssetId,
-    /// What opens it, 32 bytes; empty where the cluster can read it.
+    /// The 32-byte key that decrypts the file. It is empty if the file is not encrypted.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub key: Bytes,
-    /// Bytes, once opened.
+    /// The size in bytes, after decryption.
     pub size: u64,
-    /// As `image/jpeg`; only what its sender says.
+    /// The media type, such as `image/jpeg`. The sender declares it, and it is not verified.
     #[serde(rename = "type")]
     pub file_type: String,
-    /// As its sender has it, and so no path to write to.
+    /// The file name. The sender chooses it, so do not use it as a path without checking it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// In pixels, as shown.
+    /// The display width of an image or a video, in pixels.
     #[serde(default, skip_serializing_if = "is_none")]
     pub width: u64,
-    /// In pixels, as shown.
+    /// The display height of an image or a video, in pixels.
     #[serde(default, skip_serializing_if = "is_none")]
     pub height: u64,
-    /// Of voice and video.
+    /// The duration of audio or video, in milliseconds.
     #[serde(default, skip_serializing_if = "is_none", alias = "duration_ms")]
     pub duration_ms: u64,
-    /// It was recorded to be heard as a voice message.
+    /// Whether the file was recorded as a voice message.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub voice: bool,
-    /// Loudness from step to step, at most 64 of them.
+    /// The loudness of a recording over time, as up to 64 one-byte samples.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub waveform: Bytes,
-    /// A tiny picture to be shown until the real one is there, of at most 1,024 bytes.
+    /// A placeholder image of up to 1,024 bytes, to show while the file is loading.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub preview: Bytes,
-    /// A smaller picture of it.
+    /// A reduced image of the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thumbnail: Option<Thumbnail>,
 }
 
-/// A smaller picture of a file, which is a file of its own.
+/// A reduced image of a file. It is uploaded as a separate file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Thumbnail {
-    /// By which the cluster knows it.
+    /// The thumbnail's id on the cluster.
     #[serde(with = "shown")]
     pub id: AssetId,
-    /// As of [`MessageFile`]; its own.
+    /// The thumbnail's own 32-byte key. It is empty if the thumbnail is not encrypted.
     #[serde(default, with = "base64_bytes", skip_serializing_if = "Bytes::is_empty")]
     pub key: Bytes,
-    /// Bytes, once opened.
+    /// The size in bytes, after decryption.
     pub size: u64,
-    /// As of [`MessageFile`].
+    /// The media type that the sender declared.
     #[serde(rename = "type")]
     pub file_type: String,
 }
@@ -125,7 +125,7 @@ fn is_none(number: &u64) -> bool {
     *number == 0
 }
 
-/// Why a message can't have these files.
+/// The error for attachments that exceed a limit or have an invalid key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct InvalidFiles(&'static str);
@@ -158,15 +158,16 @@ impl MessageFile {
     }
 }
 
-/// Files of a message that is to be sent, in the order they are shown in.
+/// The validated attachments of an outgoing message, in display order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Files(Vec<MessageFile>);
 
 impl Files {
-    /// Takes them if they are within the bounds.
+    /// Validates a list of attachments.
     ///
     /// # Errors
-    /// [`InvalidFiles`].
+    /// Returns [`InvalidFiles`] if there are more than [`FILES_MAX`], a key has the wrong length, or a file or one of
+    /// its fields is too large.
     pub fn new(files: Vec<MessageFile>) -> Result<Self, InvalidFiles> {
         if files.len() > FILES_MAX {
             return Err(InvalidFiles("a message can have up to 16 files"));

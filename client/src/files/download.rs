@@ -23,7 +23,7 @@ impl Rest {
     /// cluster has removed metadata, and [`Rest::download_file`] needs the stored size.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn stored_size(&self, file: AssetId) -> Result<u64, ClientError> {
         let first =
             Call::new(Method::GET, format!("/v1/assets/{file}")).header(RANGE, HeaderValue::from_static("bytes=0-0"));
@@ -37,10 +37,12 @@ impl Rest {
         size.ok_or_else(|| ClientError::Protocol("the response has no valid Content-Range header".into()))
     }
 
-    /// Downloads a file that a message names, and writes it as it was before it was sent. `told` hears how many of its bytes are written.
+    /// Downloads an attachment, decrypts it if it has a key, and writes it to `into`. `told` receives the number of
+    /// bytes that have been written so far.
     ///
     /// # Errors
-    /// [`TransferError`]; what was written until then is the file's beginning.
+    /// Returns [`TransferError`] if a request, the decryption or a write fails. The data that was already written is
+    /// the beginning of the file.
     pub async fn download_file(
         &self,
         file: &MessageFile,

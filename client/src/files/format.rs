@@ -9,56 +9,56 @@ use aes_gcm::aead::consts::U12;
 use aes_gcm::{AeadInOut, Aes256Gcm, KeyInit, Nonce};
 use std::ops::Range;
 
-/// Bytes of a chunk, but for the last.
+/// The number of plaintext bytes in each chunk of an encrypted file. The last chunk can be shorter.
 pub const CHUNK: u64 = 65_536;
 /// Bytes that sealing adds to each.
 const TAG: u64 = 16;
 const SEALED_CHUNK: u64 = CHUNK + TAG;
 
-/// Some of a file is not what was sealed with its key, or not in its place.
+/// The error for a chunk that was modified, truncated or reordered, or that was encrypted with another key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the file is corrupt or is not the file that was sent")]
 pub struct Damaged;
 
-/// Seals and opens the chunks of one file.
+/// Encrypts and decrypts one file with AES-256-GCM, in chunks of [`CHUNK`] bytes. Chunks are numbered from 0.
 pub struct FileCipher {
     cipher: Aes256Gcm,
     size: u64,
 }
 
 impl FileCipher {
-    /// For a file of so many bytes.
+    /// Creates a cipher for a file of `size` plaintext bytes. Never use a key for more than one file.
     #[must_use]
     pub fn new(key: &[u8; 32], size: u64) -> Self {
         Self { cipher: Aes256Gcm::new(key.into()), size }
     }
 
-    /// How many chunks there are.
+    /// Returns the number of chunks. An empty file has one.
     #[must_use]
     pub fn chunks(&self) -> u64 {
         self.size.div_ceil(CHUNK).max(1)
     }
 
-    /// Bytes of the file once sealed.
+    /// Returns the size of the encrypted file in bytes.
     #[must_use]
     pub fn sealed_size(&self) -> u64 {
         self.size + TAG * self.chunks()
     }
 
-    /// Where the bytes of some chunks are in the file.
+    /// Returns the byte range that a range of chunks occupies in the plaintext.
     #[must_use]
     pub fn opened_range(&self, chunks: Range<u64>) -> Range<u64> {
         (chunks.start * CHUNK).min(self.size)..(chunks.end * CHUNK).min(self.size)
     }
 
-    /// Where they are once sealed.
+    /// Returns the byte range that a range of chunks occupies in the encrypted file.
     #[must_use]
     pub fn sealed_range(&self, chunks: Range<u64>) -> Range<u64> {
         let end = self.sealed_size();
         (chunks.start * SEALED_CHUNK).min(end)..(chunks.end * SEALED_CHUNK).min(end)
     }
 
-    /// The chunks that some sealed bytes are part of.
+    /// Returns the chunks that overlap a byte range of the encrypted file.
     #[must_use]
     pub fn chunks_of(sealed: Range<u64>) -> Range<u64> {
         sealed.start / SEALED_CHUNK..sealed.end.div_ceil(SEALED_CHUNK)
@@ -73,18 +73,19 @@ impl FileCipher {
         Some(nonce.into())
     }
 
-    /// Seals the bytes from a chunk on, which are whole chunks, or go to the end.
+    /// Encrypts consecutive chunks, starting with chunk `first`. `bytes` must end at a chunk boundary or at the end of
+    /// the file.
     ///
     /// # Errors
-    /// [`Damaged`] of a chunk that the file does not have.
+    /// Returns [`Damaged`] if `bytes` extends beyond the file's last chunk.
     pub fn seal(&self, first: u64, bytes: &[u8]) -> Result<Vec<u8>, Damaged> {
         self.each(first, bytes, CHUNK, |cipher, nonce, chunk| cipher.encrypt_in_place(nonce, b"", chunk))
     }
 
-    /// Opens what [`FileCipher::seal`] made of them.
+    /// Decrypts consecutive chunks from [`FileCipher::seal`], starting with chunk `first`.
     ///
     /// # Errors
-    /// [`Damaged`].
+    /// Returns [`Damaged`] if a chunk fails authentication or is beyond the end of the file.
     pub fn open(&self, first: u64, sealed: &[u8]) -> Result<Vec<u8>, Damaged> {
         self.each(first, sealed, SEALED_CHUNK, |cipher, nonce, chunk| cipher.decrypt_in_place(nonce, b"", chunk))
     }

@@ -1,8 +1,13 @@
-//! Files of messages: what readers are told of them, their encrypted form, upload and download.
+//! File attachments: their metadata and their encryption.
 //!
-//! Owns: all of that.
-//! Must not know: how a message is encrypted, and what is in a file.
-//! Invariants: a file is never in memory whole.
+//! Transfer files with [`Rest::upload_file`](crate::Rest::upload_file) and
+//! [`Rest::download_file`](crate::Rest::download_file), or with [`Messenger`](crate::messenger::Messenger).
+//!
+//! # Design
+//!
+//! Owns: the metadata of attachments, their encrypted format, uploads and downloads.
+//! Must not know: how a message is encrypted, or what a file contains.
+//! Invariants: files are transferred in parts, so memory use does not grow with their size.
 
 mod about;
 #[cfg(feature = "os")]
@@ -22,21 +27,21 @@ pub use format::{CHUNK, Damaged, FileCipher};
 #[cfg(feature = "os")]
 pub(crate) use upload::Data;
 
-/// Why a file was not uploaded or downloaded.
+/// Why an upload or a download failed.
 #[cfg(feature = "os")]
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TransferError {
-    /// The cluster did not do what it was asked.
+    /// A request failed.
     #[error(transparent)]
     Client(#[from] crate::ClientError),
-    /// The file here can't be read or written.
+    /// The local file could not be read or written.
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    /// Somebody wrote to the file meanwhile.
+    /// The local file was modified during the upload.
     #[error("the file changed while it was being read")]
     Changed,
-    /// What the cluster has is not what was sent.
+    /// The downloaded data could not be decrypted.
     #[error(transparent)]
     Damaged(#[from] Damaged),
 }

@@ -116,11 +116,14 @@ fn offset(answer: &Answer) -> Result<u64, ClientError> {
 }
 
 impl Rest {
-    /// Encrypts a file under a new key, and uploads it for a message to name. `told` hears how many of its bytes have arrived. What is
-    /// known of it but its size, such as its name and type, is for the caller to say.
+    /// Encrypts a file with a new key and uploads it, so that it can be attached to a message. `told` receives the
+    /// number of bytes that have been uploaded so far.
+    ///
+    /// The result has only an id, a key and a size. Set the other fields, such as the name and the type, yourself.
     ///
     /// # Errors
-    /// [`TransferError`]; what had arrived is deleted.
+    /// Returns [`TransferError`] if a request fails, or the file cannot be read or changes. The partial upload is
+    /// deleted.
     pub async fn upload_file(&self, file: File, told: impl FnMut(u64)) -> Result<MessageFile, TransferError> {
         self.upload_encrypted(Data::File(file), told).await
     }

@@ -149,7 +149,7 @@ impl Rest {
     /// Starts a task that creates up to 10,000 accounts without passwords. Its output has the result of each, one per line.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn create_users_in_background(
         &self,
         users: &[NewUser],

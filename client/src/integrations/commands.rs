@@ -58,7 +58,7 @@ impl Rest {
     /// Replaces the user's commands, and returns them as stored. The maximum is 50.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn set_commands(&self, commands: &[SlashCommand]) -> Result<Vec<SlashCommand>, ClientError> {
         let call = Call::new(Method::PUT, OWN_COMMANDS).body(to_json(&Commands { commands })?);
         from_json::<Commands<_>>(&self.call(call).await?).map(|list| list.commands)
@@ -67,7 +67,7 @@ impl Rest {
     /// Returns the commands that the user has registered.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn commands(&self) -> Result<Vec<SlashCommand>, ClientError> {
         self.read::<Commands<_>>(OWN_COMMANDS.into()).await.map(|list| list.commands)
     }
@@ -75,7 +75,7 @@ impl Rest {
     /// Returns the commands of a thread's other members, sorted by name. An encrypted thread has none.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn thread_commands(&self, thread: ThreadId) -> Result<Vec<ThreadCommand>, ClientError> {
         self.read::<Commands<_>>(format!("/v1/threads/{thread}/commands")).await.map(|list| list.commands)
     }

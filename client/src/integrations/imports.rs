@@ -19,10 +19,15 @@ pub struct ImportOptions {
     pub source: Option<String>,
     /// Assigns the export's users, by Slack id, username or email address, to users of the cluster.
     pub users: Vec<(String, UserId)>,
+    /// An uploaded file with up to 100,000 more assignments, for a map that does not fit into a request.
+    pub user_map: Option<AssetId>,
     /// Assigns a user whose address matches no account to the account with the same username.
     pub match_usernames: bool,
     /// Downloads the files that a Slack export only links to.
     pub download_files: bool,
+    /// Whether the custom properties of users become profile metadata, which other users can read. `None` stores those of a
+    /// Mattermost export, and omits those of a Slack export.
+    pub profile_properties: Option<bool>,
     /// Receives a signed request when the task ends.
     pub callback_url: Option<String>,
 }
@@ -31,11 +36,11 @@ impl Rest {
     /// Starts the import of an uploaded archive. The user must be an admin.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn import(&self, archive: AssetId, options: &ImportOptions, key: &str) -> Result<Task, ClientError> {
         let users: Vec<_> =
             options.users.iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()})).collect();
-        let body = json!({
+        let mut body = json!({
             "asset_id": archive.to_string(),
             "source": options.source,
             "users": users,
@@ -43,6 +48,13 @@ impl Rest {
             "download_files": options.download_files,
             "callback_url": options.callback_url,
         });
+        // Earlier releases reject these members.
+        if let Some(file) = options.user_map {
+            body["user_map_asset_id"] = file.to_string().into();
+        }
+        if let Some(is_kept) = options.profile_properties {
+            body["profile_properties"] = is_kept.into();
+        }
         from_json(&self.call(post("/v1/imports", key, &body)?).await?)
     }
 }

@@ -104,7 +104,7 @@ impl Rest {
     /// Starts the export of a thread. If `callback_url` is given, the cluster sends a signed request to it when the task ends.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn export_thread(
         &self,
         thread: ThreadId,
@@ -125,7 +125,7 @@ impl Rest {
     /// Returns one of the user's tasks.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn task(&self, task: &str) -> Result<Task, ClientError> {
         self.read(path(task)).await
     }
@@ -156,10 +156,10 @@ impl Rest {
         from_json(&self.call(Call::new(Method::DELETE, path(task))).await?)
     }
 
-    /// Downloads a task's output of up to 32 MiB, or returns `None` if it has none.
+    /// Downloads a task's output of up to 65 MiB, or returns `None` if it has none.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn task_output(&self, task: &Task) -> Result<Option<Bytes>, ClientError> {
         let Some(url) = &task.url else { return Ok(None) };
         if !url.starts_with("/v1/") {

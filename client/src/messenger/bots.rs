@@ -13,7 +13,7 @@ use http::Method;
 use http::uri::PathAndQuery;
 use messenger_proto::ids::{MessageId, ThreadId};
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::time::Duration;
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::Instant;
@@ -144,7 +144,7 @@ impl Messenger {
         if self.kind_of(thread).await? == Encryption::Server {
             return Ok(());
         }
-        let detail = "cards, interactions and streamed messages require a server-readable thread";
+        let detail = "cards, interactions, streamed messages and metadata updates require a server-readable thread";
         Err(Error::new(ErrorKind::Encryption, "encryption_mismatch", detail))
     }
 
@@ -174,6 +174,22 @@ impl Messenger {
         let (Some(edited_at), Some(readable)) = (edited.message.edited_at, edited.readable) else { return Ok(()) };
         let frame = EditFrame { thread_id: thread, id, ciphertext: None, edited_at };
         self.with_store(move |key_store| Ok(key_store.edited_readable(&frame, &readable).map(drop)?)).await
+    }
+
+    /// Replaces the metadata of one of the user's messages, at any time and without marking it as edited. An empty object removes it.
+    /// The stored message changes when [`Change::Metadata`](super::Change::Metadata) is reported.
+    ///
+    /// # Errors
+    /// Those of [`require_readable`](Self::require_readable), or the server's rejection.
+    pub async fn set_metadata(&self, thread: ThreadId, id: MessageId, metadata: Map<String, Value>) -> Result<()> {
+        self.require_readable(thread).await?;
+        // The request names only the message, which could otherwise be one of an encrypted thread.
+        if self.stored_message(thread, id)?.is_none() {
+            self.message(thread, id).await?.ok_or_else(super::messages::not_in_thread)?;
+        }
+        // The response is not stored, because a frame with a later change may already have arrived.
+        let body = json!({"metadata": metadata});
+        self.request_as::<Value>("PATCH", &format!("/v1/messages/{id}"), Some(&body)).await.map(drop)
     }
 
     /// Waits for a click on one of this user's cards, or for the submission or cancellation of a form, and returns the `interaction`

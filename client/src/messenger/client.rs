@@ -75,7 +75,8 @@ impl Drop for CloseOnDrop {
     }
 }
 
-/// A signed-in device. Clones are cheap and share everything; dropping the last one stops the client.
+/// A signed-in device. Clones are cheap and share all state, and dropping the last one stops the client. See the
+/// [module documentation](crate::messenger) for an example.
 #[derive(Clone)]
 pub struct Messenger {
     pub(super) inner: Arc<Inner>,

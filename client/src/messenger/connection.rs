@@ -149,6 +149,9 @@ impl Inner {
             }
             _ => {
                 let Some(json) = json else { return Ok(()) };
+                if json["t"] == "metadata" {
+                    return self.write(move |it| it.take_metadata(&json)).await;
+                }
                 if let Some((thread, count)) = deletions::counted_in(&json) {
                     self.unless_stopped(self.sync_deletions(thread, count)).await?;
                 }

@@ -72,6 +72,8 @@ pub enum Change {
     Reaction(ReactionFrame),
     /// It was stored before it could be decrypted, and has no `Message` event.
     Decrypted,
+    /// Its metadata was replaced, and nothing else changed.
+    Metadata,
 }
 
 /// Progress of background work.

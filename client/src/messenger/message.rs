@@ -7,7 +7,7 @@
 use super::{Result, marks};
 use crate::e2e::{KeyStore, Record, RecordReaction, StoredSend};
 use crate::files::MessageFile;
-use crate::readable::Extras;
+use crate::readable::{Author, Extras};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 use serde_json::{Map, Value};
 
@@ -31,6 +31,8 @@ pub struct Message {
     pub sender_id: UserId,
     /// The sender's device.
     pub sender_device_id: DeviceId,
+    /// Who wrote it. The sender of a system message or of an incoming webhook's post only owns the key or the webhook.
+    pub author: Author,
     /// The number that the sending device assigned.
     pub client_seq: ClientSeq,
     /// When it was committed, in RFC 3339.
@@ -123,6 +125,7 @@ impl Message {
             seq: record.seq,
             sender_id: record.sender.clone(),
             sender_device_id: record.sender_device.clone(),
+            author: Author::User,
             client_seq: record.number,
             created_at: record.created_at.clone(),
             edited_at: Some(record.edited_at.clone()).filter(|at| !at.is_empty()),
@@ -145,10 +148,11 @@ impl Message {
     }
 
     pub(crate) fn with_extras(self, extras: Extras) -> Self {
+        let author = extras.author(self.edited_at.is_some());
         let Extras { root_id, mentions, mention_all, forwarded, metadata, card, stream_state, .. } = extras;
         let (card, stream_state) = (serde_json::from_str(&card).ok(), Some(stream_state).filter(|it| !it.is_empty()));
         let metadata = serde_json::from_str(&metadata).unwrap_or_default();
-        Self { root_id, mentions, mention_all, forwarded, metadata, card, stream_state, ..self }
+        Self { author, root_id, mentions, mention_all, forwarded, metadata, card, stream_state, ..self }
     }
 
     /// The message as it is stored. The text of an unreadable one is the reason.
@@ -163,10 +167,10 @@ impl Message {
         has_text(&self.record)
     }
 
-    /// The slash command that the text starts with. A forwarded message has none.
+    /// The slash command that the text starts with. A forwarded message and a system message have none.
     #[must_use]
     pub fn command(&self) -> Option<Command> {
-        Command::parse(&self.text).filter(|_| !self.forwarded)
+        Command::parse(&self.text).filter(|_| !self.forwarded && self.author != Author::System)
     }
 }
 

@@ -44,7 +44,7 @@ pub enum Target {
 pub struct Opened {
     /// The thread.
     pub thread: Thread,
-    /// If `thread` is this device's stored copy, why the cluster could not be queried.
+    /// If the cluster could not be reached and `thread` is this device's stored copy, the reason for the failure.
     pub offline: Option<String>,
     /// The server reports the thread as readable, but this device knows it as encrypted and keeps encrypting.
     pub is_misreported: bool,
@@ -63,10 +63,10 @@ pub enum OpenError {
     /// Several channels have the name; these are their ids.
     #[error("several channels have this name; use one of these ids: {}", .0.join(", "))]
     AmbiguousChannel(Vec<String>),
-    /// An encrypted thread was requested.
+    /// An encrypted thread was requested, but the server reports the thread as readable.
     #[error("the server reports that this thread is not encrypted")]
     IsReadable,
-    /// A readable thread was requested.
+    /// A readable thread was requested, but the thread is encrypted.
     #[error("this thread is end-to-end encrypted")]
     IsEncrypted,
     /// A request failed.

@@ -115,12 +115,15 @@ impl Inner {
         let is_ignored = record.kind == MessageKind::Plain
             && !self.options.allow_unencrypted
             && !self.key_store.is_readable(record.thread)?;
-        if let Some(before) = before.filter(has_changed).filter(|_| !is_ignored) {
+        let Some(before) = before.filter(|_| !is_ignored) else { return Ok(record) };
+        if has_changed(&before) {
             if is_missing(before.record()) && has_text(&record) {
                 self.events.refresh()?;
             }
             let is_gone = matches!(record.kind, MessageKind::Deleted | MessageKind::Expired);
             self.changed(before, record.clone(), if is_gone { Change::Deleted } else { Change::Edited })?;
+        } else if now.as_ref().is_some_and(|now| now.metadata != before.metadata) {
+            self.changed(before, record.clone(), Change::Metadata)?;
         }
         Ok(record)
     }
@@ -177,6 +180,18 @@ impl Inner {
     pub(super) fn take_deletion(&self, deletion: &DeleteFrame) -> Result<()> {
         let before = self.stored(deletion.thread_id, deletion.id)?;
         self.key_store.deleted(deletion)?.map_or(Ok(()), |received| self.received(before, received).map(drop))
+    }
+
+    /// Applies a `metadata` frame. A malformed one is ignored.
+    pub(super) fn take_metadata(&self, frame: &serde_json::Value) -> Result<()> {
+        let thread = frame["thread_id"].as_str().and_then(|id| id.parse::<ThreadId>().ok());
+        let id = frame["id"].as_str().and_then(|id| id.parse::<MessageId>().ok());
+        let (Some(thread), Some(id), Some(metadata)) = (thread, id, frame["metadata"].as_object()) else {
+            return Ok(());
+        };
+        let before = self.stored(thread, id)?;
+        let received = self.key_store.metadata_changed(thread, id, metadata)?;
+        received.map_or(Ok(()), |received| self.received(before, received).map(drop))
     }
 
     pub(super) fn take_reaction(&self, reaction: ReactionFrame) -> Result<()> {

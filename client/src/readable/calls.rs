@@ -61,7 +61,7 @@ impl Rest {
     /// Returns what the cluster currently allows. A node of an earlier release allows only encrypted threads.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn capabilities(&self) -> Result<Capabilities, ClientError> {
         match self.read("/v1/capabilities".into()).await {
             Err(ClientError::Refused(problem)) if problem.status == 404 => {
@@ -97,7 +97,7 @@ impl Rest {
     /// Returns a thread and its kind.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn thread_info(&self, thread: ThreadId) -> Result<ThreadInfo, ClientError> {
         from_json(&self.call(endpoints::thread(thread)).await?)
     }
@@ -105,7 +105,7 @@ impl Rest {
     /// Returns a page of the user's threads and their kinds.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn thread_list(&self, page_size: Option<u32>, cursor: Option<&str>) -> Result<ThreadList, ClientError> {
         from_json(&self.call(endpoints::thread_page(page_size, cursor)).await?)
     }
@@ -113,7 +113,7 @@ impl Rest {
     /// Sends plain text to a readable thread, and returns when it is committed.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn send_text(&self, thread: ThreadId, draft: &TextDraft) -> Result<Sent, ClientError> {
         let answer = self.call(draft.call(thread)?).await?;
         Ok(Sent { message: from_json(&answer)?, replayed: answer.header(REPLAYED) == Some("true") })
@@ -122,7 +122,7 @@ impl Rest {
     /// Replaces the text of the user's message in a readable thread.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn edit_text(
         &self,
         message: MessageId,
@@ -136,7 +136,7 @@ impl Rest {
     /// The same as [`Rest::edit`], with a reason. The server can read the reason.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn edit_with_reason(
         &self,
         message: MessageId,
@@ -149,7 +149,7 @@ impl Rest {
     /// Returns a message's last 50 versions, oldest first and ending with the current one. A deleted message has none.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn edits(&self, message: MessageId) -> Result<Vec<MessageVersion>, ClientError> {
         self.read::<Versions>(format!("/v1/messages/{message}/edits")).await.map(|list| list.versions)
     }
@@ -157,7 +157,7 @@ impl Rest {
     /// Returns a message, with its text if it is readable.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn full_message(&self, message: MessageId) -> Result<FullMessage, ClientError> {
         self.read(format!("/v1/messages/{message}")).await
     }
@@ -166,7 +166,7 @@ impl Rest {
     /// exclusive.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn full_messages(
         &self,
         thread: ThreadId,
@@ -194,7 +194,7 @@ impl Rest {
     /// Returns the user's unread counts.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn unread(&self) -> Result<Unread, ClientError> {
         self.read("/v1/unread".into()).await
     }

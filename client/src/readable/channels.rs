@@ -87,7 +87,7 @@ pub struct ChannelQuery {
     pub archived: bool,
     /// The page size, from 1 to 100.
     pub page_size: Option<u32>,
-    /// Continues an earlier page.
+    /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -95,9 +95,9 @@ pub struct ChannelQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct ChannelPage {
-    /// In order of title.
+    /// The channels, sorted by title.
     pub channels: Vec<Channel>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -125,7 +125,7 @@ pub struct MemberPage {
     pub participants: Vec<Participant>,
     /// The number of members on all pages.
     pub member_count: u32,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -142,7 +142,7 @@ impl Rest {
     /// Creates a channel. Repeating the call with the same key returns the same channel.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn create_channel(&self, channel: &NewChannel, key: &str) -> Result<Thread, ClientError> {
         let participants: Vec<&str> = channel.participants.iter().map(UserId::as_str).collect();
         let mut body = json!({"type": "CHANNEL", "title": channel.title, "visibility": channel.visibility});
@@ -160,7 +160,7 @@ impl Rest {
     /// Returns a page of the public channels.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn channels(&self, query: &ChannelQuery) -> Result<ChannelPage, ClientError> {
         let parameters = [
             ("q", query.words.clone()),
@@ -182,7 +182,7 @@ impl Rest {
     /// Returns the newest messages of a public channel, newest first, without joining it.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn preview_channel(&self, channel: ThreadId, count: u32) -> Result<Vec<FullMessage>, ClientError> {
         let page: FullMessagePage = self.read(format!("/v1/channels/{channel}/messages?page_size={count}")).await?;
         Ok(page.messages)
@@ -191,7 +191,7 @@ impl Rest {
     /// Joins a public channel. It changes nothing for a member. To leave, use [`Rest::remove_participant`].
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn join_channel(&self, channel: ThreadId) -> Result<Thread, ClientError> {
         let call = Call::new(Method::POST, format!("/v1/channels/{channel}/join"));
         from_json(&self.call(call.header(IDEMPOTENCY_KEY, key_value(&crate::fresh_key())?)).await?)
@@ -200,7 +200,7 @@ impl Rest {
     /// Changes a channel's settings, as one of its admins or as a server admin.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn update_channel(&self, channel: ThreadId, change: &ChannelChange) -> Result<Channel, ClientError> {
         let call = Call::new(Method::PATCH, format!("/v1/channels/{channel}")).body(json_text(change)?);
         from_json(&self.call(call).await?)
@@ -209,7 +209,7 @@ impl Rest {
     /// Returns a page of the members of a channel or a group.
     ///
     /// # Errors
-    /// [`ClientError`].
+    /// Returns [`ClientError`] if the request fails.
     pub async fn members(
         &self,
         thread: ThreadId,

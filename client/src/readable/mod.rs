@@ -18,8 +18,8 @@ pub(crate) use calls::with_query;
 pub use channels::{Channel, ChannelChange, ChannelPage, ChannelQuery, MemberPage, NewChannel, Visibility};
 pub(crate) use model::Extras;
 pub use model::{
-    Capabilities, DirectMessages, DirectQuery, FullMessage, FullMessagePage, ListedThread, MessageVersion, Readable,
-    TextDraft, ThreadInfo, ThreadList, Unread, UnreadThread,
+    Author, Capabilities, DirectMessages, DirectQuery, FullMessage, FullMessagePage, ListedThread, MessageVersion,
+    Readable, TextDraft, ThreadInfo, ThreadList, Unread, UnreadThread,
 };
 pub use search::{Highlight, SearchPage, SearchQuery, SearchResult};
 

@@ -42,9 +42,9 @@ pub struct ListedThread {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct ThreadList {
-    /// Latest activity first.
+    /// The threads, most recently active first.
     pub threads: Vec<ListedThread>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -60,8 +60,24 @@ pub struct Readable {
     pub(crate) extras: Extras,
 }
 
+/// Who wrote a message.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Author {
+    /// The user in `sender_id`.
+    #[default]
+    User,
+    /// The application's back end. No participant can write or change a system message.
+    System,
+    /// The incoming webhook with this name. `sender_id` is its creator, who chose the name, so label it as a webhook.
+    IncomingWebhook(String),
+}
+
+/// The name of a webhook whose post is deleted, or older than cluster version 10.
+const UNNAMED_WEBHOOK: &str = "Incoming webhook";
+
 messenger_proto::wire_struct! {
-    /// The reply thread of a message, the users that it mentions, whether it was forwarded, its metadata, card and stream.
+    /// The reply thread of a message, the users that it mentions, whether it was forwarded, its metadata, card, stream and author.
     #[derive(Default)]
     pub(crate) struct Extras {
         1 => root_id: Option<MessageId>,
@@ -75,6 +91,9 @@ messenger_proto::wire_struct! {
         /// The state of a streamed message; empty for others.
         7 => stream_state: String,
         8 => stream_offset: u64,
+        40 => is_system: bool,
+        /// The name of the incoming webhook that posted the message.
+        41 => webhook: Option<String>,
     }
 }
 
@@ -92,7 +111,26 @@ impl Extras {
             card: object("card"),
             stream_state: message["stream"]["state"].as_str().unwrap_or_default().to_owned(),
             stream_offset: message["stream"]["offset"].as_u64().unwrap_or_default(),
+            is_system: message["content_type"] == "system",
+            webhook: message
+                .get("incoming_webhook")
+                .map(|it| it["name"].as_str().unwrap_or(UNNAMED_WEBHOOK).to_owned()),
         }
+    }
+
+    /// The author of the message. A webhook cannot edit, so its creator wrote any later version.
+    pub(crate) fn author(&self, is_edited: bool) -> Author {
+        match &self.webhook {
+            _ if self.is_system => Author::System,
+            Some(name) if !is_edited => Author::IncomingWebhook(name.clone()),
+            _ => Author::User,
+        }
+    }
+
+    /// What remains after a deletion: the reply thread, and the kind of author.
+    pub(crate) fn erased(self) -> Self {
+        let webhook = self.webhook.map(|_| UNNAMED_WEBHOOK.to_owned());
+        Self { root_id: self.root_id, is_system: self.is_system, webhook, ..Self::default() }
     }
 
     /// Whether this is an earlier state of a streamed message than `known`. Checkpoints have no edit time to compare.
@@ -147,7 +185,7 @@ fn attachment_of(file: &MessageFile) -> Value {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FullMessage {
-    /// The members that both kinds have.
+    /// The fields that encrypted and readable messages have in common.
     pub message: Message,
     /// `None` in an encrypted thread.
     pub readable: Option<Readable>,
@@ -199,7 +237,7 @@ impl<'de> Deserialize<'de> for FullMessage {
 pub struct FullMessagePage {
     /// Newest first, or oldest first after `since`.
     pub messages: Vec<FullMessage>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }
@@ -210,7 +248,7 @@ pub struct FullMessagePage {
 pub struct TextDraft {
     /// The idempotency key.
     pub key: String,
-    /// The device's own number, unique within the thread.
+    /// A sequence number that the sending device chooses. A device must not use a number twice in a thread.
     pub client_seq: ClientSeq,
     /// Up to [`CONTENT_MAX`](super::CONTENT_MAX) bytes. It may be empty only if there are files.
     pub content: String,
@@ -353,7 +391,7 @@ pub struct DirectQuery {
     pub after_id: Option<MessageId>,
     /// The page size, from 1 to 100.
     pub limit: Option<u32>,
-    /// Continues an earlier page.
+    /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -368,7 +406,7 @@ pub struct DirectMessages {
     pub encryption: Encryption,
     /// Newest first, or oldest first after `after_id`.
     pub messages: Vec<FullMessage>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
 }

@@ -30,7 +30,7 @@ pub struct SearchQuery {
     pub has: Option<String>,
     /// The page size, from 1 to 100.
     pub limit: Option<u32>,
-    /// Continues an earlier page.
+    /// The `next_cursor` of the previous page.
     pub cursor: Option<String>,
 }
 
@@ -62,7 +62,7 @@ impl SearchQuery {
 pub struct SearchPage {
     /// Best match first.
     pub results: Vec<SearchResult>,
-    /// Where the next page begins.
+    /// The cursor of the next page, or `None` on the last page.
     #[serde(default)]
     pub next_cursor: Option<String>,
     /// Whether a shard did not respond, so that results may be missing.
@@ -84,9 +84,9 @@ pub struct SearchResult {
 /// A part of a message's text, in UTF-16 code units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct Highlight {
-    /// Inclusive.
+    /// The offset of the first code unit.
     pub start: usize,
-    /// Exclusive.
+    /// The offset after the last code unit.
     pub end: usize,
 }
 

@@ -25,6 +25,17 @@ fn a_message_is_readable_only_if_it_has_a_content_member() {
 }
 
 #[test]
+fn the_author_follows_the_content_type_and_the_webhook_and_survives_a_deletion() {
+    let extras = |more: Value| message(&more).readable.unwrap().extras;
+    assert_eq!(extras(json!({"content": "hi", "content_type": "text"})).author(false), Author::User);
+    let system = extras(json!({"content": "Paid", "content_type": "system"}));
+    assert_eq!([system.author(true), system.erased().author(false)], [Author::System, Author::System]);
+    let post = extras(json!({"content": "Disk full", "incoming_webhook": {"id": "hook-1", "name": "Alerts"}}));
+    assert_eq!([post.author(false), post.author(true)], [Author::IncomingWebhook("Alerts".into()), Author::User]);
+    assert_eq!(post.erased().author(false), Author::IncomingWebhook("Incoming webhook".into()));
+}
+
+#[test]
 fn reaction_times_follow_their_users() {
     let read = message(&json!({"reactions": [{"emoji": "+", "by": ["ann", "bob"], "reacted_at": [null, "noon"]}]}));
     let at = |user| read.reacted_at("+", &UserId::new(user).unwrap());

@@ -6,36 +6,36 @@
 use std::fmt::Debug;
 use std::io;
 
-/// The bytes of one file, which nobody else writes.
+/// The storage that holds a device's store. It behaves like a single file, to which nothing else may write.
 #[allow(clippy::len_without_is_empty, reason = "whoever asks needs the number")]
 pub trait StorageBackend: 'static + Debug + Send + Sync {
-    /// Its length.
+    /// Returns the length in bytes.
     ///
     /// # Errors
-    /// What the storage says.
+    /// Returns the error of the underlying storage.
     fn len(&self) -> io::Result<u64>;
 
-    /// Fills all of `out`, from within the length.
+    /// Fills `out` with the bytes at `offset`. The range is within the current length.
     ///
     /// # Errors
-    /// What the storage says.
+    /// Returns the error of the underlying storage.
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()>;
 
-    /// Cuts it, or adds zeros.
+    /// Truncates the storage, or extends it with zeros.
     ///
     /// # Errors
-    /// What the storage says.
+    /// Returns the error of the underlying storage.
     fn set_len(&self, len: u64) -> io::Result<()>;
 
-    /// Comes back when everything that was written survives a crash.
+    /// Blocks until all earlier writes are durable.
     ///
     /// # Errors
-    /// What the storage says.
+    /// Returns the error of the underlying storage.
     fn sync_data(&self) -> io::Result<()>;
 
-    /// Writes within the length.
+    /// Writes `data` at `offset`. The range is within the current length.
     ///
     /// # Errors
-    /// What the storage says.
+    /// Returns the error of the underlying storage.
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()>;
 }

@@ -38,30 +38,30 @@ use seal::Seal;
 use std::path::Path;
 use std::path::PathBuf;
 
-/// Why the store cannot be used.
+/// An error of a device's local store.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Another process works with it.
+    /// Another process or client has the store open.
     #[error("{} is in use by another chat on this device; close that chat or choose another device", .0.display())]
     InUse(PathBuf),
-    /// A file or directory cannot be read or made.
+    /// A file or directory could not be read or created.
     #[error("{}: {source}", path.display())]
     Io {
-        /// Which.
+        /// The path of the file or directory.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         source: std::io::Error,
     },
     /// The database cannot be read or written.
     #[error("the local store failed: {0}")]
     Database(String),
-    /// The key file is lost, or another's.
+    /// The key is missing or does not decrypt the store. The value is the path of the key file.
     #[error(
         "{} cannot decrypt the store in its directory; move the directory away to start with new keys",
         .0.display()
     )]
     Key(PathBuf),
-    /// A row is not what it should be.
+    /// The store contains invalid data.
     #[error("the local store is damaged: {0}")]
     Damaged(&'static str),
 }

@@ -9,12 +9,12 @@ use bytes::Bytes;
 use http::{HeaderMap, Method, Response, StatusCode};
 use messenger_proto::asset::AssetId;
 
-/// A file, whole or on its way.
+/// A complete or partial upload.
 #[derive(Debug, Clone, Default)]
 pub struct FakeFile {
-    /// As it was announced.
+    /// The size that the client declared, in bytes.
     pub size: usize,
-    /// What has come.
+    /// The bytes that have been received.
     pub bytes: Vec<u8>,
 }
 

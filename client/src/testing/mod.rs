@@ -1,8 +1,12 @@
-//! Fake cluster for tests: as much of the API as a client needs, with faults on demand.
+//! An in-process fake cluster for tests, with fault injection.
 //!
-//! Owns: nodes that share one memory, and what tests look at and put into it.
-//! Must not know: the real cluster.
-//! Invariants: one thread; what is committed is there for good; each device is shown its own envelopes only.
+//! It implements the part of the API that the client needs, and has a single thread, [`THREAD`].
+//!
+//! # Design
+//!
+//! Owns: fake nodes with shared state, which tests can inspect and modify.
+//! Must not know: the real cluster's implementation.
+//! Invariants: a committed message is never lost, and each device receives only its own envelopes.
 
 #![allow(clippy::unwrap_used, reason = "only tests run this, and what they get wrong is to be loud")]
 #![allow(clippy::missing_panics_doc, reason = "the same")]
@@ -26,58 +30,58 @@ use tokio::net::TcpListener;
 use tokio::sync::{broadcast, watch};
 use tokio::task::JoinHandle;
 
-/// The one thread.
+/// The id of the fake cluster's only thread.
 pub const THREAD: &str = "6f1b1f6e-4c0a-8d7e-9a57-0123456789ab";
-/// Every time there is.
+/// The timestamp that the fake cluster uses for everything.
 pub const NOW: &str = "2030-01-01T10:00:00.000Z";
 
-/// What goes wrong with the next request or connection.
+/// A fault to inject into the next request or connection.
 #[derive(Debug, Clone)]
 pub enum Fault {
-    /// Answered so, without effect.
+    /// The request is rejected with this HTTP status and error code, and has no effect.
     Refuse(u16, &'static str),
-    /// Carried out, and the answer lost.
+    /// The request is executed, but its response is lost.
     LoseAnswer,
-    /// So many messages of bob come first, in the thread and on the socket.
+    /// This many messages from `bob` are committed, and their frames sent, before the response to a send.
     Crowd(usize),
-    /// A message of bob comes first in the thread, and its frame after the answer.
+    /// A message from `bob` is committed before the sent one, but its frame arrives after the response.
     Overtake,
-    /// The socket is closed so after `hello`.
+    /// The socket is closed with this code after `hello`.
     Close(u16),
 }
 
-/// A user's device.
+/// A user and one of their devices.
 pub type Who = (UserId, DeviceId);
 
-/// What the nodes share.
+/// The state that all nodes of a [`FakeCluster`] share.
 #[derive(Default)]
 pub struct Memory {
     /// Every message, with all its envelopes.
     pub messages: Vec<Value>,
     by_key: HashMap<String, Value>,
-    /// Key of every try, in order.
+    /// The idempotency key of every send attempt, in order.
     pub keys: Vec<String>,
-    /// What goes wrong next, in order.
+    /// The faults that have yet to be injected, in order.
     pub faults: VecDeque<Fault>,
-    /// Frames that clients wrote, each with its user as `from`.
+    /// The frames that clients sent. Each has an additional `from` field with the user's id.
     pub frames: Vec<Value>,
-    /// `last_seen_id` of every connection.
+    /// The `last_seen_id` parameter of each realtime connection.
     pub resumes: Vec<Option<String>>,
-    /// TCP connections so far.
+    /// The number of TCP connections that have been accepted.
     pub connections: usize,
-    /// Of more missed events than this only so many of the newest are replayed, behind a `gap`.
+    /// The maximum number of events to replay. If a device missed more, it receives a `gap` and only the newest ones.
     pub replayed_max: Option<usize>,
-    /// Who is in the thread.
+    /// The user ids of the thread's members.
     pub members: Vec<String>,
     /// Usernames, by user id.
     pub usernames: BTreeMap<String, String>,
-    /// Threads that strangers opened, as they are listed.
+    /// The user's message requests, as entries of the thread list.
     pub requests: Vec<Value>,
-    /// What each device published, less the one-time keys it gave out.
+    /// The published keys by user id and device id, excluding one-time prekeys that have been claimed.
     pub devices: BTreeMap<(String, String), Value>,
-    /// Files by their id.
+    /// The uploaded files, by id.
     pub files: BTreeMap<String, FakeFile>,
-    /// One user's private data. Without it, the cluster lacks those routes.
+    /// One user's private data entries. With `None`, the cluster does not provide the routes for them.
     pub data: Option<BTreeMap<String, Value>>,
     events: Vec<Value>,
     acked: HashMap<Who, usize>,
@@ -92,14 +96,14 @@ struct Shared {
 
 type Node = Arc<Shared>;
 
-/// Nodes of one cluster.
+/// A set of fake nodes that listen on the loopback interface. Dropping it stops them.
 pub struct FakeCluster {
     shared: Node,
     nodes: Vec<(ServerUrl, JoinHandle<()>)>,
 }
 
 impl FakeCluster {
-    /// Starts some nodes, on ports of the system's choice.
+    /// Starts `nodes` nodes on free ports. The thread's members are `alice` and `bob`.
     pub async fn start(nodes: usize) -> Self {
         let members = vec!["alice".to_owned(), "bob".to_owned()];
         let shared = Arc::new(Shared {
@@ -117,13 +121,13 @@ impl FakeCluster {
         cluster
     }
 
-    /// Where the nodes listen.
+    /// Returns the addresses of the nodes.
     #[must_use]
     pub fn servers(&self) -> Servers {
         Servers::new(self.nodes.iter().map(|(url, _)| url.clone()).collect()).unwrap()
     }
 
-    /// An address nobody listens at, and then the cluster's own.
+    /// Returns an address that refuses connections, followed by the addresses of the nodes. Use it to test failover.
     pub async fn servers_after_a_dead_one(&self) -> Servers {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let dead = listener.local_addr().unwrap().to_string().parse().unwrap();
@@ -131,17 +135,17 @@ impl FakeCluster {
         Servers::new([dead].into_iter().chain(self.servers().all().iter().cloned()).collect()).unwrap()
     }
 
-    /// What the nodes share.
+    /// Locks and returns the shared state.
     pub fn memory(&self) -> MutexGuard<'_, Memory> {
         self.shared.memory.lock().unwrap()
     }
 
-    /// Something is to go wrong.
+    /// Queues a fault.
     pub fn fault(&self, fault: Fault) {
         self.memory().faults.push_back(fault);
     }
 
-    /// Waits until the clients have done something.
+    /// Waits until `done` returns `Some`, and returns that value. It panics after 20 seconds.
     pub async fn until<T>(&self, mut done: impl FnMut(&Memory) -> Option<T>) -> T {
         let mut changed = self.shared.changed.subscribe();
         let wait = async {
@@ -156,30 +160,30 @@ impl FakeCluster {
         tokio::time::timeout(std::time::Duration::from_secs(20), wait).await.expect("within 20 s")
     }
 
-    /// Commits a message of another user, not encrypted, and shows it to all sockets.
+    /// Commits an unencrypted message from the `phone` device of `sender`, and sends it to all sockets.
     #[allow(clippy::must_use_candidate, reason = "it is called for what it does")]
     pub fn say(&self, sender: &str, text: &str) -> MessageId {
         let body = json!({"client_seq": 1, "ciphertext": encoded(text)});
         id_of(&commit(&self.shared, sender, "phone", THREAD, &body))
     }
 
-    /// Commits a message with this body, of any device.
+    /// Commits a message with the given request body from the given device.
     #[allow(clippy::must_use_candidate, reason = "it is called for what it does")]
     pub fn put(&self, who: &Who, body: &Value) -> MessageId {
         id_of(&commit(&self.shared, who.0.as_str(), who.1.as_str(), THREAD, body))
     }
 
-    /// Commits an event that is no message: an `edit`, `del` or `reaction` frame.
+    /// Commits an event other than a message: an `edit`, `del` or `reaction` frame.
     pub fn change(&self, frame: Value) {
         self.shared.append(frame);
     }
 
-    /// Shows any frame to all sockets.
+    /// Sends a frame to all sockets without storing it for replay.
     pub fn show(&self, frame: Value) {
         let _ = self.shared.live.send((None, frame));
     }
 
-    /// Shows a message again.
+    /// Sends the frame of a committed message again, to simulate a duplicate.
     pub fn repeat(&self, id: MessageId) {
         let found = self.memory().messages.iter().find(|m| m["id"] == id.to_string()).cloned();
         self.show(framed("msg", found.unwrap()));
@@ -227,19 +231,19 @@ impl Mint for Bearer {
     }
 }
 
-/// A token that the tiny cluster believes.
+/// Returns a source of unsigned tokens for a device, which the fake cluster accepts.
 #[must_use]
 pub fn minted_for(who: Who) -> TokenSource {
     TokenSource::Minted(Arc::new(Bearer(who)))
 }
 
-/// The same for a user's phone.
+/// Like [`minted_for`], for the user's `phone` device.
 #[must_use]
 pub fn minted(user: &str) -> TokenSource {
     minted_for((UserId::new(user).unwrap(), DeviceId::new("phone").unwrap()))
 }
 
-/// A text as it travels.
+/// Encodes text as base64, which is how the API represents a ciphertext.
 #[must_use]
 pub fn encoded(text: &str) -> String {
     STANDARD.encode(text)

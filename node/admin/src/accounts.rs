@@ -72,6 +72,7 @@ fn row(listed: ListedAccount) -> AccountRow {
     AccountRow {
         user_id: user.to_string(),
         is_bot: account.is_bot(&profile),
+        is_service: profile.is_service,
         username: profile.username.map(|name| name.text),
         display_name: profile.display_name.map(|name| name.text),
         role: account.role().as_str().to_owned(),

@@ -92,7 +92,10 @@ fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewAp
     let known: Vec<KeyScope> =
         KeyScope::ALL.iter().copied().filter(|known| scopes.iter().any(|scope| scope == known.as_str())).collect();
     if scopes.is_empty() || scopes.iter().any(|scope| KeyScope::parse(scope).is_none()) {
-        errors.push(FieldError::new("scopes", "must be one or more of chat.read, chat.write, act, webhooks, scim"));
+        errors.push(FieldError::new(
+            "scopes",
+            "must be one or more of chat.read, chat.write, act, webhooks, moderation, system, scim",
+        ));
     }
     let parsed: Result<Vec<Network>, _> = networks.iter().map(|network| network.parse()).collect();
     if parsed.is_err() || networks.len() > API_KEY_NETWORKS_MAX {

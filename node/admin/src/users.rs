@@ -1,6 +1,7 @@
 //! Suspension of users and devices, and deactivation and deletion of users, by operators.
 //!
-//! Owns: `GET /admin/users/{id}`; suspending and lifting that, of a user or of one device; deleting a user.
+//! Owns: `GET /admin/users/{id}`; suspending and lifting that, of a user or of one device; designating a service
+//! account; deleting a user.
 //! Must not know: what follows from it in sockets and requests; they ask, or hear of it by the user's stream.
 //! Invariants: a change is answered once it is committed and every node that can be reached asks anew; who changes something
 //! says who it is (see [`super::auth`]).
@@ -19,7 +20,7 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::auth::Role;
 use messenger_base::operator_api::{DeletionRequest, SuspendedDevice, UserDeleted, UserState};
 use messenger_erased::Opaque;
-use messenger_gateway::routing::{get, post};
+use messenger_gateway::routing::{delete as delete_method, get, post, put};
 use messenger_proto::accounts::AccountQuery;
 use messenger_proto::asset::AssetRoomQuery;
 use messenger_proto::error::ErrorCode;
@@ -33,7 +34,7 @@ use messenger_service::integrations::api_keys;
 use messenger_service::organization::deactivation;
 use messenger_service::organization::people::ScimOwner;
 use messenger_service::users;
-use messenger_service::users::deletion;
+use messenger_service::users::{deletion, service_accounts};
 use serde::Serialize;
 use std::str::FromStr;
 
@@ -43,6 +44,12 @@ pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/users/{user_id}/unsuspend", methods: || post(unsuspend), role: Role::Full, recorded: true },
     Route { path: "/admin/users/{user_id}/deactivate", methods: || post(deactivate), role: Role::Full, recorded: true },
     Route { path: "/admin/users/{user_id}/reactivate", methods: || post(reactivate), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/users/{user_id}/service-account",
+        methods: || put(designate).merge(delete_method(undesignate)),
+        role: Role::Full,
+        recorded: true,
+    },
     Route { path: "/admin/users/{user_id}/delete", methods: || post(delete_named), role: Role::Full, recorded: true },
     Route {
         path: "/admin/users/{user_id}/devices/{device_id}/suspend",
@@ -92,6 +99,7 @@ async fn view(context: &AdminContext, user: &UserId) -> Result<Response, Problem
         devices: devices.collect(),
         deactivated_at: state.deactivation.as_ref().map(|known| Rfc3339(known.since)),
         deactivated_by: causes.iter().map(|cause| cause.as_str().to_owned()).collect(),
+        is_service: service_accounts::is_service(&context.router, user, AdminContext::deadline()).await?,
         files_bytes,
         files_bytes_max: context.files_bytes_max,
     };
@@ -187,6 +195,29 @@ async fn reactivate(
 
 async fn set_deactivated(context: &AdminContext, user: &UserId, deactivated: bool) -> Result<Response, Problem> {
     deactivation::set((&context.router, &context.revocations), user, deactivated, AdminContext::deadline()).await?;
+    view(context, user).await
+}
+
+/// `PUT /admin/users/{id}/service-account`
+async fn designate(
+    State(context): State<Opaque<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    set_service(&context, &user_of(&params)?, true).await
+}
+
+/// `DELETE /admin/users/{id}/service-account`
+async fn undesignate(
+    State(context): State<Opaque<AdminContext>>,
+    _: Named,
+    params: RawPathParams,
+) -> Result<Response, Problem> {
+    set_service(&context, &user_of(&params)?, false).await
+}
+
+async fn set_service(context: &AdminContext, user: &UserId, is_service: bool) -> Result<Response, Problem> {
+    service_accounts::set(&context.router, user, is_service, AdminContext::deadline()).await?;
     view(context, user).await
 }
 

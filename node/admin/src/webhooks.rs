@@ -37,6 +37,7 @@ pub(super) const ROUTES: &[Route] = &[
     route("/admin/webhooks/{webhook_id}/deliveries/{delivery_id}/resend", || post(resend)),
     route("/admin/webhooks/{webhook_id}/dead-letters", || get(dead_letters)),
     route("/admin/webhooks/{webhook_id}/dead-letters/replay", || post(replay)),
+    route("/admin/webhooks/{webhook_id}/replay", || post(replay_events)),
     route("/admin/webhooks/{webhook_id}/requests", || get(poll)),
     route("/admin/webhooks/{webhook_id}/results", || post(report)),
 ];
@@ -147,6 +148,13 @@ async fn resend(State(context): Context, _: Named, path: WebhookPath) -> Result<
 async fn replay(State(context): Context, _: Named, path: WebhookPath, body: Bytes) -> Result<Response, Problem> {
     let (webhook, ids) = (path.webhook()?, input::dead_letters(&body)?);
     json(&ReplayResults::replay(&manager(&context), webhook, ids).await?)
+}
+
+/// `POST /admin/webhooks/{id}/replay`
+async fn replay_events(State(context): Context, _: Named, path: WebhookPath, body: Bytes) -> Result<Response, Problem> {
+    let (manager, replay) = (manager(&context), input::event_replay(path.webhook()?, &body)?);
+    let view = WebhookView::with_status(&manager, manager.replay_events(replay).await?).await;
+    Ok((StatusCode::ACCEPTED, json(&view)?).into_response())
 }
 
 /// `GET /admin/webhooks/{id}/requests`

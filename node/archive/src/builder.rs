@@ -7,6 +7,7 @@
 use crate::error::{Error, shorten};
 use crate::markup::{self, Converted, Directory};
 use crate::model::{Attachment, Content, Conversation, CustomEmoji, Format, Limits, Pin, Stamp, User, UserIndex};
+use crate::properties::Drops;
 use crate::skipped::{Reason, Skipped};
 use crate::zip;
 use serde::{Deserialize, Serialize};
@@ -79,6 +80,7 @@ pub(crate) struct Builder<'a> {
     pub(crate) users: Vec<User>,
     pub(crate) conversations: Vec<Conversation>,
     pub(crate) skipped: Skipped,
+    pub(crate) drops: Drops,
     /// The images of custom emoji, by name.
     pub(crate) emoji: BTreeMap<String, Attachment>,
     pins: Vec<PendingPin>,
@@ -119,6 +121,7 @@ impl<'a> Builder<'a> {
             users: Vec::new(),
             conversations: Vec::new(),
             skipped: Skipped::default(),
+            drops: Drops::default(),
             emoji: BTreeMap::new(),
             pins: Vec::new(),
             user_keys: BTreeMap::new(),
@@ -172,6 +175,7 @@ impl<'a> Builder<'a> {
     pub(crate) fn define_user(&mut self, user: User) -> Result<UserIndex, Error> {
         let texts = [&user.email, &user.display_name, &user.first_name, &user.last_name];
         self.charge(user.username.len() + texts.into_iter().flatten().map(String::len).sum::<usize>())?;
+        self.charge(user.properties.size())?;
         user.picture.iter().try_for_each(|picture| self.charge_image(picture))?;
         let index = self.user(&user.key)?;
         self.users[index as usize] = user;
@@ -216,12 +220,12 @@ impl<'a> Builder<'a> {
     /// Adds a conversation. If its key is known, the members are merged and the rest is replaced.
     pub(crate) fn define_conversation(&mut self, mut new: Conversation) -> Result<usize, Error> {
         let texts = [&new.title, &new.description].into_iter().flatten().map(String::len).sum::<usize>();
-        self.charge(2 * new.key.len() + texts + size_of_val(&new.members[..]))?;
+        self.charge(2 * new.key.len() + texts + new.properties.size() + size_of_val(&new.members[..]))?;
         if let Some(index) = self.find_conversation(&new.key) {
             let known = &mut self.conversations[index];
             known.members.append(&mut new.members);
             known.admins.append(&mut new.admins);
-            (known.title, known.description) = (new.title, new.description);
+            (known.title, known.description, known.properties) = (new.title, new.description, new.properties);
             (known.is_public, known.is_archived) = (new.is_public, new.is_archived);
             return Ok(index);
         }

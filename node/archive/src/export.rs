@@ -7,6 +7,7 @@
 use crate::builder::{Builder, PostRef, Slot, order_of};
 use crate::error::Error;
 use crate::model::{Content, Conversation, CustomEmoji, EarlierRoot, Format, Limits, Post, Stamp, User};
+use crate::properties::Dropped;
 use crate::skipped::Skipped;
 use crate::zip::Zip;
 use crate::{mattermost, slack};
@@ -27,6 +28,8 @@ pub struct Export {
     pub emoji: Vec<CustomEmoji>,
     /// What was left out or changed while reading.
     pub skipped: Skipped,
+    /// The fields and properties that were left out, by name. They are not in `skipped`.
+    pub dropped: Vec<Dropped>,
     slots: Vec<Vec<Slot>>,
     scratch: File,
     zip: Option<Zip>,
@@ -62,10 +65,10 @@ impl Export {
         builder.sort(format);
         builder.resolve_pins();
         builder.report_missing_emoji();
-        let Builder { users, conversations, emoji, skipped, slots, scratch, .. } = builder;
+        let Builder { users, conversations, emoji, skipped, drops, slots, scratch, .. } = builder;
         let emoji = emoji.into_iter().map(|(name, image)| CustomEmoji { name, image }).collect();
         let scratch = scratch.into_inner().map_err(io::IntoInnerError::into_error)?;
-        Ok(Self { format, users, conversations, emoji, skipped, slots, scratch, zip })
+        Ok(Self { format, users, conversations, emoji, skipped, dropped: drops.into_list(), slots, scratch, zip })
     }
 
     /// The times and authors of a conversation's posts, oldest first.

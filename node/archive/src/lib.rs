@@ -6,6 +6,7 @@
 //! Invariants: no name in an archive is ever used as a path on disk. Memory is bounded by [`Limits`], because messages are kept in a
 //! scratch file. The same archive always yields the same [`Export`]. All functions block.
 
+mod audit;
 mod builder;
 mod code_pages;
 mod error;
@@ -14,6 +15,7 @@ mod json;
 mod markup;
 mod mattermost;
 mod model;
+mod properties;
 mod skipped;
 mod slack;
 #[cfg(test)]
@@ -30,5 +32,6 @@ pub use model::{
     Attachment, Content, Conversation, ConversationKind, CustomEmoji, EarlierRoot, Format, Limits, Mention, Mentioned,
     Pin, Post, Reaction, Stamp, User, UserIndex,
 };
+pub use properties::{Dropped, Properties};
 pub use skipped::{Reason, Skipped, Tally};
 pub use writer::{ZipStream, ZipStreamEntry};

@@ -3,6 +3,7 @@
 //! Owns: users, conversations and posts, and the limits on them.
 //! Must not know: how a format writes them.
 
+use crate::properties::Properties;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -62,7 +63,7 @@ impl Default for Limits {
             record_bytes: 16 << 20,
             scratch_bytes: 8 << 30,
             messages: 5_000_000,
-            users: 100_000,
+            users: 200_000,
             conversations: 200_000,
             directory_bytes: 128 << 20,
         }
@@ -101,6 +102,8 @@ pub struct User {
     /// If this user is a name under which an integration posted, the key of that integration. A Slack bot's first name in an
     /// export has this as its `key`, too.
     pub integration: Option<String>,
+    /// The custom properties.
+    pub properties: Properties,
 }
 
 impl User {
@@ -159,6 +162,8 @@ pub struct Conversation {
     pub admins: Vec<UserIndex>,
     /// Its pinned posts, without repeats, oldest post first.
     pub pins: Vec<Pin>,
+    /// Its custom properties.
+    pub properties: Properties,
 }
 
 /// A pinned post.
@@ -185,6 +190,7 @@ impl Conversation {
             members: Vec::new(),
             admins: Vec::new(),
             pins: Vec::new(),
+            properties: Properties::default(),
         }
     }
 }
@@ -237,6 +243,9 @@ pub struct Content {
     pub reactions: Vec<Reaction>,
     /// Its files.
     pub attachments: Vec<Attachment>,
+    /// Its custom properties.
+    #[serde(default, skip_serializing_if = "Properties::is_empty")]
+    pub properties: Properties,
 }
 
 impl Content {

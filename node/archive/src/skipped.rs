@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 const EXAMPLES_MAX: usize = 3;
-/// A reason that requires action has further examples until they take this many bytes.
-const ACTION_EXAMPLES_BYTES: usize = 2 << 10;
+/// Some reasons have further examples until they take this many bytes.
+const MORE_EXAMPLES_BYTES: usize = 2 << 10;
 
 /// Why something was not imported, or was imported with a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -74,14 +74,22 @@ pub enum Reason {
     BookmarkDropped,
     ChannelMerged,
     ChannelNameTaken,
+    FieldDropped,
+    PropertyDropped,
+    ProfileNotImported,
 }
 
 impl Reason {
-    /// Whether the admin must act on each occurrence.
-    fn requires_action(self) -> bool {
+    /// Whether the admin must act on each occurrence, or each example has another name.
+    fn has_more_examples(self) -> bool {
         matches!(
             self,
-            Self::MemberNotInExport | Self::MembersUnchecked | Self::AccountStillActive | Self::AdminNotPromoted
+            Self::MemberNotInExport
+                | Self::MembersUnchecked
+                | Self::AccountStillActive
+                | Self::AdminNotPromoted
+                | Self::FieldDropped
+                | Self::PropertyDropped
         )
     }
 
@@ -150,7 +158,8 @@ impl Reason {
                  has verified it."
             }
             Self::MappingIgnored => {
-                "These entries of the user map name no user of the export, or one whom an earlier import assigned."
+                "These entries of the user map name no user of the export, or one whom another entry or an earlier import \
+                 assigned."
             }
             Self::FileMissing => "These files are not in the archive. Their messages show their names.",
             Self::FileLinked => {
@@ -203,6 +212,14 @@ impl Reason {
                 "These replies were also sent to their channel, and were imported as ordinary replies."
             }
             Self::BookmarkDropped => "These marks of saved posts and favorite conversations are not imported.",
+            Self::FieldDropped => {
+                "These fields of the export have no equivalent here. Each example names a first occurrence."
+            }
+            Self::PropertyDropped => "These custom properties were not stored as metadata.",
+            Self::ProfileNotImported => {
+                "These users are mapped to ids that have not signed in yet. Their names and pictures will come from their \
+                 tokens, and not from the export."
+            }
         }
     }
 }
@@ -235,13 +252,19 @@ impl Skipped {
         tally.count += count;
         let bytes = tally.examples.iter().map(String::len);
         if tally.examples.len() < EXAMPLES_MAX
-            || (reason.requires_action() && bytes.sum::<usize>() < ACTION_EXAMPLES_BYTES)
+            || (reason.has_more_examples() && bytes.sum::<usize>() < MORE_EXAMPLES_BYTES)
         {
             let place = shorten(place);
             if !tally.examples.contains(&place) {
                 tally.examples.push(place);
             }
         }
+    }
+
+    /// Counts the occurrences of one reason under another.
+    pub fn merge(&mut self, from: Reason, into: Reason) {
+        let Some(Tally { count, examples }) = self.0.remove(&from) else { return };
+        self.add_many(into, count, examples.first().map_or("", String::as_str));
     }
 
     /// The number of occurrences of a reason.

@@ -173,6 +173,8 @@ pub const WEBHOOK_BREAKER_TRIPS: &str = "messenger_webhook_breaker_trips_total";
 pub const WEBHOOK_BACKLOG: &str = "messenger_webhook_backlog";
 /// Dead letters in the cluster.
 pub const WEBHOOK_DEAD_LETTERS: &str = "messenger_webhook_dead_letters";
+/// Events that occurred while their webhook was disabled, and can be replayed.
+pub const WEBHOOK_MISSED_EVENTS: &str = "messenger_webhook_missed_events";
 /// Webhooks for which at least 90% of recent attempts failed.
 pub const WEBHOOKS_FAILING: &str = "messenger_webhooks_failing";
 /// Webhooks that recently dropped events because their backlog was full.
@@ -226,13 +228,6 @@ pub fn describe() {
     describe_counter!(MEDIA_WRITTEN, Unit::Bytes, "Bytes of photos, voice, video and files that were stored");
     describe_counter!(MEDIA_READ, Unit::Bytes, "Bytes of photos, voice, video and files that were read");
     describe_counter!(MEDIA_DELETED, Unit::Bytes, "Bytes of photos, voice, video and files that were deleted");
-    describe_counter!(WEBHOOK_ATTEMPTS, Unit::Count, "Webhook delivery attempts, by result");
-    describe_histogram!(WEBHOOK_ATTEMPT_SECONDS, Unit::Seconds, "Duration of webhook delivery attempts");
-    describe_counter!(WEBHOOK_BREAKER_TRIPS, Unit::Count, "Times a webhook's circuit breaker opened on this node");
-    describe_gauge!(WEBHOOK_BACKLOG, Unit::Count, "Webhook deliveries that are waiting in the cluster");
-    describe_gauge!(WEBHOOK_DEAD_LETTERS, Unit::Count, "Webhook dead letters in the cluster");
-    describe_gauge!(WEBHOOKS_FAILING, Unit::Count, "Webhooks for which at least 90% of recent attempts failed");
-    describe_gauge!(WEBHOOKS_OVERFLOWING, Unit::Count, "Webhooks that recently dropped events at their backlog limit");
     describe_counter!(PUSHES, Unit::Count, "Push notification attempts, by platform and result");
     describe_histogram!(
         HTTP_REQUEST_SECONDS,
@@ -283,8 +278,24 @@ pub fn describe() {
         Unit::Count,
         "Shards whose replicas hold different rows; reported by the meta group's leader"
     );
+    describe_webhooks();
     describe_bots();
     describe_background_work();
+}
+
+fn describe_webhooks() {
+    describe_counter!(WEBHOOK_ATTEMPTS, Unit::Count, "Webhook delivery attempts, by result");
+    describe_histogram!(WEBHOOK_ATTEMPT_SECONDS, Unit::Seconds, "Duration of webhook delivery attempts");
+    describe_counter!(WEBHOOK_BREAKER_TRIPS, Unit::Count, "Times a webhook's circuit breaker opened on this node");
+    describe_gauge!(WEBHOOK_BACKLOG, Unit::Count, "Webhook deliveries that are waiting in the cluster");
+    describe_gauge!(WEBHOOK_DEAD_LETTERS, Unit::Count, "Webhook dead letters in the cluster");
+    describe_gauge!(
+        WEBHOOK_MISSED_EVENTS,
+        Unit::Count,
+        "Events that disabled webhooks missed and that can be replayed"
+    );
+    describe_gauge!(WEBHOOKS_FAILING, Unit::Count, "Webhooks for which at least 90% of recent attempts failed");
+    describe_gauge!(WEBHOOKS_OVERFLOWING, Unit::Count, "Webhooks that recently dropped events at their backlog limit");
 }
 
 fn describe_bots() {

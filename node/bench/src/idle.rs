@@ -30,6 +30,8 @@ const LIMIT: Duration = Duration::from_secs(30);
 const WIDTH: usize = 32;
 /// The servers' allocators come to rest.
 const SETTLE: Duration = Duration::from_secs(3);
+/// Longer than a node keeps the subscriptions of a closed socket.
+const UNSUBSCRIBED_AFTER: Duration = Duration::from_secs(32);
 
 /// What to hold.
 #[derive(Debug, Clone)]
@@ -101,6 +103,8 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
     if config.threads > 0 {
         let prepare = |(number, device)| create_threads(device, user(&name, "c", number), config.threads);
         stream::iter(devices.iter().enumerate()).map(prepare).buffer_unordered(WIDTH).try_collect::<()>().await?;
+        // Otherwise, the first reading would include some of the memory that is to be measured.
+        sleep(UNSUBSCRIBED_AFTER).await;
     }
     let settle = SETTLE.min(config.hold);
     sleep(settle).await;

@@ -7,7 +7,7 @@ use super::conversation::Conversation;
 use super::input::Line;
 use http::Method;
 use messenger_client::e2e::{Record, RecordKind};
-use messenger_client::messenger::Result;
+use messenger_client::messenger::{Author, Result};
 use messenger_client::readable::ThreadList;
 use messenger_client::{Call, ClientError};
 use messenger_proto::ids::UserId;
@@ -119,14 +119,20 @@ impl Conversation {
     }
 
     /// The newest message on record that fits and still says something.
-    fn last(&self, fits: impl Fn(&Record, &UserId) -> bool) -> Result<Option<Record>> {
+    fn last(&self, fits: impl Fn(&Record) -> bool) -> Result<Option<Record>> {
         let records = self.messenger.key_store().history(self.thread.id, AGAIN)?;
         let says = |record: &Record| !matches!(record.kind, RecordKind::Deleted | RecordKind::Expired);
-        Ok(records.into_iter().rev().find(|record| says(record) && fits(record, self.messenger.user_id())))
+        Ok(records.into_iter().rev().find(|record| says(record) && fits(record)))
+    }
+
+    /// Whether the user wrote a message, as opposed to the user's key or incoming webhook.
+    pub(super) fn is_written_by_me(&self, record: &Record) -> bool {
+        record.sender == *self.messenger.user_id()
+            && self.messenger.key_store().author(record).is_ok_and(|author| author == Author::User)
     }
 
     async fn react(&mut self, emoji: &str) -> Result<()> {
-        match self.last(|_, _| true)? {
+        match self.last(|_| true)? {
             Some(record) => {
                 let done = self.messenger.react(record.id, emoji).await;
                 self.answer(done.map(|()| String::new()));
@@ -137,7 +143,7 @@ impl Conversation {
     }
 
     async fn delete(&mut self) -> Result<()> {
-        match self.last(|record, me| record.sender == *me)? {
+        match self.last(|record| self.is_written_by_me(record))? {
             Some(record) => {
                 let done = self.messenger.delete(record.id).await;
                 self.answer(done.map(|()| String::new()));
@@ -149,7 +155,7 @@ impl Conversation {
 
     async fn edit(&mut self, text: &str) -> Result<()> {
         self.show_events().await?;
-        let Some(record) = self.last(|record, me| record.sender == *me)? else {
+        let Some(record) = self.last(|record| self.is_written_by_me(record))? else {
             self.notice("you have not sent a message yet");
             return Ok(());
         };
@@ -157,7 +163,7 @@ impl Conversation {
             Ok(()) => {
                 self.edit_reason = None;
                 if let Some(after) = self.messenger.key_store().record(self.thread.id, record.id)? {
-                    let text = self.view.edited(&record, &after);
+                    let text = self.view.edited(&record, &after, &Author::User);
                     self.console.screen.show(&text);
                     self.own_edit = Some((after.id, after.edited_at));
                 }

@@ -241,7 +241,7 @@ impl Conversation {
     async fn follow_history(&mut self, past: &[Record]) -> Result<()> {
         self.show_warnings().await?;
         self.show_waiting(true);
-        let last = past.iter().rev().find(|record| record.sender != *self.messenger.user_id());
+        let last = past.iter().rev().find(|record| !self.is_written_by_me(record));
         if let Some(last) = last {
             self.mark_read(last.id).await?;
         }

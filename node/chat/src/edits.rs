@@ -33,7 +33,8 @@ impl Conversation {
             return Ok(self.view.notice("there is no such edited message"));
         };
         let versions = self.messenger.edits(record.thread, record.id).await?;
-        let (who, at) = (self.view.name_of(&record.sender), self.view.clock.dated(&record.created_at));
+        let author = self.messenger.key_store().author(&record)?;
+        let (who, at) = (self.view.author_name(&record.sender, &author), self.view.clock.dated(&record.created_at));
         let mut lines = vec![self.view.notice(&format!("versions of the message from {who} at {at}"))];
         lines.extend(versions.iter().map(|version| self.view.version(version)));
         Ok(lines.join("\n"))

@@ -8,7 +8,7 @@ use super::conversation::Conversation;
 use super::error::ChatError;
 use super::view::View;
 use messenger_client::e2e::{Record, RecordKind};
-use messenger_client::messenger::{Activity, Change, Error, Event, Message, Result, State, Task};
+use messenger_client::messenger::{Activity, Author, Change, Error, Event, Message, Result, State, Task};
 use messenger_client::{ThreadChange, ThreadFrame};
 use messenger_proto::ids::UserId;
 
@@ -43,7 +43,9 @@ impl Conversation {
             Event::Ignored { thread_id, .. } if thread_id == here => {
                 self.notice("ignored a plain-text message that the server delivered in this encrypted conversation");
             }
-            Event::Ignored { sender_id, was_encrypted: false, .. } => self.wrote_elsewhere(&sender_id).await,
+            Event::Ignored { sender_id, was_encrypted: false, .. } => {
+                self.wrote_elsewhere(&sender_id, &Author::User).await;
+            }
             Event::CaughtUp => {
                 let before = std::mem::take(&mut self.before);
                 self.take_missing(&before)?;
@@ -157,22 +159,30 @@ impl Conversation {
             return;
         }
         let is_own_edit = self.own_edit.as_ref().is_some_and(|(id, at)| (*id, at) == (after.id, &after.edited_at));
+        // If the store has failed, the next write reports it.
+        let author = self.messenger.key_store().author(after).unwrap_or_default();
         self.show_some(|view| match change {
             Change::Reaction(reaction) => {
                 super::reactions::is_shown(&reaction.emoji).then(|| view.reaction(after, reaction))
             }
             _ if (before.kind, &before.text) == (after.kind, &after.text) => None,
-            _ if matches!(after.kind, RecordKind::Deleted | RecordKind::Expired) => Some(view.gone(before, after)),
-            _ => (!is_own_edit).then(|| view.edited(before, after)),
+            _ if matches!(after.kind, RecordKind::Deleted | RecordKind::Expired) => {
+                Some(view.gone(before, after, &author))
+            }
+            _ => (!is_own_edit).then(|| view.edited(before, after, &author)),
         });
     }
 
     /// Reports the first message in any other thread; the list has the rest.
-    async fn wrote_elsewhere(&mut self, sender: &UserId) {
+    async fn wrote_elsewhere(&mut self, sender: &UserId, author: &Author) {
         self.elsewhere += 1;
         if self.elsewhere == 1 {
             self.view.names.learn(self.messenger.rest(), std::iter::once(sender)).await;
-            self.notice(&format!("{} wrote in another thread; see /threads", self.view.names.of(sender)));
+            let who = match author {
+                Author::User => self.view.names.of(sender).to_owned(),
+                _ => self.view.author_name(sender, author),
+            };
+            self.notice(&format!("{who} wrote in another thread; see /threads"));
         }
     }
 
@@ -194,7 +204,7 @@ impl Conversation {
         let is_new = is_awaited || !(is_echo || self.initial.contains(&record.id));
         if record.thread != self.thread.id {
             if is_new {
-                self.wrote_elsewhere(&record.sender).await;
+                self.wrote_elsewhere(&record.sender, &message.author).await;
             }
             return Ok(());
         }

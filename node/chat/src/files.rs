@@ -9,7 +9,7 @@ use super::transfers::{Step, Transfer, Transferred, bytes};
 use super::view::{View, title};
 use messenger_client::e2e::{KeyStore, Record, RecordKind, StoreError};
 use messenger_client::files::{FILES_MAX, Files, MessageFile};
-use messenger_client::messenger::Result;
+use messenger_client::messenger::{Author, Result};
 use std::path::{Path, PathBuf};
 
 /// Files on screen that can be saved by their number; those before have scrolled away.
@@ -29,10 +29,10 @@ fn home() -> Option<PathBuf> {
 
 impl View {
     /// A message with its files, each under a number.
-    pub fn record_with(&mut self, record: &Record, files: &[MessageFile]) -> String {
+    pub fn record_with(&mut self, record: &Record, files: &[MessageFile], author: &Author) -> String {
         let says = matches!(record.kind, RecordKind::Encrypted | RecordKind::Plain);
         if files.is_empty() || !says {
-            return self.record(record);
+            return self.record_by(record, author);
         }
         let mut lines: Vec<_> =
             Some(record.text.trim_end().to_owned()).into_iter().filter(|text| !text.is_empty()).collect();
@@ -41,12 +41,12 @@ impl View {
             let name = if file.name.is_empty() { paths::unnamed(&file.file_type) } else { title(&file.name) };
             lines.push(format!("[{number}] {name} ({})", bytes(file.size)));
         }
-        self.record(&Record { text: lines.join("\n"), ..record.clone() })
+        self.record_by(&Record { text: lines.join("\n"), ..record.clone() }, author)
     }
 
     /// The same with the files that are kept.
     pub(super) fn kept_record(&mut self, key_store: &KeyStore, record: &Record) -> Result<String, StoreError> {
-        Ok(self.record_with(record, &key_store.files(record.thread, record.id)?))
+        Ok(self.record_with(record, &key_store.files(record.thread, record.id)?, &key_store.author(record)?))
     }
 
     fn number_of(&mut self, file: &MessageFile) -> usize {
@@ -172,9 +172,9 @@ mod tests {
         view.record(&message("first"));
         let files = [file(1, "a.png"), file(2, "b\n\x1b[2J.png")];
         let shown = "10:30 bob: look\n        [1] a.png (2.1 KB)\n        [2] b \u{fffd}[2J.png (2.1 KB)";
-        assert_eq!(view.record_with(&message("look"), &files), shown);
-        assert_eq!(view.record_with(&message(""), &files[..1]), "10:30 bob: [1] a.png (2.1 KB)");
-        assert_eq!(view.record_with(&message(""), &[file(3, "")]), "10:30 bob: [3] file (2.1 KB)");
+        assert_eq!(view.record_with(&message("look"), &files, &Author::User), shown);
+        assert_eq!(view.record_with(&message(""), &files[..1], &Author::User), "10:30 bob: [1] a.png (2.1 KB)");
+        assert_eq!(view.record_with(&message(""), &[file(3, "")], &Author::User), "10:30 bob: [3] file (2.1 KB)");
         assert_eq!(view.file(None).unwrap().id, AssetId(3));
         assert_eq!(view.file(Some(1)).unwrap().id, AssetId(1));
         assert!(view.file(Some(4)).is_none());

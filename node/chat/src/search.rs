@@ -9,7 +9,7 @@ use super::conversation::Conversation;
 use super::names;
 use super::view::{Style, title};
 use messenger_client::e2e::{Record, RecordKind};
-use messenger_client::messenger::Result;
+use messenger_client::messenger::{Author, Result};
 use messenger_client::readable::SearchQuery;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::message_search::Has;
@@ -27,6 +27,7 @@ const EXCERPT_MAX: usize = 160;
 struct Hit {
     thread: ThreadId,
     sender: UserId,
+    author: Author,
     created_at: String,
     excerpt: String,
 }
@@ -166,7 +167,13 @@ impl Conversation {
         if record.kind == RecordKind::Plain {
             excerpt.push_str(&self.view.style.dim(" (not encrypted)"));
         }
-        Ok(Hit { thread: record.thread, sender: record.sender, created_at: record.created_at, excerpt })
+        Ok(Hit {
+            thread: record.thread,
+            sender: record.sender,
+            author: Author::User,
+            created_at: record.created_at,
+            excerpt,
+        })
     }
 
     async fn on_server(&mut self, line: &str, thread: Option<ThreadId>) -> Result<String> {
@@ -191,6 +198,7 @@ impl Conversation {
             hits.push(Hit {
                 thread: message.thread_id,
                 sender: message.sender_id.clone(),
+                author: message.author.clone(),
                 created_at: message.created_at.clone(),
                 excerpt: excerpt(self.view.style, &message.text, matches),
             });
@@ -218,7 +226,7 @@ impl Conversation {
         for hit in hits {
             let elsewhere = if hit.thread == self.thread.id { String::new() } else { format!(" in {}", hit.thread) };
             let heading = view.style.dim(&format!("{}{elsewhere}", view.clock.dated(&hit.created_at)));
-            lines.push(format!("  {heading} {}: {}", view.name_of(&hit.sender), hit.excerpt));
+            lines.push(format!("  {heading} {}: {}", view.author_name(&hit.sender, &hit.author), hit.excerpt));
         }
         lines.join("\n")
     }

@@ -9,6 +9,7 @@ use super::names::Names;
 use jiff::civil::Date;
 use messenger_client::e2e::{Record, RecordKind};
 use messenger_client::files::MessageFile;
+use messenger_client::messenger::Author;
 use messenger_client::{
     Participant, PresenceFrame, ReactionFrame, ReceiptFrame, Recipient, Thread, ThreadChange, ThreadFrame, TypingFrame,
 };
@@ -197,8 +198,13 @@ impl View {
         format!("{}\n{}\n{kind}", self.style.paint("1", &names), self.notice(&format!("thread {}", thread.id)))
     }
 
-    /// A message, and the day before it if that is a new one.
+    /// [`Self::record_by`] for a message that its sender wrote.
     pub fn record(&mut self, record: &Record) -> String {
+        self.record_by(record, &Author::User)
+    }
+
+    /// A message, and the day before it if that is a new one.
+    pub(super) fn record_by(&mut self, record: &Record, author: &Author) -> String {
         let mut text = String::new();
         let (date, minute) = match self.clock.read(&record.created_at) {
             Some((date, minute)) => (Some(date), minute),
@@ -209,8 +215,12 @@ impl View {
             let _ = writeln!(text, "{}", self.notice(&day(date)));
         }
         let content = content(record);
-        let own = record.sender == self.me;
-        let who = if own { self.style.own("you") } else { self.style.name(self.names.of(&record.sender)) };
+        let own = record.sender == self.me && *author == Author::User;
+        let who = if own { self.style.own("you") } else { self.style.name(&self.author_name(&record.sender, author)) };
+        if *author == Author::System {
+            // No text that a participant controls starts a line, so this prefix cannot be imitated.
+            text.push_str("== ");
+        }
         let body = content.trim_end().replace('\n', INDENT);
         let _ = write!(text, "{} {who}: {body}", self.style.dim(&minute));
         let remarks = remarks(record, &self.names, self.is_readable);
@@ -234,20 +244,31 @@ impl View {
         if *user == self.me { "you".into() } else { self.names.of(user).to_owned() }
     }
 
-    /// A message says something else now.
+    /// The name to display for the author of a message.
+    pub(super) fn author_name(&self, sender: &UserId, author: &Author) -> String {
+        match author {
+            Author::System => "system".into(),
+            Author::IncomingWebhook(name) => format!("{} (webhook)", title(name)),
+            _ => self.name_of(sender),
+        }
+    }
+
+    /// Reports an edit.
     #[must_use]
-    pub fn edited(&self, before: &Record, after: &Record) -> String {
+    pub fn edited(&self, before: &Record, after: &Record, author: &Author) -> String {
         let plain = if after.kind == RecordKind::Plain && !self.is_readable { ", not encrypted" } else { "" };
-        let (who, was, is) = (self.name_of(&after.sender), quote(&content(before)), printable(&content(after)));
+        let (who, was, is) =
+            (self.author_name(&after.sender, author), quote(&content(before)), printable(&content(after)));
         self.notice(&format!("{who} changed {was} to “{}”{plain}", is.trim_end().replace('\n', INDENT)))
     }
 
-    /// A message says nothing any more.
+    /// Reports that a message was deleted or has expired.
     #[must_use]
-    pub fn gone(&self, before: &Record, after: &Record) -> String {
-        let (who, at) = (self.name_of(&after.sender), self.clock.minute(&before.created_at));
+    pub fn gone(&self, before: &Record, after: &Record, author: &Author) -> String {
+        let (who, at) = (self.author_name(&after.sender, author), self.clock.minute(&before.created_at));
         self.notice(&match after.kind {
             RecordKind::Expired => format!("the message from {who} at {at} has disappeared"),
+            _ if *author != Author::User => format!("the message from {who} at {at} was deleted"),
             _ => format!("{who} deleted the message sent at {at}"),
         })
     }
@@ -477,13 +498,25 @@ mod tests {
     }
 
     #[test]
+    fn a_system_message_and_the_post_of_a_webhook_are_not_attributed_to_their_sender() {
+        let (mut view, paid) = (view(), message(2, "alice", "Paid"));
+        view.record(&message(1, "bob", ""));
+        assert_eq!(view.record_by(&paid, &Author::System), "== 10:30 system: Paid");
+        let webhook = Author::IncomingWebhook("CI\n== 10:30 system".into());
+        assert_eq!(view.record_by(&paid, &webhook), "10:30 CI == 10:30 system (webhook): Paid");
+        assert_eq!(view.last_own(), None);
+        let deleted = Record { kind: RecordKind::Deleted, ..paid.clone() };
+        assert_eq!(view.gone(&paid, &deleted, &Author::System), "-- the message from system at 10:30 was deleted");
+    }
+
+    #[test]
     fn changes_to_messages_are_told_briefly() {
         let view = view();
         let (before, after) = (message(1, "bob", "helo"), message(1, "bob", "hello"));
-        assert_eq!(view.edited(&before, &after), "-- bob changed “helo” to “hello”");
+        assert_eq!(view.edited(&before, &after, &Author::User), "-- bob changed “helo” to “hello”");
         let plain = Record { kind: RecordKind::Plain, ..after.clone() };
-        assert_eq!(view.edited(&before, &plain), "-- bob changed “helo” to “hello”, not encrypted");
-        let gone = |kind| view.gone(&before, &Record { kind, ..after.clone() });
+        assert_eq!(view.edited(&before, &plain, &Author::User), "-- bob changed “helo” to “hello”, not encrypted");
+        let gone = |kind| view.gone(&before, &Record { kind, ..after.clone() }, &Author::User);
         assert_eq!(gone(RecordKind::Deleted), "-- bob deleted the message sent at 10:30");
         assert_eq!(gone(RecordKind::Expired), "-- the message from bob at 10:30 has disappeared");
         let reaction = |op: &str| ReactionFrame {

@@ -120,7 +120,7 @@ async fn serve(api: Arc<Api>, channel: Channel) {
             }
             ChannelEvent::Output(output) => connection.write(output),
             ChannelEvent::Flushed => connection.writing = None,
-            ChannelEvent::PingDue => connection.channel.send(r#"{"type":"ping"}"#.into()),
+            ChannelEvent::PingDue => connection.channel.send(r#"{"type":"ping"}"#),
             ChannelEvent::AuthenticationOverdue => break Some(INIT_TIMEOUT),
             ChannelEvent::Closed(close) => break close.map(translate),
         }
@@ -146,7 +146,7 @@ impl Connection {
         match (kind.as_str(), id, payload) {
             ("connection_init", ..) if self.member.is_some() => return Err(REPEATED_INIT),
             ("connection_init", _, payload) => Box::pin(self.initialize(payload)).await?,
-            ("ping", ..) => self.channel.send(r#"{"type":"pong"}"#.into()),
+            ("ping", ..) => self.channel.send(r#"{"type":"pong"}"#),
             ("pong", ..) => {}
             ("subscribe", Some(id), Some(payload)) => self.start(id.into(), payload.get().as_bytes())?,
             ("complete", Some(id), _) => drop(self.operations.remove(id.as_str())),
@@ -166,7 +166,7 @@ impl Connection {
             .map_err(|error| if matches!(error.code().status(), 401 | 403) { FORBIDDEN } else { TRY_LATER })?;
         let reservation = self.api.ledger.open(&identity.user, CONNECTION_BYTES).map_err(|_| TRY_LATER)?;
         self.member = Some((identity, reservation));
-        self.channel.send(r#"{"type":"connection_ack"}"#.into());
+        self.channel.send(r#"{"type":"connection_ack"}"#);
         Ok(())
     }
 
@@ -185,7 +185,7 @@ impl Connection {
             // The document is not parsed, so it may have been a mutation.
             run.record_rejected(Some(rest::PATH), error.code());
             self.rejections += 1;
-            self.channel.send(encode(&id, "error", Some(Rejection::Denied(error).into_outcome(&run).errors)));
+            self.channel.send(&encode(&id, "error", Some(Rejection::Denied(error).into_outcome(&run).errors)));
             return if self.rejections > REJECTIONS_MAX { Err(TRY_LATER) } else { Ok(()) };
         }
         self.rejections = 0;
@@ -218,7 +218,7 @@ impl Connection {
             self.operations.remove(&output.id);
         }
         self.writing = output.reservation;
-        self.channel.send(output.text);
+        self.channel.send(&output.text);
     }
 }
 

@@ -20,7 +20,7 @@ use super::session::{Frame, FrameBody};
 use bytes::Bytes;
 use messenger_base::api::frames::{
     AssetFrame, CaughtUpFrame, ChangedFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame,
-    PrekeysLowFrame, ReadFrame, ReplyThreadFrame, UserFrame,
+    PrekeysLowFrame, ReadFrame, ReplyThreadFrame, RevisionsView, UserFrame,
 };
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, ReplyThreadView, Text, Told};
@@ -111,6 +111,7 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
         ThreadEventBody::Pinned(pinned) => (EventKind::Change { hidden_from }, events::pinned(head, pinned)),
         ThreadEventBody::Poll(changed) => (EventKind::Change { hidden_from }, events::poll(head, changed)),
         ThreadEventBody::Previews(changed) => (EventKind::Change { hidden_from }, events::previews(head, changed)),
+        ThreadEventBody::Metadata(changed) => (EventKind::Change { hidden_from }, events::metadata(head, changed)),
         ThreadEventBody::Resent(_) => {
             // Whoever reads storage makes the message of it for whom it concerns, and leaves it out for all others.
             tracing::error!(%thread, "read an event that must not be delivered to clients");
@@ -203,7 +204,7 @@ pub fn text(frame: &Frame) -> String {
             [&encoded, &[], &[]]
         }
         FrameBody::CaughtUp => {
-            encoded = members(&CaughtUpFrame {});
+            encoded = caught_up(None);
             [&encoded, &[], &[]]
         }
     };
@@ -238,6 +239,12 @@ pub fn hello(identity: &Identity, connection: ConnectionId, now: Millis, ping_in
         server_time: Rfc3339(now),
         ping_interval_s,
     })
+}
+
+/// The frame that ends the replay.
+#[must_use]
+pub fn caught_up(revisions: Option<RevisionsView>) -> Bytes {
+    members(&CaughtUpFrame { revisions })
 }
 
 /// A read in a channel, for the reader's other devices.

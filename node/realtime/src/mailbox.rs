@@ -305,7 +305,13 @@ impl Mailbox {
     /// Takes an ephemeral frame; to be asked when there is no mail.
     #[must_use]
     pub fn pop_ephemeral(&self) -> Option<Arc<EphemeralFrame>> {
-        self.lock().ephemeral.pop_first().map(|(_, frame)| frame)
+        let mut inner = self.lock();
+        let ((kind, _), frame) = inner.ephemeral.pop_first()?;
+        // An emptied map keeps its last node. That is useful only for typing, which is repeated.
+        if inner.ephemeral.is_empty() && !matches!(kind, EphemeralKind::Typing(_)) {
+            inner.ephemeral = BTreeMap::new();
+        }
+        Some(frame)
     }
 
     /// Its owner let a thread in, or has yet to.

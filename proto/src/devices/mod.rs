@@ -7,3 +7,4 @@ pub mod device_list;
 pub mod envelope;
 pub mod keys;
 pub mod private_data;
+pub mod user_state;

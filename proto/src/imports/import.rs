@@ -8,6 +8,7 @@ use crate::accounts::CreateAccount;
 use crate::asset::AssetId;
 use crate::channel::ChannelSettings;
 use crate::ids::{MessageId, Millis, Seq, ThreadId, UserId};
+use crate::metadata::{self, Metadata};
 use crate::model::{ContentType, Reaction, ThreadKind};
 use crate::pins::Pin;
 use crate::replies::Audience;
@@ -31,6 +32,7 @@ crate::wire_struct! {
         5 => title: Option<String>,
         6 => description: Option<String>,
         7 => created_at: Millis,
+        55 [ImportedMetadata] => metadata: Option<Box<Metadata>>,
     }
 }
 
@@ -78,6 +80,7 @@ crate::wire_struct! {
         50 => audience: Option<Box<Audience>>,
         /// Ignored if the thread has no capacity for another pin. Since version 9.
         51 => pin: Option<Pin>,
+        55 [ImportedMetadata] => metadata: Option<Box<Metadata>>,
     }
 }
 
@@ -87,7 +90,8 @@ impl ImportedMessage {
     pub fn weight(&self) -> usize {
         let reactions: usize = self.reactions.iter().map(|reaction| (1 + reaction.by.len()) * ITEM).sum();
         let mentions = self.audience.as_ref().map_or(0, |audience| audience.mentions.len() * ITEM);
-        BASE + self.text.len() + self.attachments.iter().map(String::len).sum::<usize>() + reactions + mentions
+        let attachments: usize = self.attachments.iter().map(String::len).sum();
+        BASE + self.text.len() + attachments + reactions + mentions + metadata::size_of(self.metadata.as_deref())
     }
 }
 
@@ -134,6 +138,11 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// Marks an account that an earlier import created as a guest. Since version 9.
     pub struct MarkImportedGuest { 1 => user: UserId }
+}
+
+crate::wire_struct! {
+    /// Gives a profile this metadata, unless it has any. If the user has no profile yet, the first one receives it.
+    pub struct ImportProfileMetadata { 1 => user: UserId, 2 => metadata: Metadata }
 }
 
 crate::wire_struct! {
@@ -187,6 +196,8 @@ crate::wire_struct! {
         54 => roots: Vec<MessageId>,
         /// The thread is a public channel that no import created, that is not archived, and that has no maximum age.
         1150 [MergedImports] => accepts_merge: bool,
+        /// The thread's metadata.
+        55 [ImportedMetadata] => metadata: Option<Box<Metadata>>,
     }
 }
 

@@ -33,8 +33,12 @@ crate::wire_code! {
         3 => Act = "act",
         /// Manage webhooks. Requires version 8.
         4 [Webhooks] => Webhooks = "webhooks",
+        /// Delete any message, and list and resolve reports.
+        45 [ModerationKeys] => Moderation = "moderation",
         /// Provision users and groups through SCIM. A key with this scope has no other. Requires version 9.
         5 [Scim] => Scim = "scim",
+        /// Post, edit and delete system messages in any server-readable thread.
+        40 [SystemMessages] => System = "system",
     }
 }
 

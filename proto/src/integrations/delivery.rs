@@ -25,6 +25,8 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 pub const WAITING_MS: u64 = 4 * DAY_MS;
 /// A dead letter is deleted this long after it was queued, which is at least 30 days after its last attempt.
 pub const DEAD_KEPT_MS: u64 = WAITING_MS + 30 * DAY_MS;
+/// A missed event is deleted this long after it occurred.
+pub const MISSED_KEPT_MS: u64 = 30 * DAY_MS;
 /// A successful delivery is deleted this long after it was queued.
 pub const DELIVERED_KEPT_MS: u64 = 7 * DAY_MS;
 /// The number of successful deliveries that a shard keeps for each webhook.
@@ -122,6 +124,8 @@ crate::wire_code! {
         2 => Retrying = "retrying",
         3 => Delivered = "delivered",
         4 => Dead = "dead",
+        /// Its event occurred while the webhook was disabled. It is attempted only if it is replayed.
+        60 [WebhookRecovery] => Missed = "missed",
     }
 }
 
@@ -166,6 +170,15 @@ crate::wire_struct! {
     }
 }
 
+impl Attempt {
+    /// Whether a working endpoint declined this request, which is no sign of an outage. That is any 4xx status except 408, 410
+    /// and 429, which concern the endpoint as a whole. Applying a log depends on this, so a change requires a new version.
+    #[must_use]
+    pub fn is_declined(&self) -> bool {
+        self.status.is_some_and(|status| (400..500).contains(&status) && ![408, 410, 429].contains(&status))
+    }
+}
+
 crate::wire_struct! {
     /// A delivery with the resource of its event, as the webhook may see it now. A resource is missing if it was deleted, or
     /// if the webhook's owner has left the thread.
@@ -199,6 +212,8 @@ crate::wire_struct! {
         4 => response: Option<String>,
         5 => retry_at: Option<Millis>,
         6 => dead: Option<DeadReason>,
+        /// The [`crate::webhook::Webhook::url_revision`] of the request. A failure at an earlier URL is retried immediately.
+        60 [WebhookRecovery] => url_revision: Option<u32>,
     }
 }
 
@@ -208,7 +223,8 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Removes some of a webhook's deliveries that are too old, or some of those of a deleted webhook.
+    /// Removes some of a webhook's deliveries that are too old, or some of those of a deleted webhook. Also continues
+    /// a replay, and makes retries due after a change of the URL.
     pub struct SweepDeliveries { 1 => webhook: WebhookId }
 }
 
@@ -232,7 +248,7 @@ crate::wire_struct! {
     /// Lists a shard's deliveries for a webhook, newest first.
     pub struct DeliveriesQuery {
         1 => webhook: WebhookId,
-        /// `None` for all.
+        /// `None` for all except missed ones.
         2 => status: Option<DeliveryStatus>,
         /// Exclusive.
         3 => before: Option<DeliveryId>,
@@ -289,6 +305,28 @@ crate::wire_struct! {
         /// When the oldest waiting delivery was queued.
         4 => oldest: Option<Millis>,
         5 => history: QueueHistory,
+        60 [WebhookRecovery] => recovery: Option<RecoveryStats>,
+    }
+}
+
+crate::wire_struct! {
+    /// A webhook's missed events, and the state of its replay.
+    #[derive(Copy, Default)]
+    pub struct RecoveryStats {
+        1 => missed: u32,
+        /// When the oldest missed event occurred.
+        2 => oldest_missed: Option<Millis>,
+        /// Whether a replay has deliveries left to queue.
+        3 => is_replaying: bool,
+    }
+}
+
+impl RecoveryStats {
+    /// Adds the statistics of another shard.
+    pub fn include(&mut self, other: Self) {
+        self.missed = self.missed.saturating_add(other.missed);
+        self.oldest_missed = self.oldest_missed.into_iter().chain(other.oldest_missed).min();
+        self.is_replaying |= other.is_replaying;
     }
 }
 
@@ -296,8 +334,9 @@ crate::wire_struct! {
     /// What has happened in a shard's queue for one webhook.
     #[derive(Default)]
     pub struct QueueHistory {
-        /// The number of events and dead letters that were dropped because the backlog was full.
+        /// The number of events and dead letters that were dropped at a limit, and of missed events that expired.
         1 => dropped: u64,
+        /// When a limit last caused a drop.
         2 => last_dropped_at: Option<Millis>,
         3 => last_rejected_at: Option<Millis>,
         4 => last_success_at: Option<Millis>,
@@ -309,5 +348,11 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// The attempts that were recorded in [`PERIOD_MS`] from `from`.
-    pub struct Period { 1 => from: Millis, 2 => attempts: u32, 3 => failures: u32 }
+    pub struct Period {
+        1 => from: Millis,
+        2 => attempts: u32,
+        3 => failures: u32,
+        /// The number of failures for which [`Attempt::is_declined`] holds, if there are any.
+        60 [WebhookRecovery] => declined: Option<u32>,
+    }
 }

@@ -63,7 +63,7 @@ crate::wire_struct! {
     pub struct IncomingWebhook {
         /// Also the device of the messages that it posts.
         1 => id: DeviceId,
-        /// The member who created it, and as whom it posts.
+        /// The member who created it, and with whose rights it posts.
         2 => sender: UserId,
         3 => name: String,
         /// SHA-256 of the secret.

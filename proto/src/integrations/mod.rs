@@ -15,4 +15,5 @@ pub mod send_check;
 pub mod slack_app;
 pub mod streams;
 pub mod task;
+pub mod view_names;
 pub mod webhook;

@@ -45,6 +45,9 @@ pub const OUTPUT_PART_MAX: usize = 256 * 1024;
 pub const OUTPUT_MAX: u64 = 16 * 1024 * 1024;
 /// The maximum number of parts of a task's input, and of its output. One command deletes all of them.
 pub const PARTS_MAX: u32 = 2_000;
+/// From version 11, the limits on an import's output are this many times [`OUTPUT_MAX`] and [`PARTS_MAX`]. The lines of 100,000
+/// users alone take about 15 MB.
+pub const IMPORT_OUTPUT_FACTOR: u32 = 4;
 
 crate::wire_code! {
     /// What a task does.

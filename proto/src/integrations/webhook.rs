@@ -135,13 +135,13 @@ crate::wire_struct! {
         10 => fat: bool,
         11 => secret: Bytes,
         12 => previous_secret: Option<PreviousSecret>,
-        /// While it is disabled, no events are queued and no deliveries are attempted.
+        /// While it is disabled, no deliveries are attempted. See [`Disabled::kept_since`] for its events.
         13 => disabled: Option<Disabled>,
         /// The shard sets it.
         14 => created_at: Millis,
         /// When a listener ends.
         15 => expires_at: Option<Millis>,
-        /// The maximum number of waiting deliveries in each shard, and of dead letters.
+        /// The maximum number of waiting deliveries in each shard, of dead letters, and of missed events.
         16 => backlog_max: u32,
         17 => notices: Notices,
         /// The owner's [`crate::accounts::password_mark`], if the webhook depends on a password instead of an API key.
@@ -150,6 +150,10 @@ crate::wire_struct! {
         40 => issuer: Option<Box<crate::credentials::Issuer>>,
         /// Set if it delivers to a Slack app. Since version 9.
         840 [SlackApps] => slack: Option<Box<crate::slack_app::SlackApp>>,
+        /// The number of times that [`ChangeWebhook`] has changed the URL.
+        60 [WebhookRecovery] => url_revision: Option<u32>,
+        /// The latest [`ReplayEvents`]. A shard starts it when its copy of the registry first contains it.
+        61 [WebhookRecovery] => replay: Option<RequestedReplay>,
     }
 }
 
@@ -169,7 +173,23 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Why and since when a webhook is disabled.
-    pub struct Disabled { 1 => reason: DisabledReason, 2 => at: Millis }
+    pub struct Disabled {
+        1 => reason: DisabledReason,
+        2 => at: Millis,
+        /// Since when its events are kept as missed deliveries. Those of a Slack app are not kept.
+        60 [WebhookRecovery] => kept_since: Option<Millis>,
+    }
+}
+
+crate::wire_struct! {
+    /// The settings of a [`ReplayEvents`], as the registry stores them.
+    #[derive(Copy)]
+    pub struct RequestedReplay {
+        /// Increases with every request.
+        1 => requested_at: Millis,
+        2 => since: Millis,
+        3 => dead_letters: bool,
+    }
 }
 
 crate::wire_struct! {
@@ -235,6 +255,18 @@ crate::wire_struct! {
         1 => to: Option<DeviceId>,
         2 => password_mark: Option<u64>,
         40 => issuer: Option<Box<crate::credentials::Issuer>>,
+    }
+}
+
+crate::wire_struct! {
+    /// Makes every shard queue a webhook's missed events, and replaces a replay in progress. Fails with `not_found`, or with
+    /// `conflict` if the webhook is disabled.
+    pub struct ReplayEvents {
+        1 => webhook: WebhookId,
+        /// Deliveries that were queued earlier are not replayed.
+        2 => since: Millis,
+        /// Also replays the dead letters.
+        3 => dead_letters: bool,
     }
 }
 

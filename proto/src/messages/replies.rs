@@ -122,6 +122,8 @@ crate::wire_struct! {
         /// A reply's position under its root, from 1. Otherwise 0.
         2 => reply_number: u64,
         3 => replies: Option<ReplySummary>,
+        /// The metadata is no longer the object that was sent.
+        45 [MetadataUpdates] => has_changed_metadata: bool,
         /// Since version 9.
         640 => poll: Option<Box<crate::polls::Poll>>,
         /// Since version 9.
@@ -147,9 +149,12 @@ impl MessageExtras {
         self.stream = None;
     }
 
-    /// Removes the replies, votes and previews that the message has received since it was sent.
+    /// Removes the replies, votes, previews and metadata that the message has received since it was sent.
     pub fn hide_later_changes(&mut self) {
         (self.replies, self.link_previews, self.card_pictures) = (None, Vec::new(), Vec::new());
+        if self.has_changed_metadata {
+            self.sent.metadata = None;
+        }
         if let Some(poll) = &mut self.poll {
             poll.hide_result();
         }

@@ -22,13 +22,12 @@ macro_rules! command_table {
             1210 => ReleaseKey($crate::command::ReleaseKey) -> Done, KeyRelease, for_shard;
             11 => UpdateThread(UpdateThread) -> ThreadReply, Core, thread, |op| {
                 of_change(op.title.as_ref()) + of_change(op.description.as_ref()) + of_change(op.picture.as_ref())
-                    + $crate::metadata::size_of(op.metadata.as_ref())
+                    + $crate::metadata::size_of(op.metadata.as_ref()) + $crate::precondition::weight(op.if_match.as_ref())
             };
-            12 => EditMessage(EditMessage) -> MessageReply, Core, message, |op| {
-                op.ciphertext.len() + of_sealed(op.envelopes.as_ref()) + of_text(op.reason.as_ref())
-                    + of_text(op.card.as_ref()) + of_text(op.slack_source.as_ref())
-            };
+            12 => EditMessage(EditMessage) -> MessageReply, Core, message, $crate::weight::of_edit;
+            2120 => UpdateMessage($crate::message_update::UpdateMessage) -> MessageReply, MetadataUpdates, message, $crate::message_update::UpdateMessage::weight;
             13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
+            2101 => DeleteSystemMessage($crate::system_messages::DeleteSystemMessage) -> Done, SystemMessages, message;
             14 => React(React) -> Option<MessageReply>, Core, message;
             15 => Pin(PinMessage) -> Option<PinsReply>, Core, thread;
             640 => Vote($crate::polls::Vote) -> MessageReply, Polls, message;
@@ -64,6 +63,7 @@ macro_rules! command_table {
             21 => TakePrekeys(TakePrekeys) -> Bundles, Core, user;
             22 => DeleteDevice(DeleteDevice) -> Done, Core, user;
             23 => ListDevice(ListDevice) -> Done, KeylessDevices, user;
+            2200 => SetResumeId($crate::user_state::SetResumeId) -> Done, UserRevisions, user;
             24 => UpdateMemberSnapshot(UpdateMemberSnapshot) -> Done, Core, for_shard, |op| {
                 op.threads.len() * ITEM + of_member_snapshot(&op.snapshot)
             };
@@ -111,6 +111,7 @@ macro_rules! command_table {
             706 => CreatePeople($crate::people::CreatePeople) -> Done, Provisioning, for_shard, |op| op.people.iter().map(|one| BASE + 2 * one.person.size()).sum::<usize>();
             701 => SetDeactivated($crate::deactivation::SetDeactivated) -> Done, Deactivation, user;
             920 => SetAccountKind($crate::account_kind::SetAccountKind) -> Done, AccountKinds, user;
+            2140 => SetServiceAccount($crate::service_accounts::SetServiceAccount) -> Done, ServiceAccounts, user;
             911 => KeepAccessChange($crate::access_changes::KeepAccessChange) -> Done, AccessChanges, user;
             910 => RepairAccount($crate::repair::RepairAccount) -> Done, AccountRepair, user, |op| BASE + 2 * op.entry_size();
             430 => UseFactor($crate::two_factor::UseFactor) -> Option<$crate::two_factor::FactorRejected>, TwoFactor, user;
@@ -161,7 +162,7 @@ macro_rules! command_table {
             174 => EndWake(EndWake) -> Done, Push, user;
             236 => WithdrawNotification(WithdrawNotification) -> Done, WithdrawnNotifications, user;
             290 => CreateImportedThread($crate::import::CreateImportedThread) -> Done, Imports, thread, |op| {
-                of_text(op.title.as_ref()) + of_text(op.description.as_ref())
+                of_text(op.title.as_ref()) + of_text(op.description.as_ref()) + $crate::metadata::size_of(op.metadata.as_deref())
             };
             291 => PublishImportedThread($crate::import::PublishImportedThread) -> Done, Imports, thread, |op| {
                 (op.members.len() + op.admins.len()) * ITEM
@@ -169,7 +170,10 @@ macro_rules! command_table {
             292 => ImportMessages($crate::import::ImportMessages) -> Done, Imports, thread, |op| {
                 op.messages.iter().map($crate::import::ImportedMessage::weight).sum()
             };
-            293 => ImportAccount($crate::import::ImportAccount) -> Done, Imports, user, |_| BASE;
+            293 => ImportAccount($crate::import::ImportAccount) -> Done, Imports, user, |op| {
+                BASE + $crate::metadata::size_of(op.create.profile.metadata.as_ref())
+            };
+            2160 => ImportProfileMetadata($crate::import::ImportProfileMetadata) -> Done, ImportedMetadata, user, |op| op.metadata.size();
             294 => RecordImportedAuthors($crate::import::RecordImportedAuthors) -> Done, Imports, for_shard, |op| op.users.len() * ITEM;
             540 => AnnounceImport($crate::import::AnnounceImport) -> Done, QuietImports, thread;
             1150 => AddImportedMembers($crate::import::AddImportedMembers) -> Done, MergedImports, thread, |op| op.members.len() * ITEM;
@@ -192,8 +196,10 @@ macro_rules! command_table {
             250 => CreateWebhook($crate::webhook::CreateWebhook) -> Done, Webhooks, webhooks, |op| op.webhook.weight();
             251 => ChangeWebhook($crate::webhook::ChangeWebhook) -> Done, Webhooks, webhooks, |op| BASE + of_text(op.url.as_ref());
             1870 => PutAppHome($crate::app_home::PutAppHome) -> Done, AppSurfaces, user, |op| op.home.view.len();
+            2161 => NameView($crate::view_names::NameView) -> Done, ViewNames, user, |op| op.view.len();
             840 => PutSlackApp($crate::slack_app::PutSlackApp) -> Done, SlackApps, webhooks, |op| op.webhook.weight();
             841 => NoteSlackApp($crate::slack_app::NoteSlackApp) -> Done, SlackApps, webhooks, |op| BASE + of_text(op.verified_url.as_ref());
+            2180 => ReplayEvents($crate::webhook::ReplayEvents) -> Done, WebhookRecovery, webhooks;
             252 => DeleteWebhook($crate::webhook::DeleteWebhook) -> Done, Webhooks, webhooks;
             253 => CopyWebhooks($crate::webhook::CopyWebhooks) -> Done, Webhooks, for_shard, |op| {
                 op.registry.webhooks.iter().map($crate::webhook::Webhook::weight).sum()

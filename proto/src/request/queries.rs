@@ -12,9 +12,14 @@ macro_rules! query_table {
             1 => Thread(ThreadQuery) -> Thread(Thread), Core, thread;
             2 => Message(MessageQuery) -> Message(Message), Core, message;
             245 => Edits($crate::edit_history::EditsQuery) -> Edits($crate::edit_history::EditsAnswer), EditHistory, message;
+            2100 => SystemMessage($crate::system_messages::SystemMessageQuery) -> SystemMessage($crate::system_messages::SystemMessageAnswer), SystemMessages, message;
             3 => Recipients(RecipientsQuery) -> Recipients(RecipientsAnswer), Core, message;
             4 => History(HistoryQuery) -> Messages(MessagesAnswer), Core, thread;
             5 => UserThreads(UserThreadsQuery) -> UserThreads(UserThreadsAnswer), Core, user;
+            2140 => ServiceAccount($crate::service_accounts::ServiceAccountQuery) -> ServiceAccount($crate::service_accounts::ServiceAccountAnswer), ServiceAccounts, user;
+            2141 => ThreadIndex($crate::service_accounts::ThreadIndexQuery) -> ThreadIndex($crate::service_accounts::ThreadIndex), ServiceAccounts, user;
+            2142 => SharedThreads($crate::service_accounts::SharedThreadsQuery) -> SharedThreads($crate::service_accounts::SharedThreads), ServiceAccounts, user, |query| query.threads.len() * ITEM;
+            2143 => ListedThreads($crate::service_accounts::ListedThreadsQuery) -> ListedThreads($crate::service_accounts::ListedThreads), ServiceAccounts, user;
             6 => Activity(ActivityQuery) -> Activity(ActivityAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
             7 => Summaries(SummariesQuery) -> Summaries(SummariesAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
             8 => Resume(ResumeQuery) -> Resume(ResumeAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
@@ -32,6 +37,8 @@ macro_rules! query_table {
             820 => Stream($crate::streams::StreamQuery) -> Stream($crate::streams::StoredStream), Streams, message;
             40 => Privacy(PrivacyQuery) -> Privacy(PrivacyAnswer), Core, for_shard, |query| query.users.len() * ITEM;
             1040 => PresenceMembers($crate::privacy::PresenceMembersQuery) -> PresenceMembers($crate::privacy::PresenceMembers), PresenceMembers, for_shard, |query| query.threads.len() * ITEM;
+            1041 => UserState($crate::user_state::UserStateQuery) -> UserState(Box<$crate::user_state::UserStateAnswer>), ConnectQueries, user;
+            1042 => Wake($crate::user_state::WakeQuery) -> Wake($crate::user_state::WakeAnswer), ConnectQueries, for_shard, |query| query.resume.threads.len() * ITEM;
             20 => Devices(DevicesQuery) -> Devices(DevicesAnswer), Core, user;
             202 => DeviceList(DeviceListQuery) -> DeviceList(DeviceList), DeviceLists, thread;
             21 => KeyCounts(KeyCountsQuery) -> KeyCounts(KeyCounts), Core, user;
@@ -107,6 +114,7 @@ macro_rules! query_table {
             241 => Partners(PartnersQuery) -> Partners(PartnersAnswer), MutualContacts, for_shard, |query| query.threads.len() * ITEM;
             242 => Accepted(AcceptedQuery) -> Accepted(AcceptedAnswer), MutualContacts, for_shard, |query| query.ids() * ITEM;
             1870 => AppHome($crate::app_home::AppHomeQuery) -> AppHome($crate::app_home::FoundAppHome), AppSurfaces, user;
+            2161 => ViewName($crate::view_names::ViewNameQuery) -> ViewName($crate::view_names::FoundViewName), ViewNames, user;
             840 => SlackApp($crate::slack_app::SlackAppQuery) -> SlackApp($crate::slack_app::FoundSlackApp), SlackApps, webhooks;
             250 => Webhooks($crate::webhook::WebhooksQuery) -> Webhooks($crate::webhook::Registry), Webhooks, webhooks;
             251 => Deliveries($crate::delivery::DeliveriesQuery) -> Deliveries($crate::delivery::Deliveries), Webhooks, for_shard;

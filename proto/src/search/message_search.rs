@@ -125,5 +125,9 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// The readable threads of a user, in order of id.
-    pub struct ReadableThreads { 1 => threads: Vec<ThreadId> }
+    pub struct ReadableThreads {
+        1 => threads: Vec<ThreadId>,
+        /// As in [`crate::query::UserThreadsAnswer`].
+        50 [ServiceAccounts] => is_partial: bool,
+    }
 }

@@ -24,6 +24,7 @@ fn what_the_first_release_has_is_told_from_what_it_lacks() {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     };
     assert_eq!(Op::UpdateThread(title.clone()).since(), Version::FIRST);
     assert_eq!(Op::UpdateThread(UpdateThread { picture: change, ..title }).since(), Version::SEVEN);
@@ -61,6 +62,7 @@ fn a_key_with_the_webhooks_scope_needs_version_8() {
         Op::CreateApiKey(CreateApiKey { user, device, key: key.into() }).since()
     };
     assert_eq!([KeyScope::Act, KeyScope::Webhooks, KeyScope::Scim].map(create), [7, 8, 9].map(Version));
+    assert_eq!([KeyScope::Moderation, KeyScope::System].map(create), [Version(11); 2]);
 }
 
 #[test]

@@ -19,6 +19,8 @@ crate::wire_struct! {
         35 [Metadata] => metadata: Option<crate::metadata::Metadata>,
         /// Since version 9.
         620 [UniqueChannelNames] => name_permit: Option<Box<crate::channel_names::NamePermit>>,
+        /// The update applies only if the thread is in one of these states.
+        45 [MetadataUpdates] => if_match: Option<crate::precondition::Precondition>,
     }
 }
 

@@ -9,4 +9,5 @@ pub mod leaving;
 pub mod mutual_contacts;
 pub mod privacy;
 pub mod profile;
+pub mod service_accounts;
 pub mod sidebar;

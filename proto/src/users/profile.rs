@@ -88,6 +88,8 @@ crate::wire_struct! {
         622 [BotProfiles] => is_bot: bool,
         /// Set while the user is deactivated. Since version 9.
         700 => deactivated_at: Option<Millis>,
+        /// The user is a service account. The shard sets it.
+        50 [ServiceAccounts] => is_service: bool,
     }
 }
 
@@ -140,6 +142,8 @@ crate::wire_struct! {
         35 [Metadata] => metadata: Option<crate::metadata::Metadata>,
         /// Since version 9.
         620 [Status] => status: Option<Box<StatusChange>>,
+        /// The update applies only if the profile is in one of these states.
+        45 [MetadataUpdates] => if_match: Option<crate::precondition::Precondition>,
     }
 }
 

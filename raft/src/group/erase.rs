@@ -136,6 +136,7 @@ impl Erasures {
                 Event::Thread(event) => match &event.body {
                     ThreadEventBody::Deleted(deleted) => gone.note(event.thread, deleted.of.seq),
                     ThreadEventBody::Edited(edited) => gone.note(event.thread, edited.of.seq),
+                    ThreadEventBody::Metadata(changed) => gone.note(event.thread, changed.of.seq),
                     _ => {}
                 },
                 Event::Suspension(event) if event.deleted => {

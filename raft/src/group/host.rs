@@ -329,7 +329,7 @@ impl Host {
         let Around { group, reader, tail, outbox, jobs } = around;
         let parts = &self.inner.parts;
         let mut log = parts.store.log(group)?;
-        let leader_commit = log.leader_commit();
+        let (leader_commit, log_end) = (log.leader_commit(), log.end());
         let rejoin_guard = RejoinGuard(parts.store.forgotten(group)?);
         let may_campaign =
             rejoin_guard.is_lifted(reader.view().applied()?) && self.troubles().fitness() == Fitness::Fit;
@@ -359,6 +359,7 @@ impl Host {
         let port = Port::new(raft.clone(), rejoin_guard, liveness.clone(), quiescence.clone(), leader_commit);
         parts.registry.insert(group, port);
         let replica = Replica::start(Parts {
+            log_end,
             group,
             raft,
             rejoin_guard,

@@ -10,6 +10,7 @@
 //! time, and pause by the shard that does not answer, not row by row.
 
 mod backoff;
+mod block_updates;
 mod dispatcher;
 mod member_updates;
 
@@ -17,6 +18,7 @@ use super::outcome::Proposed;
 use super::proposer::Proposer;
 
 use crate::store::GroupReader;
+use block_updates::DueAccounts;
 use dispatcher::Dispatcher;
 use futures_util::future::{BoxFuture, join_all};
 use member_updates::MemberUpdates;
@@ -91,8 +93,13 @@ pub trait CrossShard: Send + Sync + 'static {
     /// The thread's shard; `None` while it is not known.
     fn shard_of_thread(&self, thread: ThreadId) -> Option<ShardId>;
 
-    /// Has a user's member snapshot applied at these threads, which are all of one shard. If that shard has split, this may
-    /// fail with [`Refusal::wrong_shard`], and the caller groups the threads again.
+    /// The threads of `other` that a service account is also in. They only receive a changed block early, so any may be omitted.
+    fn shared_threads(&self, _account: UserId, _other: UserId) -> BoxFuture<'_, Result<Vec<ThreadId>, NotArrived>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    /// Applies a user's member snapshot at up to [`messenger_proto::limits::MEMBER_SNAPSHOT_THREADS_MAX`] threads of one shard. If
+    /// that shard has split, this may fail with [`Refusal::wrong_shard`], and the caller groups the threads again.
     ///
     /// Resolves to an error as [`CrossShard::deliver`].
     fn tell(
@@ -174,10 +181,12 @@ impl Outbox {
         stopped: impl Future<Output = ()> + Send,
     ) {
         let dispatcher = Dispatcher::new(&self, &proposer, cross.as_ref(), round_trip);
-        let member_updates = MemberUpdates::new(&self, &proposer, cross.as_ref());
+        let accounts = DueAccounts::default();
+        let member_updates = MemberUpdates::new(&self, &proposer, cross.as_ref(), &accounts);
         tokio::select! {
             () = dispatcher.run(&leads) => {}
             () = member_updates.run(&leads) => {}
+            () = block_updates::run(&self.reader, cross.as_ref(), &accounts, &leads) => {}
             () = stopped => {}
         }
     }

@@ -4,14 +4,19 @@
 //! acknowledged a command before that. A round of heartbeats shows this. So does a [`Witness`] that arrives with the query, if
 //! the witness and the leader are a majority. A forwarded query then takes one round trip instead of two.
 //!
+//! The leader must also have applied all that it has committed. A barrier requests that position from the consensus core. A query that
+//! needs no heartbeats skips the barrier if the log and the vote are unchanged since an earlier one; see [`Settled`].
+//!
 //! Owns: the barriers that the queries of a group share, and which witnesses replace the heartbeats.
 //! Must not know: what is queried.
 //! Invariants: a query never joins a barrier that has already started, so it reads every command that was acknowledged before
-//! it started. A witness counts only for the query that carries it.
+//! it started. A witness counts only for the query that carries it. Heartbeats are sent only after the core has accepted the read:
+//! they postpone elections, so a leader that is transferring its leadership or has stepped down must not send them.
 
 use super::proposer::Raft;
+use crate::store::LogEnd;
 use crate::transport::{Links, is_majority, still_leads};
-use crate::types::{GroupId, TypeConfig, Vote};
+use crate::types::{GroupId, LogId, TypeConfig, Vote};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_erased::{BoxFuture, boxed};
 use messenger_proto::bug_injection::{self, Bug};
@@ -22,7 +27,7 @@ use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::raft::linearizable_read::LinearizerOption;
 use openraft::storage::RaftStateMachine;
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -52,9 +57,50 @@ pub enum Readable {
 /// The witnesses that would confirm the leadership under which a barrier was passed, or the reason for its failure.
 type Passed = Result<Arc<[Witness]>, Readable>;
 
+/// The state of a leader that had applied its log up to `applied`.
+///
+/// Followers receive only entries that the leader has given to its store, and a vote counts only once it is stored. So while the store
+/// shows the same vote and the same last entry, this leader has committed nothing else and has voted for no other. The value is lost
+/// in a restart, which can also lose the end of the log.
+struct Settled {
+    vote: Vote,
+    applied: LogId,
+    /// Whether the leader alone is a majority.
+    is_sole_voter: bool,
+    witnesses: Arc<[Witness]>,
+}
+
+/// The last [`Settled`] state of a group.
+struct LastBarrier {
+    log: LogEnd,
+    settled: Mutex<Option<Arc<Settled>>>,
+}
+
+impl LastBarrier {
+    /// Returns the state if it still holds.
+    fn current(&self) -> Option<Arc<Settled>> {
+        let settled = self.settled.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        (self.log.vote_and_last()? == (settled.vote, settled.applied)).then_some(settled)
+    }
+
+    /// Records that the leader with this vote has applied `applied`, if that is the end of its log.
+    fn record(&self, vote: Vote, applied: LogId) {
+        if self.log.vote_and_last() != Some((vote, applied)) {
+            return;
+        }
+        // The core's metrics can lag behind the log. If an entry has followed meanwhile, the state is never current.
+        let configurations = self.log.applied_voters();
+        let witnesses = sufficient_witnesses(vote, &configurations);
+        let is_sole_voter = is_majority(&BTreeSet::from([vote.leader_id.node_id]), &configurations);
+        let settled = Arc::new(Settled { vote, applied, is_sole_voter, witnesses });
+        *self.settled.lock().unwrap_or_else(PoisonError::into_inner) = Some(settled);
+    }
+}
+
 /// The gate that a group's queries pass; cheap to clone.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct ReadGate {
+    last: Arc<LastBarrier>,
     /// These barriers only wait for the read index, and leave the confirmation to a witness.
     unconfirmed: Barriers,
     /// These barriers include a round of heartbeats.
@@ -64,12 +110,15 @@ pub struct ReadGate {
 impl ReadGate {
     /// Starts the gate of a group on the current runtime; it ends with the last handle.
     #[must_use]
-    pub fn spawn<S: RaftStateMachine<TypeConfig>>(raft: Raft<S>, group: GroupId, links: Links) -> Self {
-        let (core, spacing) = (raft.clone(), links.round_trip() / ROUNDS_PER_ROUND_TRIP);
-        Self {
-            unconfirmed: Barriers::spawn(Duration::ZERO, move || boxed(barrier(core.clone(), group, None))),
-            confirmed: Barriers::spawn(spacing, move || boxed(barrier(raft.clone(), group, Some(links.clone())))),
-        }
+    pub fn spawn<S: RaftStateMachine<TypeConfig>>(raft: &Raft<S>, group: GroupId, links: Links, log: LogEnd) -> Self {
+        let last = Arc::new(LastBarrier { log, settled: Mutex::new(None) });
+        let barriers = |spacing: Duration, links: Option<Links>| {
+            let (raft, last) = (raft.clone(), Arc::clone(&last));
+            Barriers::spawn(spacing, move || boxed(barrier(raft.clone(), group, Arc::clone(&last), links.clone())))
+        };
+        let unconfirmed = barriers(Duration::ZERO, None);
+        let confirmed = barriers(links.round_trip() / ROUNDS_PER_ROUND_TRIP, Some(links));
+        Self { last, unconfirmed, confirmed }
     }
 
     /// Waits until the tables hold every command that was acknowledged before this call.
@@ -81,6 +130,9 @@ impl ReadGate {
     /// this is [`Self::pass`].
     pub async fn pass_with(&self, witness: Option<&Witness>) -> Readable {
         if let Some(witness) = witness {
+            if self.last.current().is_some_and(|settled| settled.witnesses.contains(witness)) {
+                return Readable::Yes;
+            }
             match self.unconfirmed.pass().await {
                 Ok(sufficient) if sufficient.contains(witness) => return Readable::Yes,
                 Ok(_) => {}
@@ -142,9 +194,17 @@ impl Barriers {
 }
 
 /// Waits until all that this leader has committed is applied. With `links`, it also confirms the leadership by heartbeats.
-async fn barrier<S: RaftStateMachine<TypeConfig>>(raft: Raft<S>, group: GroupId, links: Option<Links>) -> Passed {
+async fn barrier<S: RaftStateMachine<TypeConfig>>(
+    raft: Raft<S>,
+    group: GroupId,
+    last: Arc<LastBarrier>,
+    links: Option<Links>,
+) -> Passed {
     if bug_injection::is(Bug::StaleRead) && raft.is_leader() {
         return Ok(Arc::default());
+    }
+    if let Some(settled) = last.current().filter(|settled| settled.is_sole_voter) {
+        return Ok(Arc::clone(&settled.witnesses));
     }
     let linearizer = match raft.get_read_linearizer(LinearizerOption::new(None, true)).await {
         Ok(linearizer) => linearizer,
@@ -156,6 +216,7 @@ async fn barrier<S: RaftStateMachine<TypeConfig>>(raft: Raft<S>, group: GroupId,
         Err(_) => return Err(Readable::NotLeader(None)),
     };
     // The vote comes from the read index, because the process may have been paused and elected again since.
+    let read_index = *linearizer.read_log_id().log_id();
     let vote = Vote::new_committed(linearizer.read_log_id().committed_leader_id().term, *raft.node_id());
     let configurations = raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone();
     if let Some(links) = links {
@@ -164,10 +225,11 @@ async fn barrier<S: RaftStateMachine<TypeConfig>>(raft: Raft<S>, group: GroupId,
             return Err(Readable::NotLeader(None));
         }
     }
-    match linearizer.try_await_ready(&raft, Some(APPLY_WAIT)).await {
-        Ok(Ok(_)) => Ok(sufficient_witnesses(vote, &configurations)),
-        Ok(Err(_)) | Err(_) => Err(Readable::NotLeader(None)),
+    if !matches!(linearizer.try_await_ready(&raft, Some(APPLY_WAIT)).await, Ok(Ok(_))) {
+        return Err(Readable::NotLeader(None));
     }
+    last.record(vote, read_index);
+    Ok(sufficient_witnesses(vote, &configurations))
 }
 
 /// The witness of a replica that has this vote; `None` during an election.

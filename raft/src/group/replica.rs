@@ -31,7 +31,7 @@ use super::tail::Tail;
 use crate::clock::HybridClock;
 
 use crate::search::Search;
-use crate::store::{GroupReader, StateMachine, Store};
+use crate::store::{GroupReader, LogEnd, StateMachine, Store};
 use crate::transport::Links;
 use crate::types::{GroupId, META_GROUP, TypeConfig};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -105,6 +105,8 @@ pub struct Parts {
     pub links: Links,
     /// Where it is kept; told when its consensus core ends by itself.
     pub store: Store,
+    /// The end of its log.
+    pub log_end: LogEnd,
     /// What is known of the disk.
     pub stall: Stall,
     /// The node's search index.
@@ -122,7 +124,7 @@ impl Replica {
         let mut proposer =
             Proposer::spawn(raft.clone(), clock.clone(), admission, store.format().clone(), quiescence.clone());
         proposer.blocks = jobs.kinds.blocks.clone();
-        let gate = ReadGate::spawn(raft.clone(), group, links);
+        let gate = ReadGate::spawn(&raft, group, links, parts.log_end);
         let (stop, stopped) = watch::channel(());
         let replica = Self(Arc::new(Inner {
             group,

@@ -101,10 +101,13 @@ impl Machine for ShardRules {
         if messenger_machine::webhooks::changes_queues(tables.writes()) {
             self.news.deliveries.store(true, Ordering::Relaxed);
         }
-        // Where an answer waits there are rows. None waits until a profile was told.
+        // A response with a barrier implies outbox rows. Profile changes and activity reports add rows without one.
         let waits = |result: &CommandResult| result.as_ref().is_ok_and(|reply| reply.barrier.is_some());
         let is_profile = |event: &Event| matches!(event, Event::Profile(profile) if profile.thread.is_none());
-        if applied.results.iter().any(waits) || applied.events.iter().any(is_profile) {
+        if applied.results.iter().any(waits)
+            || applied.events.iter().any(is_profile)
+            || messenger_machine::reports_activity(tables.writes())
+        {
             self.news.grows.store(true, Ordering::Relaxed);
         }
         if batch

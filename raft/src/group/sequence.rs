@@ -17,9 +17,12 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// The place of a send; anything else has none.
+    /// The place of a send. Other commands have none, nor has a send whose number the server picked.
     pub(super) fn of(command: &Command) -> Option<Self> {
         let Op::SendMessage(send) = &command.op else { return None };
+        if send.client_seq.is_picked() {
+            return None;
+        }
         let mut hasher = DefaultHasher::new();
         (&send.thread.0, send.sender.as_str(), send.device.as_str()).hash(&mut hasher);
         Some(Self { device: hasher.finish(), number: send.client_seq.0 })

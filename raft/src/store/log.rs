@@ -15,6 +15,7 @@ use crate::types::TypeConfig;
 use futures_util::stream::{self, Stream, TryStreamExt};
 use messenger_proto::bug_injection::{self, Bug};
 use openraft::storage::{LogState, RaftLogReader, RaftLogStorage};
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
@@ -41,7 +42,28 @@ impl LeaderCommit {
     }
 }
 
+/// A read-only view of where a group stands, which does not involve its consensus core.
+#[derive(Clone)]
+pub struct LogEnd(Arc<Group>);
+
+impl LogEnd {
+    /// The stored vote and the last entry of the log, at one instant.
+    pub(crate) fn vote_and_last(&self) -> Option<(Vote, LogId)> {
+        let log = self.0.log();
+        log.vote.zip(log.last)
+    }
+
+    /// The voters of each configuration of the last applied membership.
+    pub(crate) fn applied_voters(&self) -> Vec<BTreeSet<u64>> {
+        self.0.machine().membership.membership().get_joint_config().clone()
+    }
+}
+
 impl LogStore {
+    pub(crate) fn end(&self) -> LogEnd {
+        LogEnd(Arc::clone(&self.group))
+    }
+
     pub(crate) fn leader_commit(&self) -> LeaderCommit {
         LeaderCommit(Arc::clone(&self.group))
     }

@@ -42,7 +42,7 @@ pub use error::{Fatal, OpenError, StoreError};
 pub use format::Format;
 pub use lock::{Holder, holder};
 pub(crate) use log::LeaderCommit;
-pub use log::LogStore;
+pub use log::{LogEnd, LogStore};
 pub use options::{Moment, Observer, StoreOptions};
 pub use pressure::Pressure;
 pub use runs::RunHistory;

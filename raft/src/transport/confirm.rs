@@ -22,8 +22,7 @@ use tokio::time::Instant;
 const CONFIRMATION_BYTES_MAX: usize = 64;
 
 /// Asks the voters whether they follow the leader with this vote, which is this node's own, until a majority of each
-/// configuration says so. This node counts as following: its core must have said that it leads after the call was made
-/// for which this is asked.
+/// configuration says so. This node counts as following, so the caller must have checked its vote after the query started.
 pub async fn still_leads(
     links: &Links,
     group: GroupId,

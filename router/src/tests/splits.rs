@@ -220,7 +220,7 @@ async fn moved_topics_are_reset_only_after_the_child_confirms_them() {
     let (fake, router, record) = two_shards();
     change(&record, finish);
     let thread = ThreadId([7; 16]);
-    let (_interest, mut subscription) = router.resubscribe(CHILD, vec![Topic::Thread(thread)]);
+    let (_interest, mut subscription) = router.resubscribe(CHILD, move || vec![Topic::Thread(thread)]);
     assert!(timeout(Duration::from_secs(1), subscription.next()).await.is_err());
     let mut source = fake.source().await;
     assert_eq!(source.settle().await.add_threads, [thread]);

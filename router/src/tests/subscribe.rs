@@ -1,13 +1,15 @@
 //! Tests of subscriptions.
 
 use super::support::*;
-use crate::{Interest, Reach, Router, Subscription, SubscriptionItem, Topic};
+use crate::{INITIAL_STAMP, Interest, Reach, Router, Stamp, Subscription, SubscriptionItem, Topic};
 use futures_util::StreamExt;
 use messenger_proto::ids::{NodeId, ShardId, ThreadId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::rpc::{Reset, StreamItem};
 use messenger_proto::version::{Version, Versions};
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -19,8 +21,37 @@ fn thread(id: u8) -> Topic {
 /// What a consumer was given that takes each item at once, as the hub does. It ends with this.
 type Heard = mpsc::UnboundedReceiver<SubscriptionItem>;
 
-fn subscribe(fake: &Fake, cluster: watch::Receiver<Arc<ClusterState>>) -> (Interest, Heard) {
-    let (interest, mut subscription) = Router::new(fake.clone(), cluster).subscribe(ShardId(0));
+/// Stores the topics and numbers their additions, as the hub does.
+struct Subscriber {
+    interest: Interest,
+    topics: Arc<Mutex<BTreeSet<Topic>>>,
+    next_stamp: AtomicU64,
+}
+
+impl Subscriber {
+    fn open(fake: &Fake, cluster: watch::Receiver<Arc<ClusterState>>) -> (Self, Subscription) {
+        let topics = Arc::new(Mutex::new(BTreeSet::<Topic>::new()));
+        let listed = Arc::clone(&topics);
+        let list = move || listed.lock().unwrap().iter().cloned().collect::<Vec<_>>();
+        let (interest, subscription) = Router::new(fake.clone(), cluster).subscribe(ShardId(0), list);
+        (Self { interest, topics, next_stamp: AtomicU64::new(INITIAL_STAMP + 1) }, subscription)
+    }
+
+    fn add(&self, topics: Vec<Topic>) -> impl Future<Output = ()> + Send + use<> {
+        let stamp: Stamp = self.next_stamp.fetch_add(1, Ordering::Relaxed);
+        self.topics.lock().unwrap().extend(topics.iter().cloned());
+        self.interest.add(topics, stamp);
+        self.interest.confirmed(stamp)
+    }
+
+    fn remove(&self, topic: Topic) {
+        self.topics.lock().unwrap().remove(&topic);
+        self.interest.remove(vec![topic]);
+    }
+}
+
+fn subscribe(fake: &Fake, cluster: watch::Receiver<Arc<ClusterState>>) -> (Subscriber, Heard) {
+    let (interest, mut subscription) = Subscriber::open(fake, cluster);
     let (items, heard) = mpsc::unbounded_channel();
     tokio::spawn(async move {
         let taking = async {
@@ -37,16 +68,16 @@ fn subscribe(fake: &Fake, cluster: watch::Receiver<Arc<ClusterState>>) -> (Inter
 }
 
 /// Node 2, which holds a replica of the one shard of nodes 1, 2 and 3.
-fn subscribed() -> (Fake, Interest, Heard) {
+fn subscribed() -> (Fake, Subscriber, Heard) {
     let fake = Fake::new(2);
     let (interest, heard) = subscribe(&fake, watch_of(state(4, &[&[1, 2, 3]])).1);
     (fake, interest, heard)
 }
 
 /// As [`subscribed`], for a consumer that takes its time.
-fn untaken() -> (Fake, Interest, Subscription) {
+fn untaken() -> (Fake, Subscriber, Subscription) {
     let fake = Fake::new(2);
-    let (interest, subscription) = Router::new(fake.clone(), watch_of(state(4, &[&[1, 2, 3]])).1).subscribe(ShardId(0));
+    let (interest, subscription) = Subscriber::open(&fake, watch_of(state(4, &[&[1, 2, 3]])).1);
     (fake, interest, subscription)
 }
 
@@ -95,7 +126,7 @@ async fn the_local_replica_is_the_source_and_interest_waits_to_be_in_force() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_batch_is_one_change_and_waits_only_for_its_new_topics() {
+async fn a_batch_is_one_change_and_an_earlier_one_stays_confirmed() {
     let (fake, interest, _subscription) = subscribed();
     let mut source = fake.source().await;
     source.greet().await;
@@ -103,10 +134,10 @@ async fn a_batch_is_one_change_and_waits_only_for_its_new_topics() {
     assert_eq!(source.settle().await.add_threads, [1, 2].map(|id| ThreadId([id; 16])));
     done(adding).await;
 
-    let mut adding = tokio::spawn(interest.add(vec![thread(1), thread(3), thread(2)]));
+    let mut adding = tokio::spawn(interest.add(vec![thread(3)]));
     let change = source.changes.recv().await.unwrap();
     assert_eq!(change.add_threads, [ThreadId([3; 16])]);
-    timeout(Duration::from_secs(1), interest.add(vec![thread(1), thread(2)])).await.expect("already confirmed");
+    timeout(Duration::from_secs(1), interest.interest.confirmed(INITIAL_STAMP + 1)).await.expect("already confirmed");
     assert!(timeout(Duration::from_secs(1), &mut adding).await.is_err(), "one topic is not confirmed");
     source.put_in_force(change.version).await;
     done(adding).await;
@@ -171,7 +202,7 @@ async fn a_lost_source_is_replaced_with_the_whole_interest_and_a_reset() {
     let wishes = tokio::spawn(async move {
         interest.add(vec![thread(1)]).await;
         interest.add(vec![thread(2)]).await;
-        interest.remove([thread(1)]);
+        interest.remove(thread(1));
         interest.add(vec![thread(3)]).await;
         interest
     });
@@ -271,7 +302,7 @@ async fn without_any_source_tries_are_paced() {
     sleep(Duration::from_secs(20)).await;
     let opens = fake.world().opens.clone();
     assert!((15..=60).contains(&opens.len()), "{} tries in 20 s", opens.len());
-    let tried: std::collections::BTreeSet<_> = opens.iter().map(|(_, node)| *node).collect();
+    let tried: BTreeSet<_> = opens.iter().map(|(_, node)| *node).collect();
     assert_eq!(tried.len(), 3);
 }
 
@@ -348,7 +379,7 @@ async fn a_dropped_subscription_closes_its_stream_and_frees_who_waits() {
 
 #[tokio::test(start_paused = true)]
 async fn a_subscription_reports_whether_it_has_a_source() {
-    let (fake, interest, _heard) = subscribed();
+    let (fake, Subscriber { interest, .. }, _heard) = subscribed();
     let source = fake.source().await;
     assert!(interest.has_source());
     fake.world().refuse_streams = true;

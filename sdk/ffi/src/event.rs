@@ -58,6 +58,8 @@ pub enum Change {
     Deleted,
     Reaction,
     Decrypted,
+    /// Only its metadata changed.
+    Metadata,
 }
 
 /// Something that happened. `Received` and `Unreadable` are durable: they are repeated after a restart until they are acknowledged.
@@ -179,6 +181,7 @@ impl Event {
                     rust::Change::Deleted => Change::Deleted,
                     rust::Change::Reaction(_) => Change::Reaction,
                     rust::Change::Decrypted => Change::Decrypted,
+                    rust::Change::Metadata => Change::Metadata,
                     _ => Change::Edited,
                 };
                 Self::Changed { message: message.into(), change }

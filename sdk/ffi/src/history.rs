@@ -5,7 +5,7 @@
 
 use crate::client::Client;
 use crate::convert::{convert_all, parse, parse_all, parse_optional, signed, unsigned};
-use crate::error::Result;
+use crate::error::{Result, SdkError};
 use crate::message::Message;
 use messenger_client::messenger as rust;
 use std::time::{Duration, UNIX_EPOCH};
@@ -115,6 +115,14 @@ impl Client {
     pub async fn edit(&self, thread: String, id: String, text: String, reason: Option<String>) -> Result<()> {
         let (thread, id) = (parse(&thread)?, parse(&id)?);
         self.call(move |messenger| async move { Ok(messenger.edit(thread, id, &text, reason.as_deref()).await?) }).await
+    }
+
+    /// Replaces the metadata of one of the user's messages with a JSON object.
+    pub async fn set_metadata(&self, thread: String, id: String, metadata_json: String) -> Result<()> {
+        let (thread, id) = (parse(&thread)?, parse(&id)?);
+        let metadata: serde_json::Map<String, serde_json::Value> =
+            serde_json::from_str(&metadata_json).map_err(|_| SdkError::invalid("metadata must be a JSON object"))?;
+        self.call(move |messenger| async move { Ok(messenger.set_metadata(thread, id, metadata).await?) }).await
     }
 
     /// Returns the versions of a message.

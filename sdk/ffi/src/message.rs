@@ -67,6 +67,12 @@ pub struct Message {
     /// The state of a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete.
     #[uniffi(default = None)]
     pub stream_state: Option<String>,
+    /// Whether the application's back end posted it. No participant can write or change a system message.
+    #[uniffi(default = false)]
+    pub is_system: bool,
+    /// The name of the incoming webhook that wrote it. `sender_id` is then the webhook's creator.
+    #[uniffi(default = None)]
+    pub webhook_name: Option<String>,
 }
 
 impl From<rust::Message> for Message {
@@ -105,6 +111,11 @@ impl From<rust::Message> for Message {
             command,
             card_json: message.card.map(|card| card.to_string()),
             stream_state: message.stream_state,
+            is_system: message.author == rust::Author::System,
+            webhook_name: match message.author {
+                rust::Author::IncomingWebhook(name) => Some(name),
+                _ => None,
+            },
         }
     }
 }

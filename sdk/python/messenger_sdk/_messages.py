@@ -179,6 +179,11 @@ class MessageCalls:
             await self._client.edit_card(*ids_of(message), text, card_json, reason)
 
     @native_call
+    async def set_metadata(self, message: Message, metadata: Mapping[str, Any]) -> None:
+        """Replace the metadata of one of the user's messages in a readable thread, without marking it as edited."""
+        await self._client.set_metadata(*ids_of(message), lower_json("metadata", metadata) or "{}")
+
+    @native_call
     async def edits(self, message: Message) -> list[MessageVersion]:
         """Return the edit history of a message."""
         return lift_all(MessageVersion, await self._client.edits(*ids_of(message)))

@@ -147,6 +147,8 @@ class Messenger:
         """Return one message."""
     def edit(self, message: Message, text: str, *, reason: str | None = None, card: Mapping[str, Any] | None = None) -> None:
         """Replace the text and the card of one of the user's messages. Without `card`, the card is removed."""
+    def set_metadata(self, message: Message, metadata: Mapping[str, Any]) -> None:
+        """Replace the metadata of one of the user's messages in a readable thread, without marking it as edited."""
     def edits(self, message: Message) -> list[MessageVersion]:
         """Return the edit history of a message."""
     def delete(self, message: Message) -> None:

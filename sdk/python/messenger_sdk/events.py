@@ -39,6 +39,7 @@ class Change(enum.Enum):
     DELETED = "deleted"
     REACTION = "reaction"
     DECRYPTED = "decrypted"
+    METADATA = "metadata"
 
 
 @dataclass(frozen=True)

@@ -166,6 +166,10 @@ class Message:
     """Its card, in the JSON format of the API. Unless the message was streamed, `text` is then only a fallback."""
     stream_state: str | None = None
     """For a streamed message: `open`, `finished`, `stopped` or `timed_out`. While it is `open`, `text` is incomplete."""
+    is_system: bool = False
+    """Whether the application's back end posted it. No participant can write or change a system message."""
+    webhook_name: str | None = None
+    """The name of the incoming webhook that wrote it. `sender_id` is then the webhook's creator."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -256,6 +256,9 @@ def test_a_message_with_metadata_is_forwarded_and_deleted_for_me(person):
     sent = ann.send(readable, "shipped", metadata=metadata, timeout=PATIENCE)
     assert next_event(ben, events.Received).message.metadata == {"order": {"id": 42}}
     assert sent in {sent}
+    ann.set_metadata(sent, {"paid": True})
+    changed = next_event(ben, events.Changed)
+    assert (changed.change, changed.message.metadata, changed.message.edited_at) == (events.Change.METADATA, {"paid": True}, None)
     with pytest.raises(sdk.EncryptionError, match="encryption_mismatch"):
         ann.queue(encrypted, "shipped", metadata=metadata)
     with pytest.raises(sdk.InvalidRequestError, match="metadata"):

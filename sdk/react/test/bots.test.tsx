@@ -186,3 +186,17 @@ test("a form opens once, checks its fields, keeps its values through errors and 
   await until(() => expect(calls.closeForm).toEqual([{ form: updated }]));
   expect(page.querySelector("dialog")).toBeNull();
 });
+
+test("a system message and the post of a webhook are not displayed as their sender's", async () => {
+  const webhook = { id: "hook-1", name: "Alerts" };
+  const { page, shows } = render([
+    message("1", "Hello", { sender: "ann", content: "plain" }),
+    message("2", "Order paid", { sender: "ann", content: "plain", system: true }),
+    message("3", "Disk full", { sender: "ann", content: "plain", webhook }),
+  ]);
+  await shows("Disk full");
+  const rows = [...page.querySelectorAll(".message")];
+  expect(rows.map((row) => row.getAttribute("aria-label")?.split(",")[0])).toEqual(["You", "System", "Alerts (Webhook)"]);
+  expect(rows.map((row) => row.querySelector(".sender")?.textContent)).toEqual([undefined, "System", "AlertsWebhook"]);
+  expect(rows.map(({ classList }) => ["own", "system"].filter((name) => classList.contains(name)))).toEqual([["own"], ["system"], []]);
+});

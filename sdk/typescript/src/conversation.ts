@@ -14,6 +14,7 @@ import { forwardedFile } from "./files/forward.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
 import { mismatch, requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
 import { hasMentions } from "./messages/marks.js";
+import { writeMetadata, type MetadataUpdate } from "./messages/metadata.js";
 import type { Outbox } from "./messages/outbox.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./messages/replies.js";
 import type { Typing } from "./realtime/typing.js";
@@ -162,7 +163,7 @@ export class Conversation {
       if (error instanceof MessengerError && error.code === "missing_scope") return "server";
       throw error;
     });
-    if (kind !== "server") throw mismatch("cards, interactions and streamed messages require a server-readable thread");
+    if (kind !== "server") throw mismatch("cards, interactions, streamed messages and metadata updates require a server-readable thread");
   }
 
   async #commit(message: QueuedMessage): Promise<KeptMessage> {
@@ -247,6 +248,12 @@ export class Conversation {
     if (card) await this.#requireReadable();
     const message = await (card ? contents.plain.edit(this.id, messageId, text, reason, card) : contents.edit(this.id, messageId, text, reason));
     if (message) await this.#parts.changed(message);
+  }
+
+  /** Replaces the metadata of one of the user's own messages, at any time and without marking it as edited. Readable threads only. */
+  async setMessageMetadata(messageId: string, metadata: MetadataUpdate): Promise<void> {
+    await this.#requireReadable();
+    await writeMetadata(this.#parts.api, `/v1/messages/${encodeURIComponent(messageId)}`, metadata);
   }
 
   /** Fetches the last 50 versions of a message, oldest first, including the current one. A deleted message has none. */

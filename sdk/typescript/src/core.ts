@@ -76,6 +76,9 @@ export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<O
   readonly onFrame: (frame: LiveFrame) => Promise<void>;
   /** Observes each frame as it arrives, even while the handler of an earlier one is running. */
   readonly onArrival?: LiveOptions["onArrival"];
+  readonly resumeId?: LiveOptions["resumeId"];
+  /** Returns whether the owner calls `Upkeep.connected` for a new connection itself, if that is needed. */
+  readonly defersKeyCheck?: () => boolean;
   readonly onState: (state: LiveState) => void;
   readonly onWake: () => void;
 }
@@ -120,6 +123,7 @@ export class Core {
     const live = new Live({
       servers: api.servers,
       tokens,
+      resumeId: this.#options.resumeId,
       onArrival: (frame, link) => {
         if (this.#options.sendOverSocket !== false) sending.receive(frame, link);
         this.#options.onArrival?.(frame, link);
@@ -143,7 +147,7 @@ export class Core {
       this.#greeted = this.contents.connected();
       // The next frame reports a failure.
       this.#greeted.catch(() => undefined);
-      this.upkeep?.connected();
+      if (!this.#options.defersKeyCheck?.()) this.upkeep?.connected();
       this.outbox.wake();
       this.#options.onWake();
     }

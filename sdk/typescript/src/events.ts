@@ -18,7 +18,7 @@ import type { ReplyThreadState } from "./messages/replies.js";
 export interface MessengerEvents {
   /** A message that is new to this device, including the user's own messages. */
   message: KeptMessage;
-  /** The current state of a message after an edit, a deletion, a reaction, a vote, a link preview, a stream's checkpoint or end, or a delayed decryption. */
+  /** The current state of a message after an edit, a deletion, a reaction, a vote, a link preview, new metadata, a stream's checkpoint or end, or a delayed decryption. */
   changed: KeptMessage;
   /** A message that should no longer be displayed, for example because the user deleted it for themselves on any device. */
   removed: { readonly id: string };

@@ -8,6 +8,7 @@ export { MessengerError } from "./errors.js";
 export type { ClientErrorCode, DeviceMismatch, ErrorDetails } from "./errors.js";
 export type * from "./messages/cards.js";
 export { textOf } from "./messages/cleartext.js";
+export type { Metadata, MetadataUpdate } from "./messages/metadata.js";
 export { Conversation } from "./conversation.js";
 export type { EditOptions, HistoryOptions, SendOptions, StreamOptions } from "./conversation.js";
 export { BACKUP_DEVICE } from "./encryption/backup-device.js";

@@ -477,6 +477,7 @@ export class Messenger {
       case "reaction":
       case "poll":
       case "link_previews":
+      case "metadata":
       case "device":
         await this.#show(await this.#content.take(frame), () => false);
         return;
@@ -539,7 +540,7 @@ export class Messenger {
 
   /** Tells of a message, unless it was told as it is. */
   async #tell(message: KeptMessage, name: "message" | "changed"): Promise<void> {
-    const version = JSON.stringify([message.kind, message.text, message.editedAt, message.reactions, message.poll, message.linkPreviews, message.card, message.cardPictures, message.stream]);
+    const version = JSON.stringify([message.kind, message.text, message.editedAt, message.reactions, message.poll, message.linkPreviews, message.card, message.cardPictures, message.stream, message.metadata]);
     if (this.#shown.has(message.id, version)) return;
     this.#shown.add(message.id, version);
     await this.#events.emit(name, message);

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
-import { Messenger } from "messenger-sdk";
+import { Messenger, textOf } from "messenger-sdk";
 import { Integrations, verifyWebhook, type TaskCallback, type WebhookEvent, type WebhookRequest } from "messenger-sdk/integrations";
 import { tokenOf, unique } from "./support/devices.js";
 import { until, type Addresses } from "./support/place.js";
@@ -90,6 +90,17 @@ void test("integrations: a webhook is managed, and its events are verified", asy
   assert.deepEqual((await verifyWebhook(request, rotated.secret)).data, { webhook_id: id });
   await until("the replay is logged", async () => (await webhooks.delivery(id, replayed?.delivery_id ?? "")).state === "delivered");
   assert.ok((await webhooks.resend(id, replayed?.delivery_id ?? "")).delivery_id);
+
+  await webhooks.update(id, { enabled: false });
+  await until("an event is missed", async () => {
+    await client.sendBatch(thread, [{ client_seq: ++clientSeq, content: "meanwhile" }]);
+    return ((await webhooks.get(id)).status?.missed ?? 0) > 0;
+  });
+  const missed: string[] = [];
+  for await (const delivery of webhooks.deliveries(id, { state: "missed" })) missed.push(delivery.event_id);
+  await webhooks.update(id, { enabled: true });
+  await webhooks.replayEvents(id);
+  await until("the missed event arrives", async () => (await events(secret)).some((event) => event.id === missed[0]));
   await webhooks.delete(id);
   await assert.rejects(webhooks.get(id), { code: "not_found" });
 });
@@ -115,6 +126,24 @@ void test("integrations: a bot registers commands, reads events, and posts throu
   assert.deepEqual([...texts], ["build 1", "build 2"]);
   await ann.incomingWebhooks.revoke(thread, hook.id);
   await assert.rejects(ann.incomingWebhooks.post(hook.secret, "build 3"), { retryable: false });
+});
+
+void test("integrations: a back end posts, edits and deletes a system message", async () => {
+  const address = `http://127.0.0.1:${String(Number(new URL(servers[0] ?? "").port) + 200)}`;
+  const command = ["key", "create", "--id", unique("shop"), "--scopes", "system", "--data", join(folder, "cluster"), "--admin", address];
+  const { stdout } = await promisify(execFile)(process.env["MESSENGER_BIN"] ?? "", command);
+  const [ann, { systemMessages }] = [clientOf(unique("ann")), new Integrations({ servers, token: stdout.trim() })];
+  const thread = await groupOf(ann, unique("ben"));
+  const { id } = await systemMessages.send(thread, { content: "Order paid", notify: "silent" }, { key: "order-1" });
+  assert.equal((await systemMessages.send(thread, { content: "Order paid", notify: "silent" }, { key: "order-1" })).id, id);
+  await assert.rejects(ann.systemMessages.send(thread, "Order paid twice"), { code: "missing_scope" });
+  await assert.rejects(ann.systemMessages.edit(id, "Order paid twice"), { code: "forbidden" });
+
+  await systemMessages.edit(id, "Order shipped");
+  const seen = async () => textOf(await ann.api.get("/v1/messages/{message_id}", { path: { message_id: id } }));
+  assert.deepEqual(await seen().then(({ system, text }) => [system, text]), [true, "Order shipped"]);
+  await systemMessages.delete(id);
+  assert.equal((await seen()).kind, "deleted");
 });
 
 void test("integrations: a batch is sent once, and its thread is exported with a callback", async (context) => {

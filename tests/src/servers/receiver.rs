@@ -24,10 +24,14 @@ pub enum Behavior {
     ServeGzipped(Vec<u8>),
     /// Responds with this status and the request's body.
     Echo(u16),
+    /// Responds with 400 to events of this type, and with 204 to others.
+    Reject(&'static str),
     /// Answers Slack's `url_verification`, and responds to other requests with this status.
     Challenge(u16),
     /// Responds with 307 and this `Location`.
     Redirect(String),
+    /// Responds with 503 and a `Retry-After` of this many seconds.
+    RetryAfter(u32),
     /// Closes the connection without a response.
     Disconnect,
     /// Keeps the connection open without a response, and closes it when the path gets another behavior.
@@ -86,11 +90,15 @@ impl Shared {
                 Some((200, "content-type: text/html\r\ncontent-encoding: gzip\r\n".to_owned(), encoder.finish()?))
             }
             Some(Behavior::Echo(status)) => Some((status, String::new(), request.body.clone().into_bytes())),
+            Some(Behavior::Reject(kind)) => {
+                Some((if request.json()["type"] == kind { 400 } else { 204 }, String::new(), Vec::new()))
+            }
             Some(Behavior::Challenge(status)) => Some(match request.json()["challenge"].as_str() {
                 Some(challenge) => (200, String::new(), challenge.as_bytes().to_vec()),
                 None => (status, String::new(), Vec::new()),
             }),
             Some(Behavior::Redirect(location)) => Some((307, format!("location: {location}\r\n"), Vec::new())),
+            Some(Behavior::RetryAfter(seconds)) => Some((503, format!("retry-after: {seconds}\r\n"), Vec::new())),
             Some(Behavior::Disconnect | Behavior::Hold) => None,
         };
         let status = response.as_ref().map(|(status, ..)| *status);

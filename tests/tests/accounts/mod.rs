@@ -7,6 +7,7 @@ pub(crate) mod asset_links;
 pub(crate) mod credentials;
 pub(crate) mod registration;
 pub(crate) mod secret_rotation;
+pub(crate) mod service_accounts;
 pub(crate) mod sign_in;
 pub(crate) mod sign_in_oauth2;
 pub(crate) mod two_factor;

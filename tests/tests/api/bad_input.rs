@@ -83,7 +83,7 @@ async fn every_bad_field_is_named_at_once() {
     let wanted = ["client_seq", "ciphertext", "content_type", "reply_to_msg_id", "surprise"];
     assert_eq!(fields(&problem), wanted.map(str::to_owned).into(), "{problem}");
 
-    for client_seq in [json!(1.5), json!("1"), json!(9_007_199_254_740_992_u64), json!(null)] {
+    for client_seq in [json!(1.5), json!("1"), json!(9_007_199_254_740_992_u64)] {
         let body = json!({"client_seq": client_seq, "ciphertext": base64("x")});
         let answer = s.hers.post(&path, &[("idempotency-key", &key)], &body).await;
         assert_eq!(fields(&answer.expect_problem(400, "invalid_request")), ["client_seq".to_owned()].into());

@@ -67,6 +67,28 @@ async fn responses_to_a_write_only_key_contain_only_what_it_sent() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_key_with_the_system_scope_posts_system_messages() {
+    let cluster = Cluster::shared();
+    let (ann, ben) = (phone(&cluster, "ann"), phone(&cluster, "ben"));
+    let shop = with_key(&cluster, &unique("shop"), &["--scopes", "chat.write,system"]);
+    let thread = ann.readable_group("Order", &[&ben.user]).await;
+    let (path, paid) = (format!("/v1/threads/{thread}/messages"), json!({"content": "Paid", "content_type": "system"}));
+    let _ = shop.post(&path, &[("idempotency-key", "paid")], &paid).await.expect(202);
+    ann.post(&path, &[("idempotency-key", "forged")], &paid).await.expect_problem(403, "missing_scope");
+
+    let input = format!(r#"{{conversationId: "{thread}", content: "Shipped", type: SYSTEM}}"#);
+    let query = json!({"query": format!("mutation {{ sendMessage(input: {input}) {{ message {{ type }} }} }}")});
+    let forged = ann.post("/v1/graphql", &[], &query).await.expect(200);
+    assert!(forged["data"]["sendMessage"]["message"].is_null(), "{forged}");
+    let sent = shop.post("/v1/graphql", &[], &query).await.expect(200);
+    assert_eq!(sent["data"]["sendMessage"]["message"]["type"], "SYSTEM", "{sent}");
+
+    let seen: Vec<Value> =
+        ben.history(&thread).await.iter().map(|it| json!([it["content_type"], it["content"]])).collect();
+    assert_eq!(seen, [json!(["system", "Paid"]), json!(["system", "Shipped"])]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_upload_with_the_write_scope_and_download_with_the_read_scope() {
     let cluster = Cluster::shared();
     let user = unique("bot");

@@ -1,6 +1,9 @@
 //! Tests of imports from Slack and Mattermost, through real nodes.
 
 mod channels;
+#[cfg(feature = "large")]
+mod large;
+mod migration;
 mod moving;
 mod released;
 pub mod support;

@@ -254,6 +254,55 @@ async fn the_send_hook_rejects_or_changes_text_on_every_path() {
     if let Some(valid) = verify_signatures(&[(HOOK_SECRET, requests.last().expect("the hook was called"))]) {
         assert_eq!(valid, [true]);
     }
+
+    // System messages and their edits bypass the hook.
+    let admin = format!("http://{}", cluster.admin_addr(1));
+    let created = cluster.messenger(&["key", "create", "--id", "shop", "--scopes", "system", "--admin", &admin]);
+    let shop =
+        Device::new(cluster.client_addr(1), "shop", "key", String::from_utf8_lossy(&created.stdout).trim().to_owned());
+    let (path, paid) =
+        (format!("/v1/threads/{thread}/messages"), json!({"content": "/paid 4111", "content_type": "system"}));
+    let sent = shop.post(&path, &[("idempotency-key", "paid")], &paid).await.expect(202);
+    let edited =
+        shop.patch(&format!("/v1/messages/{}", text(&sent, "id")), &json!({"content": "4112"})).await.expect(200);
+    assert_eq!([&sent["content"], &edited["content"]], ["/paid 4111", "4112"]);
+    let created = cluster.messenger(&["key", "create", "--id", "alice", "--scopes", "system", "--admin", &admin]);
+    let key = String::from_utf8_lossy(&created.stdout).trim().to_owned();
+    let member = Device::new(cluster.client_addr(1), "alice", "key", key);
+    let rejected = member.post(&path, &[("idempotency-key", "unscoped")], &json!({"content": "unscoped"})).await;
+    rejected.expect_problem(403, "missing_scope");
+    assert!(receiver.received(HOOK).iter().all(|request| !request.body.contains("unscoped")));
+    hook_reviews_poll_options_and_metadata(&alice, &thread, &receiver).await;
+}
+
+async fn hook_reviews_poll_options_and_metadata(alice: &Device, thread: &str, receiver: &Receiver) {
+    receiver.respond(HOOK, 200, r#"{"action": "replace", "poll_options": ["Yes", "****"]}"#);
+    let body = json!({"content": "Pay?", "poll": {"options": ["Yes", "4111"]}, "metadata": {"step": 1}});
+    let poll = alice.send_body(thread, body).await;
+    assert_eq!(json!([poll["content"], poll["poll"]["options"][1]["text"]]), json!(["Pay?", "****"]));
+    let shown = receiver.wait_for(HOOK, |request| request.json()["data"]["metadata"]["step"] == 1).json();
+    assert_eq!(shown["data"]["poll_options"], json!(["Yes", "4111"]));
+
+    let set_step = async |step: u8, expected: u8| {
+        let query = "mutation($id: ID!, $new: JSON!, $old: JSON) {
+            updateMessageMetadata(id: $id, metadata: $new, expectedMetadata: $old) { message { metadata } }
+        }";
+        let variables = json!({"id": poll["id"], "new": {"step": step}, "old": {"step": expected}});
+        let request = json!({"query": query, "variables": variables});
+        settled(async || alice.post("/v1/graphql", &[], &request).await).await.json()
+    };
+    assert_eq!(set_step(2, 1).await["data"]["updateMessageMetadata"]["message"]["metadata"], json!({"step": 2}));
+    assert_eq!(set_step(3, 1).await["errors"][0]["extensions"]["code"], "precondition_failed");
+    let shown = receiver.wait_for(HOOK, |request| request.json()["data"]["metadata"]["step"] == 2).json();
+    assert_eq!(json!([shown["type"], shown["data"]["content"]]), json!(["message.editing", "Pay?"]));
+
+    // A new key can resend a disappearing message, which stores its content again.
+    let mut body = json!({"content": "Soon gone", "ttl_seconds": 3_600});
+    body["client_seq"] = alice.send_body(thread, body.clone()).await["client_seq"].take();
+    receiver.respond(HOOK, 200, r#"{"action": "reject"}"#);
+    let (messages, key) = (format!("/v1/threads/{thread}/messages"), [("idempotency-key", "resend")]);
+    settled(async || alice.post(&messages, &key, &body).await).await.expect_problem(403, "forbidden");
+    assert_eq!(set_step(3, 2).await["errors"][0]["extensions"]["code"], "forbidden");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

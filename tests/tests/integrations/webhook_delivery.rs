@@ -246,6 +246,66 @@ async fn a_410_disables_the_webhook_until_it_is_enabled_and_a_deleted_messages_r
 }
 
 #[tokio::test]
+async fn rejected_events_delay_no_other_and_a_corrected_url_is_tried_at_once() {
+    // The test would time out before a trial of the circuit breaker, or before a scheduled retry.
+    let (cluster, receiver) = (cluster_with(SINGLE, "breaker_pause_ms = 3600000"), Receiver::start());
+    let (admin, (ann, thread)) = (admin(&cluster, None).await, author(&cluster).await);
+    let hook = subscribe(&admin, &receiver.url("/crm")).await;
+    let _ = admin.patch(&hook.path, &json!({ "events": ["message.created", "member.added"] })).await.expect(200);
+    receiver.behave("/crm", Behavior::Reject("member.added"));
+    let members: Vec<String> = (0..30).map(|_| unique("member")).collect();
+    post(&ann, &format!("/v1/threads/{thread}/participants"), &json!({ "user_ids": members }), 200).await;
+    once(&admin, &hook.path, |it| it["status"]["dead_letters"] == 30).await;
+    send(&ann, &thread, 1).await;
+    receiver.wait_for("/crm", |request| request.status == Some(204));
+
+    receiver.behave("/crm", Behavior::RetryAfter(3_600));
+    let waiting = send(&ann, &thread, 1).await;
+    once(&admin, &format!("{}/deliveries?state=retrying", hook.path), |log| log["deliveries"][0].is_object()).await;
+    operate(&cluster, &["webhooks", "update", &hook.id, "--url", &receiver.url("/fixed")]);
+    assert_eq!(message_id(&receiver.wait_for("/fixed", |_| true)), waiting[0]);
+    operate(&cluster, &["webhooks", "replay", &hook.id, "--dead-letters", "--since", "1h"]);
+    once(&admin, &hook.path, |it| it["status"]["dead_letters"] == 0 && it["status"]["backlog"] == 0).await;
+    assert_eq!(receiver.received("/fixed").len(), 31);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replay_of_missed_events_survives_a_split_and_a_killed_leader() {
+    // With this limit, a replay queues up to 20 events at a time.
+    let settings = "backlog = 40\ncheck_every_ms = 200\nretry_base_ms = 25\nbreaker_pause_ms = 200";
+    let (cluster, receiver) = (cluster_with(Size { nodes: 3, shards: 1 }, settings), Receiver::start());
+    let (admin, ann) = (admin(&cluster, None).await, cluster.device(1, &unique("ann"), "phone"));
+    let hook = subscribe(&admin, &receiver.url("/crm")).await;
+    operate(&cluster, &["webhooks", "update", &hook.id, "--disable"]);
+    let mut sent = Vec::new();
+    for half in 0..2 {
+        sent.extend(send(&ann, &ann.readable_group_in(half, 2, &[&unique("bob")]).await, 18).await);
+    }
+    let (last, path) = (&sent[35], format!("/v1/messages/{}", sent[35]));
+    let _ = eventually(&path, async || Some(ann.delete(&path).await).filter(|it| it.status != 503)).await.expect(204);
+    assert_eq!(once(&admin, &hook.path, |it| it["status"]["is_complete"] == true).await["status"]["missed"], 36);
+    let is_reported = |node| cluster.told(node, "/metrics").contains("\nmessenger_webhook_missed_events 36\n");
+    wait::until("the metric counts them", wait::PATIENCE, || cluster.nodes().any(is_reported).then_some(()));
+
+    receiver.behave("/crm", Behavior::Hold);
+    operate(&cluster, &["webhooks", "update", &hook.id, "--enable"]);
+    post(&admin, &format!("{}/replay", hook.path), &json!({}), 202).await;
+    once(&admin, &hook.path, |it| it["status"]["missed"] == 16 && it["status"]["is_replaying"] == true).await;
+    let child = cluster.split(0).await;
+    let leader = wait::until("the new shard has a leader", wait::PATIENCE, || cluster.leader_of(1, child));
+    cluster.kill(leader);
+    receiver.respond("/crm", 200, "");
+    for id in &sent {
+        let event = receiver.wait_for("/crm", |it| it.status == Some(200) && message_id(it) == *id).json();
+        assert_eq!(event["data"]["message"]["content"].is_string(), id != last, "{event}");
+    }
+    cluster.restart(leader);
+    let is_drained = |it: &Value| it["status"]["is_complete"] == true && it["status"]["backlog"] == 0;
+    let status = once(&admin, &hook.path, is_drained).await["status"].take();
+    assert_eq!(["missed", "dead_letters", "dropped"].map(|name| number(&status, name)), [0; 3]);
+}
+
+#[tokio::test]
 async fn a_deleted_messages_text_leaves_the_delivery_log_and_the_dead_letters() {
     let (receiver, address) = (Receiver::start(), "owner@example.org");
     let cluster = cluster_with(SINGLE, "check_every_ms = 200");

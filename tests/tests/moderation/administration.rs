@@ -79,6 +79,7 @@ async fn every_admin_route_rejects_every_other_kind_of_caller() {
         (bearing(cluster.key().token_for(&admin.user, "other", "chat.read")), 403, "missing_scope"),
         (bearing(cluster.key().token_for(&admin.user, "other", "chat.write")), 403, "missing_scope"),
     ];
+    let robot = key(json!(["chat.read", "chat.write", "moderation"])).await;
     let described = Described::of(cluster.client_addr(1)).await;
     let operations: Vec<_> = described.operations().iter().filter(|it| it.path.starts_with("/v1/admin")).collect();
     assert!(operations.len() >= 20);
@@ -100,6 +101,7 @@ async fn every_admin_route_rejects_every_other_kind_of_caller() {
         }
         let is_allowed = FOR_MODERATORS.contains(&name.as_str()) || name.ends_with("/resolution");
         assert_eq!(call(&moderator).await.status != 403, is_allowed, "{name}");
+        assert_eq!(call(&robot).await.status != 403, name.ends_with("/resolution"), "{name}");
     }
 }
 

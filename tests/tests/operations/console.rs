@@ -132,6 +132,16 @@ async fn act(browser: &mut Browser, script: &str, notice: &str) {
     browser.wait(&format!("reports({notice:?}) && isIdle()")).await;
 }
 
+/// Creates a thread while the webhook that the console shows is disabled, and replays that event.
+async fn replay_a_missed_event(cluster: &Cluster, browser: &mut Browser, receiver: &Receiver) {
+    act(browser, "press('toggle')", "disabled").await;
+    let thread = cluster.device(1, "ann", "phone").readable_group("plans", &["bob"]).await;
+    act(browser, "press('toggle')", "enabled").await;
+    browser.wait("shows('Replay 1 missed event')").await;
+    act(browser, "press('replay-missed')", "The replay has started").await;
+    receiver.wait_for("/crm", |request| request.json()["data"]["thread_id"] == thread);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_manages_a_webhook_in_the_console() {
     const EVIL: &str = "<img src=x><b class=evil>";
@@ -187,6 +197,7 @@ async fn an_operator_manages_a_webhook_in_the_console() {
     let succeeded = || receiver.received("/crm").iter().filter(|request| request.status == Some(200)).count();
     eventually("the event is sent again", async || (succeeded() >= 2).then_some(())).await;
 
+    replay_a_missed_event(&cluster, &mut browser, &receiver).await;
     act(&mut browser, "press('remove')", "deleted").await;
     browser.wait("page.textContent.includes('There are no webhooks')").await;
     assert!(browser.asked.iter().all(|url| url.starts_with(&origin)), "{:?}", browser.asked);

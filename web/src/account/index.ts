@@ -78,18 +78,27 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     database,
     isInMemory,
     isProtected,
-    push,
+    push(changes) {
+      if (changes.some((it) => it.t === "connection" && it.state === "online") && engine.encryption?.isPersistent) prepareIfChanged();
+      push(changes);
+    },
     holdForVerified: true,
     openEncryption: (options) => openEncryption({ ...options, startWorker }),
     forgetEncryption: async (...ids) => (await import("#sdk/encryption/keep")).forgetKeptDevice(...ids),
     onState(state) {
       // Unsent messages are most likely without a connection, when this module could not be loaded.
       if (state.state === "online") import("#sdk/chat/devices/sign-out").catch(() => undefined);
-      if (state.state === "online" && engine.encryption?.isPersistent) preparing.start();
       else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : REVOKED);
     },
   });
   const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));
+  let preparedAt: string | undefined;
+  /** Another client may have deleted the server's copy of this device's secret. */
+  const prepareIfChanged = (): void => {
+    const revision = engine.revisions.of("private_data");
+    if (revision === undefined || revision !== preparedAt) preparing.start();
+    preparedAt = revision;
+  };
 
   let closing: Promise<void> | undefined;
   const close = async (): Promise<void> => {

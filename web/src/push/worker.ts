@@ -12,7 +12,7 @@ import { messageOf } from "#sdk/chat/messages/messages";
 import { briefIn, type Brief } from "../i18n/brief";
 import { isSaid, type Person } from "messenger-sdk/chat";
 import { format } from "../state/address";
-import { groupTitle, said } from "#react/text/brief";
+import { authorOf, groupTitle, said } from "#react/text/brief";
 import { wokenAccounts, type WokenAccount } from "./accounts";
 import { readerOf, requestsEnded } from "./cluster";
 import { cleanUpLater, showIfRequired, type Notice } from "./notice";
@@ -119,9 +119,11 @@ async function showMessage(push: MessagePush): Promise<Notice | null> {
   if (kept === null) return notice(strings.noticeUpdated);
   if (kept?.kind === "deleted") return notice(strings.noticeDeleted);
   const nameOf = (user: string): string => known.people.get(user)?.name ?? user;
-  const from = known.people.get(push.sender_id)?.name ?? strings.appName;
-  const title = known.thread?.group === true ? `${from} · ${groupTitle(known.thread, owner.user, nameOf, strings)}` : from;
   const message = kept && messageOf(unmarked(kept));
+  // Without the message, a push that names the user as its sender comes from that user's key or webhook.
+  const sender = (message || reminder || push.sender_id !== owner.user ? known.people.get(push.sender_id)?.name : undefined) ?? strings.appName;
+  const from = message ? authorOf(message, () => sender, strings) : sender;
+  const title = known.thread?.group === true ? `${from} · ${groupTitle(known.thread, owner.user, nameOf, strings)}` : from;
   const text = message && isSaid(message) ? said(message, strings) : "";
   const result = await show(reminder ? strings.reminderFrom(title) : title, text);
   // A page in the background that receives the message later must not notify again.

@@ -4,14 +4,14 @@
 // Must not know: push subscriptions.
 
 import { computed } from "@preact/signals";
-import { isSaid, notificationOf, preferencesStore, type Change, type Message, type Preferences, type Reminder, type Thread } from "messenger-sdk/chat";
+import { isSaid, isWrittenBy, notificationOf, preferencesStore, type Change, type Message, type Preferences, type Reminder, type Thread } from "messenger-sdk/chat";
 import { isInQuietHours } from "#sdk/chat/notifications/quiet-hours";
 import { t } from "../i18n";
 import { closeThose, tagOf, tell, type About, type Told } from "../push/notification";
 import { isWoken, open, told, worker } from "./notifications";
 import { preference } from "./preferences";
 import { preview } from "#react/text/preview";
-import { account, chat, me, nameOf, threads, titleOf, ui } from "./store";
+import { account, authorOf, chat, me, threads, titleOf, ui } from "./store";
 
 /** An older message is catching up, and no news. */
 const NEWS_MS = 60_000;
@@ -35,7 +35,7 @@ async function currentPreferences(): Promise<Preferences | undefined> {
 }
 
 function describe(thread: Thread, message: Message): Omit<Told, "silent"> {
-  const from = nameOf(message.sender);
+  const from = authorOf(message);
   const title = thread.group ? `${from} · ${titleOf(thread)}` : from;
   return { account: account.peek(), thread: thread.id, message: message.id, isWhole: true, title, body: preview(ui.peek(), message) };
 }
@@ -63,7 +63,7 @@ export async function notifyOf(changed: readonly Message[]): Promise<void> {
   if (wanted === undefined || me.peek()?.id !== user) return;
   for (const message of messages) {
     const thread = threads.peek().get(message.thread);
-    const isNews = message.at > Date.now() - NEWS_MS && !message.key.startsWith(IMPORTED) && message.sender !== user && !told.has(message.id);
+    const isNews = message.at > Date.now() - NEWS_MS && !message.key.startsWith(IMPORTED) && !isWrittenBy(message, user) && !told.has(message.id);
     if (thread === undefined || !isNews || !isSaid(message)) continue;
     const decision = notificationOf(message, thread, user, wanted);
     if (decision === "none") continue;

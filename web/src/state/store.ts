@@ -1,7 +1,7 @@
 // The stores of the account that this tab has open, and its notices.
 
 import { batch, computed, signal, type ReadonlySignal } from "@preact/signals";
-import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat, type Store, type Thread } from "messenger-sdk/chat";
+import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat, type Message, type Store, type Thread } from "messenger-sdk/chat";
 import { createUi } from "#react/shared/context";
 import { chatOf } from "../account";
 import type { AccountCalls } from "../account/calls";
@@ -115,6 +115,7 @@ export const ui = computed(() => {
 });
 
 export const nameOf = (user: string): string => ui.value.nameOf(user);
+export const authorOf = (message: Pick<Message, "sender" | "system" | "webhook">): string => ui.value.authorOf(message);
 export const partner = (thread: Thread): string | null => ui.value.partner(thread);
 export const titleOf = (thread: Thread): string => ui.value.titleOf(thread);
 export const isBlocked = (thread: Thread): boolean => ui.value.isBlocked(thread);

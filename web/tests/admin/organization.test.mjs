@@ -96,6 +96,16 @@ test("an organization", async (steps) => {
     assert.deepEqual(refused, []);
   });
 
+  await steps.test("an admin designates a service account, and ends that", async () => {
+    await open(root, "users");
+    await item(root, "Users", "Ben Okafor").getByRole("button").click();
+    await button(root, "Make service account").click();
+    await confirm(root, "Make service account");
+    await button(root, "End service account status").click();
+    await button(root, "Make service account").waitFor();
+    await closeDialogs(root);
+  });
+
   await steps.test("deactivation signs an open page out, and labels the history", async () => {
     await send(ben.page, "My last day");
     await message(ben.page, "My last day").waitFor();

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createRequire } from "node:module";
 import { composer, idOf, message, PASSWORD, programOf, send, signUp, stage, test, WAIT_MS } from "../harness.mjs";
 import { HOSTILE, look, PHONE } from "../support/look.mjs";
+import { eventually } from "../support/messaging.mjs";
 import { absent, button, dialog, openChat } from "../support/team.mjs";
 
 const Socket = createRequire(new URL("../../../sdk/typescript/", import.meta.url))("ws");
@@ -25,12 +26,22 @@ settings:
     bot_events: [app_home_opened, assistant_thread_started, assistant_thread_context_changed, message.im]
 `;
 
+const AGENT = `display_information: { name: Trips }
+features:
+  agent_view: { agent_description: Plans trips, suggested_prompts: [{ title: Surprise me, message: Choose a city }] }
+oauth_config:
+  scopes: { bot: [assistant:write, chat:write, im:history] }
+settings:
+  socket_mode_enabled: true
+  event_subscriptions: { bot_events: [app_home_opened, message.im] }
+`;
+
 const plain = (text) => ({ type: "plain_text", text });
 const input = (name, type, more) => ({ type: "input", block_id: name, label: plain(name), element: { type, action_id: "a", ...more } });
 
 /** Connects an app that acknowledges everything. `next` returns the first unread event or interaction that has these members. */
-async function startApp(asAdmin, context) {
-  const { credentials } = await asAdmin("POST", "/v1/admin/slack-apps", { manifest: MANIFEST });
+async function startApp(asAdmin, context, manifest = MANIFEST) {
+  const { credentials } = await asAdmin("POST", "/v1/admin/slack-apps", { manifest });
   const call = async (method, args = {}, token = credentials.bot_token) => {
     const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
     const url = `http://127.0.0.1:${all.cluster.ports[0]}/slack/api/${method}`;
@@ -189,5 +200,27 @@ test("Slack apps", async (steps) => {
     await button(page, "Home").click();
     await page.getByText("The app isn’t responding.").waitFor();
     await page.getByText("Your tickets").waitFor();
+  });
+
+  await steps.test("an agent offers prompts in the chat itself, and its status opens the reply thread", async (step) => {
+    const agent = await startApp(asAdmin, step, AGENT);
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await eventually("the agent is listed", async () => (await asAdmin("GET", "/v1/slack-apps")).apps.some((app) => app.is_agent));
+    await page.reload();
+    await page.getByRole("button", { name: "New chat" }).first().click();
+    await page.getByRole("searchbox", { name: "Search by name" }).fill("trips");
+    await page.getByRole("dialog").getByRole("button", { name: "Trips" }).click();
+    const { channel: channel_id } = await agent.next({ tab: "messages" });
+    await button(page, "Surprise me").waitFor();
+    const prompts = [{ title: "Lisbon", message: "Plan a weekend" }];
+    await agent.call("assistant.threads.setSuggestedPrompts", { channel_id, title: "Ideas", prompts });
+    await page.getByRole("group", { name: "Ideas" }).waitFor();
+    await look(page, "app-agent");
+    await button(page, "Lisbon").click();
+    const { ts } = await agent.next({ text: "Plan a weekend" });
+    await absent(page.getByRole("group", { name: "Ideas" }));
+    await absent(panel);
+    await agent.call("agents.sessions.setStatus", { channel_id, thread_ts: ts, status: "processing" });
+    await panel.getByText("Trips is working…").last().waitFor();
   });
 });

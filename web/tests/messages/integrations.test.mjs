@@ -85,6 +85,7 @@ test("an admin creates and revokes an incoming webhook, and a member exports the
   const post = async () => (await fetch(url, { method: "POST", headers: { "Content-Type": "application/json", "Idempotency-Key": crypto.randomUUID() }, body: '{"text":"Build passed"}' })).status;
   assert.equal(await post(), 200);
   await message(ben.page, "Build passed").waitFor();
+  await page.locator('.message:not(.own)[aria-label^="Build server (Webhook)"]').waitFor();
   await revoke.click();
   await page.getByRole("button", { name: "Revoke", exact: true }).click();
   await page.getByText("This group has no webhooks.").waitFor();

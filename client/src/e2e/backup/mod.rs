@@ -78,10 +78,10 @@ impl KeyStore {
         self.store.read(|view| view.get(BACKUP, ONLY))
     }
 
-    /// The recovery key, if this device has it.
+    /// Returns the recovery key, or `None` if this device does not maintain a backup.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn recovery_key(&self) -> Result<Option<RecoveryKey>, StoreError> {
         Ok(self.backup_row()?.filter(|row| row.begun).and_then(|row| RecoveryKey::from_bytes(&row.key)))
     }
@@ -152,24 +152,25 @@ impl KeyStore {
     }
 }
 
-/// The backup there is, as far as this device can tell.
+/// The state of the user's backup, from this device's point of view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BackupState {
-    /// There is none.
+    /// The user has no backup.
     None,
-    /// This device adds to it.
+    /// This device has the recovery key and adds its messages to the backup.
     Own(RecoveryKey),
-    /// This device has its key, and not yet all of its messages ([`E2e::resume_restore`]).
+    /// This device has the recovery key, but has not finished restoring; see [`E2e::resume_restore`].
     Restoring,
-    /// Its key is elsewhere: another device began it, perhaps in place of this one's.
+    /// Another device created the backup, and this device lacks its recovery key. It may have replaced this device's
+    /// backup.
     Other,
 }
 
 impl<C: Caller> E2e<C> {
-    /// What has become of the backup.
+    /// Fetches the state of the user's backup.
     ///
     /// # Errors
-    /// [`E2eError::Client`].
+    /// Returns [`E2eError`] if the request or the store fails.
     pub async fn backup_state(&self) -> Result<BackupState, E2eError> {
         let page = endpoints::data(&self.caller, HEAD, None).await?;
         let Some(head) = page.entries.iter().find(|entry| entry.name == HEAD) else { return Ok(BackupState::None) };
@@ -182,10 +183,12 @@ impl<C: Caller> E2e<C> {
         })
     }
 
-    /// Begins a backup; the key that opens it, which the person is to write down. On a device that has one, it is the same.
+    /// Creates a backup and returns its recovery key, which the user must keep. If this device already maintains a
+    /// backup, it returns the existing key. Call [`E2e::back_up`] to upload messages.
     ///
     /// # Errors
-    /// [`E2eError::BackupExists`] where another device began one: that is restored first, or ended.
+    /// Returns [`E2eError::BackupExists`] if another device created a backup, which must be restored or deleted first.
+    /// Returns another [`E2eError`] if a request or the store fails.
     pub async fn begin_backup(&self) -> Result<RecoveryKey, E2eError> {
         let key = self.own_backup().await?;
         self.exchange_account_key(key, Prefer::Newer).await?;
@@ -226,10 +229,12 @@ impl<C: Caller> E2e<C> {
         Ok(key)
     }
 
-    /// Sends some of what the backup lacks; whether there may be more. Without a backup there is nothing to do.
+    /// Uploads one batch of changes to the backup. Call it again while it returns `true`. It does nothing if this
+    /// device maintains no backup.
     ///
     /// # Errors
-    /// [`E2eError`]; what was not sent goes with the next call. [`E2eError::BackupExists`] when another one has taken its place.
+    /// Returns [`E2eError::BackupExists`] if another device has deleted or replaced the backup. After any other error,
+    /// the next call uploads the batch again.
     pub async fn back_up(&self) -> Result<bool, E2eError> {
         let Some(key) = self.key_store.recovery_key()? else { return Ok(false) };
         let due = self.key_store.due(key)?;
@@ -263,11 +268,14 @@ impl<C: Caller> E2e<C> {
         Ok(opens_head(key, &endpoints::data(&self.caller, HEAD, None).await?))
     }
 
-    /// Reads the messages of the backup that this device lacks, and goes on with it from now on; how many there were. `told` hears
-    /// of each part. What breaks off goes on with [`E2e::resume_restore`], or with the same key.
+    /// Restores the messages that this device lacks, and returns their number. This device then maintains the backup.
+    /// `told` receives the running total after each page.
+    ///
+    /// To continue an interrupted restore, call [`E2e::resume_restore`], or this method with the same key.
     ///
     /// # Errors
-    /// [`E2eError::WrongRecoveryKey`], also where there is no backup; what came before another error is kept.
+    /// Returns [`E2eError::WrongRecoveryKey`] if the key does not match or there is no backup. After any other error,
+    /// the messages that were already restored are kept.
     pub async fn restore_backup(&self, key: RecoveryKey, mut told: impl FnMut(usize)) -> Result<usize, E2eError> {
         if !self.opens(key).await? {
             return Err(E2eError::WrongRecoveryKey);
@@ -292,10 +300,11 @@ impl<C: Caller> E2e<C> {
         Ok(restored + Box::pin(self.collect_all(key, secrets)).await?)
     }
 
-    /// Goes on with a restore that broke off, also after a restart; how many more messages came. `None` where none did.
+    /// Continues an interrupted restore, even after a restart. Returns the number of additional messages, or `None` if
+    /// there is no restore to continue.
     ///
     /// # Errors
-    /// [`E2eError`]; one that passes leaves the rest to the next call.
+    /// Returns [`E2eError`] if a request or the store fails. After a temporary error, the next call continues.
     pub async fn resume_restore(&self) -> Result<Option<usize>, E2eError> {
         let Some(row) = self.key_store.backup_row()?.filter(|row| !row.begun || row.is_collecting) else {
             return Ok(None);
@@ -324,7 +333,7 @@ impl<C: Caller> E2e<C> {
     /// Deletes the backup, its device and its passkey entries from the cluster, regardless of which device created them.
     ///
     /// # Errors
-    /// [`E2eError`]; what was not deleted goes with the next call.
+    /// Returns [`E2eError`] if a request or the store fails. The next call deletes the rest.
     pub async fn end_backup(&self) -> Result<(), E2eError> {
         self.key_store.forget_recovery_key()?;
         let gone = |name: String| DataChange { name, value: None };

@@ -99,7 +99,7 @@ impl KeyStore {
     /// Returns whether this device has its user's account key. If not, other users see it as unsigned.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn has_account_key(&self) -> Result<bool, StoreError> {
         Ok(self.account_key_row()?.is_some())
     }
@@ -145,7 +145,7 @@ impl KeyStore {
     /// device's current keys only.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn approve_device(&self, device: &DeviceId) -> Result<(), StoreError> {
         self.store.write(|tx| approve(tx, &peer_key(&self.user, device)))
     }
@@ -164,7 +164,7 @@ impl<C: Caller> E2e<C> {
     /// check.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn unverified_devices(&self) -> Result<Vec<DeviceId>, E2eError> {
         let me = self.key_store.user();
         self.find_out(me).await?;

@@ -18,7 +18,7 @@ const SIGNATURE: usize = 64;
 /// What every signature begins with, so that it stands for nothing else.
 const CONTEXT: &[u8] = b"messenger prekey v1\0";
 
-/// A device's public identity: the key it signs with (Ed25519), then the one it agrees on secrets with (X25519).
+/// A device's public identity: its Ed25519 signing key, followed by its X25519 key agreement key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Identity([u8; 2 * KEY]);
 
@@ -28,16 +28,16 @@ impl fmt::Debug for Identity {
     }
 }
 
-/// Why what a device published is not believed.
+/// Why a device's published keys cannot be used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BadBundle {
-    /// The keys have another form than ours.
+    /// The keys have an unsupported format.
     #[error("its key type is not supported by this client")]
     Form,
-    /// A signature is missing or wrong.
+    /// A signature is missing or invalid.
     #[error("its key signature is invalid")]
     Signature,
-    /// None of its keys are left, and it has none to stand in.
+    /// The device has no one-time prekeys left, and no last-resort prekey.
     #[error("it has no prekeys left")]
     Exhausted,
 }
@@ -74,14 +74,14 @@ impl Identity {
         Self(bytes)
     }
 
-    /// Reads one; `None` when it is of another length, or no key.
+    /// Parses an identity. Returns `None` unless `bytes` has 64 bytes and starts with a valid Ed25519 key.
     #[must_use]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         let identity = Self(bytes.try_into().ok()?);
         identity.signer().map(|_| identity)
     }
 
-    /// Both keys, one after the other.
+    /// Returns the 64 bytes of both keys, with the signing key first.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0

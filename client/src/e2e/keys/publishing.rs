@@ -14,11 +14,11 @@ use crate::error::ClientError;
 use bytes::Bytes;
 
 impl<C: Caller> E2e<C> {
-    /// Publishes this device's keys, and as many one-time keys as are missing. A registration that the cluster takes no
-    /// more is replaced, once.
+    /// Publishes this device's keys and replenishes its one-time prekeys. If the cluster rejects the registration as
+    /// outdated, it creates a new one and retries once.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn publish(&self) -> Result<(), E2eError> {
         // An account key is created only once the cluster stores attestations. Otherwise each device would create its own.
         if self.publish_keys().await? { self.update_account_key().await } else { Ok(()) }
@@ -91,11 +91,12 @@ impl<C: Caller> E2e<C> {
         Err(E2eError::Changing)
     }
 
-    /// Publishes keys if the cluster has none of this device any more, as after it was deleted or the cluster restored; whether
-    /// it had to. It also publishes the attestation if the cluster was upgraded or the account key changed.
+    /// Publishes this device's keys if the cluster no longer has them, for example after the device was deleted or the
+    /// cluster was restored. Returns whether they were missing. It also publishes the device's attestation if the
+    /// cluster was upgraded or the account key changed.
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn publish_if_gone(&self) -> Result<bool, E2eError> {
         match endpoints::key_counts(&self.caller, self.key_store.device()).await {
             Ok(StoredKeys { has_attestation: None, .. }) => Ok(false),

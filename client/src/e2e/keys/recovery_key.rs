@@ -21,7 +21,8 @@ const CHECK_DIGITS: usize = 4;
 const GROUP: usize = 4;
 const SECRET_MASK: u128 = (1 << (5 * SECRET_DIGITS)) - 1;
 
-/// What opens a user's backup: 120 random bits.
+/// The 120-bit secret that decrypts a user's backup. `Display` and `FromStr` use seven groups of four characters, of
+/// which the last is a checksum.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct RecoveryKey(u128);
 
@@ -31,7 +32,7 @@ impl fmt::Debug for RecoveryKey {
     }
 }
 
-/// It is mistyped, or no recovery key.
+/// The error for text that is not a recovery key or contains a typing error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("invalid recovery key: expected seven groups of four letters and digits")]
 pub struct InvalidRecoveryKey;
@@ -41,7 +42,7 @@ fn digits(number: u128, count: usize) -> impl Iterator<Item = u8> {
 }
 
 impl RecoveryKey {
-    /// A new one.
+    /// Generates a new key.
     #[must_use]
     pub fn random() -> Self {
         Self(rand::random::<u128>() & SECRET_MASK)

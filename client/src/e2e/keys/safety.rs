@@ -25,11 +25,12 @@ const GROUPS: usize = 6;
 const CONTEXT: &[u8] = b"messenger safety number v1\0";
 const ACCOUNT_CONTEXT: &[u8] = b"messenger safety number v2\0";
 
-/// The number of two users by their devices alone: 60 digits in twelve groups, the same for both. It applies while either
-/// user has a device that does not support account keys.
+/// Computes the safety number of two users from their devices' identities: 60 digits in twelve groups, which are the
+/// same for both users. This form applies while either user has a device that does not support account keys.
+/// [`E2e::safety_numbers`] chooses the correct form.
 ///
-/// For each of them SHA-512 runs 5,200 times over the user's id and the sorted identity keys of all its devices; 30 bytes
-/// of the last hash give six groups of five digits, each five bytes modulo 100,000. The smaller half comes first.
+/// For each user, SHA-512 is iterated 5,200 times over the user id and the sorted identity keys. The first 30 bytes of
+/// the result yield six groups of five digits, each from five bytes modulo 100,000. The smaller half comes first.
 #[must_use]
 pub fn safety_number(one: (&UserId, &[Identity]), other: (&UserId, &[Identity])) -> String {
     let of = |(user, devices): (&UserId, &[Identity])| {
@@ -59,7 +60,7 @@ impl KeyStore {
     /// Returns how many of a user's known devices are not signed by an account key.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn unsigned_devices(&self, user: &UserId) -> Result<usize, StoreError> {
         Ok(self.covered(user)?.iter().filter(|device| device.account_key.is_empty()).count())
     }
@@ -80,23 +81,24 @@ impl KeyStore {
     }
 }
 
-/// What the person compares with another user.
+/// A safety number for the user to compare with a contact.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Compared {
-    /// With whom.
+    /// The contact.
     pub user: UserId,
-    /// The number of their devices that it covers, without the backup device.
+    /// The number of the contact's devices that it covers, excluding the backup device.
     pub devices: usize,
-    /// See [`safety_number`]; `None` while they have no device.
+    /// The safety number, or `None` if the contact has no device.
     pub number: Option<String>,
 }
 
 impl<C: Caller> E2e<C> {
-    /// The safety numbers of this device's user and each of these others, of the devices that they have now. The person is shown
-    /// them: from now on, other keys of these users get nothing again unless the person agrees.
+    /// Fetches the users' current devices, and returns the safety number with each user. Call it only to display the
+    /// numbers: afterwards, a device that a number did not cover receives past messages only after
+    /// [`KeyStore::agree_to_resend_to`].
     ///
     /// # Errors
-    /// [`E2eError`].
+    /// Returns [`E2eError`] if a request or the store fails.
     pub async fn safety_numbers(&self, users: &[UserId]) -> Result<Vec<Compared>, E2eError> {
         let me = self.key_store.user().clone();
         let others: Vec<UserId> = users.iter().filter(|user| **user != me).cloned().collect();

@@ -19,9 +19,11 @@ messenger_proto::wire_code! {
     pub enum MembershipAction {
         /// Adds a member, or approves an unverified one.
         1 => Add = "add",
+        /// Removes a member.
         2 => Remove = "remove",
         /// Makes a member an admin, with their current account key.
         3 => Promote = "promote",
+        /// Revokes a member's admin role.
         4 => Demote = "demote",
         /// Lets every member add members. It has no subject.
         5 => Open = "open",

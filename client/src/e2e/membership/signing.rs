@@ -63,7 +63,7 @@ impl KeyStore {
     /// the request's idempotency key, so that a retry creates the same group.
     ///
     /// # Errors
-    /// [`StoreError`].
+    /// Returns [`StoreError`] if the store fails.
     pub fn sign_new_group(&self, request_key: &str, members: &[UserId]) -> Result<Option<SignedEntry>, StoreError> {
         self.sign_first_entry(request_key.as_bytes(), members, None)
     }

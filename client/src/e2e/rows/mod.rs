@@ -276,43 +276,54 @@ messenger_proto::wire_struct! {
 }
 
 messenger_proto::wire_code! {
-    /// What is known of a message.
+    /// Whether a stored message was encrypted, and whether its content is available.
     pub enum RecordKind {
-        /// It was encrypted, and this is its text.
+        /// The message was end-to-end encrypted, and this device has its text.
         1 => Encrypted = "encrypted",
-        /// It was sent as it is, for everyone on its way to read.
+        /// The message was sent without end-to-end encryption, so the server can read it.
         2 => Plain = "plain",
-        /// It was encrypted and cannot be read; the text says why.
+        /// The message is encrypted, and this device could not decrypt it. [`Record::text`] gives the reason.
         3 => Unreadable = "unreadable",
-        /// There was nothing in it for this device.
+        /// The message was not encrypted for this device.
         4 => Absent = "absent",
+        /// The message was deleted.
         5 => Deleted = "deleted",
+        /// The message was a disappearing message, and has expired.
         6 => Expired = "expired",
     }
 }
 
 messenger_proto::wire_struct! {
-    /// Who put an emoji on a message.
+    /// One user's reaction to a stored message.
     pub struct RecordReaction { 1 => emoji: String, 2 => by: UserId }
 }
 
 messenger_proto::wire_struct! {
-    /// A message as this device keeps it.
+    /// A message in a device's store.
     pub struct Record {
+        /// The message's id.
         1 => id: MessageId,
+        /// The thread that contains it.
         2 => thread: ThreadId,
+        /// Its sequence number among the thread's events.
         3 => seq: u64,
+        /// The user who sent it.
         4 => sender: UserId,
+        /// The device that sent it.
         5 => sender_device: DeviceId,
+        /// The sequence number that the sending device assigned.
         6 => number: ClientSeq,
-        /// RFC 3339.
+        /// When the message was committed, in RFC 3339.
         7 => created_at: String,
+        /// Whether it was encrypted, and whether its content is available.
         8 => kind: RecordKind,
+        /// The text, or the reason why the message is [unreadable](RecordKind::Unreadable).
         9 => text: String,
-        /// RFC 3339; empty of what was never edited.
+        /// When the message was last edited, in RFC 3339. It is empty if the message was never edited.
         10 => edited_at: String,
+        /// Its reactions.
         11 => reactions: Vec<RecordReaction>,
-        /// SHA-256 of the ciphertext that the text came from: the same one is not opened twice.
+        /// The SHA-256 hash of the ciphertext, which prevents the same ciphertext from being decrypted twice.
         12 => hash: Bytes,
     }
 }

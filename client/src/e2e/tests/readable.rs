@@ -79,6 +79,25 @@ fn a_ciphertext_ends_plain_text_in_a_thread() {
 }
 
 #[test]
+fn metadata_is_replaced_by_a_frame_or_by_history_until_the_message_is_deleted() {
+    let mut world = world();
+    let message = bare(&mut world, THREAD);
+    let store = &world.key_stores[0];
+    store.pin_encryption(THREAD, Server).unwrap();
+    let paid = serde_json::json!({"paid": true});
+    let change = || store.metadata_changed(THREAD, message.id, paid.as_object().unwrap()).unwrap();
+    let stored = || store.extras(THREAD, message.id).unwrap().metadata;
+    assert_eq!(change(), None, "the message is not stored yet");
+    store.receive_readable(&message, &text("Order")).unwrap();
+    assert_eq!(change().unwrap().record.edited_at, "");
+    assert_eq!(stored(), paid.to_string());
+    store.receive_readable(&message, &text("Order")).unwrap();
+    assert_eq!(stored(), "");
+    store.deleted(&deletion(&message)).unwrap();
+    assert_eq!((change(), stored()), (None, String::new()));
+}
+
+#[test]
 fn readable_messages_are_stored_once_and_never_requested_or_backed_up() {
     let mut world = world();
     let (absent, message, other) = (bare(&mut world, THREAD), bare(&mut world, THREAD), bare(&mut world, THREAD));

@@ -4,7 +4,7 @@ import { html } from "./dom.js";
 import { count, milliseconds, number } from "./words.js";
 
 const VERSIONS = ["2026-12-26", "preview"];
-const FILTERS = { "": "All", pending: "Pending", retrying: "Retrying", delivered: "Delivered", dead: "Dead letters" };
+const FILTERS = { "": "All", pending: "Pending", retrying: "Retrying", delivered: "Delivered", missed: "Missed", dead: "Dead letters" };
 const DISABLED = {
   requested: "Disabled",
   failing: "Disabled because its deliveries kept failing",
@@ -18,7 +18,8 @@ const isWrong = (webhook) => (webhook.enabled ? webhook.failing_since !== null :
 
 const stateOf = (webhook) => {
   if (!webhook.enabled) return DISABLED[webhook.disabled_reason] ?? "Disabled";
-  return webhook.failing_since ? `Failing since ${time(webhook.failing_since)}` : "Enabled";
+  if (webhook.failing_since) return `Failing since ${time(webhook.failing_since)}`;
+  return webhook.status.is_replaying ? "Replaying events" : "Enabled";
 };
 
 /** The address of the list, of a webhook, or of its deliveries in one state. */
@@ -88,14 +89,14 @@ const incomplete = (webhooks) =>
 
 export const overview = (webhooks, { create, refresh }) => {
   const row = (webhook) => {
-    const { backlog, dead_letters, dropped } = webhook.status;
+    const { backlog, dead_letters, missed, dropped } = webhook.status;
     const link = html("a", { href: address(webhook.id) }, nameOf(webhook));
     const dead = html("a", { href: address(webhook.id, "dead"), "aria-label": count(dead_letters, "dead letter") }, number(dead_letters));
     return html(
       "tr",
       { class: isWrong(webhook) && "wrong" },
       html("th", { scope: "row" }, link, html("p", { class: "quiet" }, webhook.description)),
-      cells(webhook.owner_id ?? "operator", stateOf(webhook), number(backlog), dead, number(dropped)),
+      cells(webhook.owner_id ?? "operator", stateOf(webhook), number(backlog), dead, number(missed), number(dropped)),
     );
   };
   return html(
@@ -103,7 +104,7 @@ export const overview = (webhooks, { create, refresh }) => {
     { class: "stack", id: "webhook-list" },
     html("div", { class: "actions" }, html("h2", {}, "Webhooks"), button("refresh", "Refresh", refresh)),
     webhooks.length
-      ? table("Webhooks", ["Endpoint", "Owner", "State", "Backlog", "Dead letters", "Dropped"], webhooks.map(row))
+      ? table("Webhooks", ["Endpoint", "Owner", "State", "Backlog", "Dead letters", "Missed", "Dropped"], webhooks.map(row))
       : html("p", { class: "quiet" }, "There are no webhooks. A webhook sends messages and other events to an HTTPS endpoint."),
     incomplete(webhooks),
     html("section", { class: "card stack" }, html("h3", {}, "New webhook"), form(create)),
@@ -146,7 +147,8 @@ const facts = (webhook) => {
     Owner: webhook.owner_id ?? "operator",
     Backlog: number(status.backlog) + (status.oldest_queued_at ? `, oldest from ${time(status.oldest_queued_at)}` : ""),
     "Dead letters": number(status.dead_letters),
-    "Dropped by overflow": number(status.dropped) + (status.last_dropped_at ? `, last at ${time(status.last_dropped_at)}` : ""),
+    "Missed while disabled": number(status.missed) + (status.oldest_missed_at ? `, oldest from ${time(status.oldest_missed_at)}` : ""),
+    Dropped: number(status.dropped) + (status.last_dropped_at ? `, last overflow at ${time(status.last_dropped_at)}` : ""),
     "Last hour": `${number(status.recent_failures)} of ${count(status.recent_attempts, "attempt")} failed`,
     "Last success": time(status.last_success_at),
     "Previous secret signs until": webhook.previous_secret_expires_at && time(webhook.previous_secret_expires_at),
@@ -155,7 +157,8 @@ const facts = (webhook) => {
   return html("dl", { class: "card", id: "webhook-status" }, Object.entries(all).filter(([, value]) => value).map(fact));
 };
 
-export const details = (webhook, state, log, { refresh, save, toggle, test, rotate, remove }) => {
+export const details = (webhook, state, log, { refresh, save, toggle, test, replay, rotate, remove }) => {
+  const { missed, dead_letters } = webhook.status;
   const filter = ([value, text]) => html("a", { href: address(webhook.id, value), "aria-current": value === (state ?? "") && "page" }, text);
   return html(
     "div",
@@ -169,6 +172,8 @@ export const details = (webhook, state, log, { refresh, save, toggle, test, rota
       button("refresh", "Refresh", refresh),
       button("test", "Send a test event", test),
       button("toggle", webhook.enabled ? "Disable" : "Enable", toggle),
+      webhook.enabled && missed ? button("replay-missed", `Replay ${count(missed, "missed event")}`, replay(false)) : null,
+      webhook.enabled && dead_letters ? button("replay-all", `Replay all ${missed ? "missed events and " : ""}dead letters`, replay(true)) : null,
       button("rotate", "Rotate the secret", rotate),
       button("remove", "Delete", remove),
     ),

@@ -125,13 +125,18 @@ const details = async (id, state) => {
       await request("POST", `${path}/test`);
       await done("A test event was queued. Refresh to see its outcome.");
     }),
+    replay: (withDeadLetters) =>
+      action(async () => {
+        await request("POST", `${path}/replay`, { body: { dead_letters: withDeadLetters } });
+        await done("The replay has started. Refresh to see its progress.");
+      }),
     rotate: action(async () => {
       if (!confirm("Rotate the secret? The current secret will also sign requests for 24 hours.")) return;
       const rotated = await request("POST", `${path}/rotate-secret`, { key });
       await done(view.secret("The secret was rotated.", rotated.secret));
     }),
     remove: action(async () => {
-      if (!confirm("Delete this webhook, its waiting deliveries and its dead letters?")) return;
+      if (!confirm("Delete this webhook, its waiting deliveries, its missed events and its dead letters?")) return;
       await request("DELETE", path);
       history.pushState(null, "", view.address());
       await done("The webhook was deleted.");

@@ -5,6 +5,7 @@
 
 mod records;
 
+use crate::audit::Audited;
 use crate::builder::{Builder, MICROS_MAX, PendingPin, PostRef};
 use crate::error::{Error, shorten};
 use crate::json::{self, Text};
@@ -12,7 +13,7 @@ use crate::markup::{self, Converter, Parts};
 use crate::model::{Attachment, Content, Conversation, ConversationKind, Format, Reaction, User, UserIndex};
 use crate::skipped::Reason;
 use crate::zip::{self, Zip};
-use records::{Channel, Direct, Line, Message, Person, Post, Reacted, Team};
+use records::{Channel, Direct, Line, Message, Person, Post, Props, Reacted, Team};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -27,7 +28,7 @@ struct Reader<'a, 'b> {
     /// The archive, and the folder of the file in it.
     zip: Option<(&'a Zip, &'a str)>,
     builder: &'a mut Builder<'b>,
-    teams: BTreeMap<String, Team>,
+    teams: BTreeMap<String, Audited<Team>>,
 }
 
 /// Reads the JSON Lines file of an export.
@@ -90,16 +91,7 @@ impl Reader<'_, '_> {
             "channel" => self.channel(&self.required(line.channel, "channel")?),
             "user" => self.person(&self.required(line.user, "user")?, false),
             "bot" => self.person(&self.required(line.bot, "bot")?, true),
-            "direct_channel" => {
-                let Direct { members, participants, favorited_by, header } =
-                    self.required(line.direct_channel, "direct_channel")?;
-                let names = members.0.into_iter().chain(participants.0.into_iter().map(|member| member.username));
-                // Its posts are reported, if it has any.
-                let Some(index) = self.direct(&names.collect::<Vec<_>>())? else { return Ok(()) };
-                self.builder.conversations[index].description = header_text(&header);
-                self.builder.skipped.add_many(Reason::BookmarkDropped, favorited_by.0.len() as u64, &self.place());
-                self.builder.charge(header.0.len())
-            }
+            "direct_channel" => self.direct_channel(&self.required(line.direct_channel, "direct_channel")?),
             "post" => {
                 let post = self.required(line.post, "post")?;
                 self.required(post.channel.filled(), "channel")?;
@@ -116,7 +108,9 @@ impl Reader<'_, '_> {
                 self.thread(conversation, &post)
             }
             "team" => {
-                let team = line.team.unwrap_or_default();
+                let (mut team, place) = (line.team.unwrap_or_default(), self.place());
+                self.builder.drops.unread(&team, &place);
+                team.unread = Vec::new();
                 self.builder.charge(
                     size_of::<Team>() + 2 * team.name.0.len() + team.display_name.0.len() + team.kind.0.len(),
                 )?;
@@ -136,9 +130,26 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn channel(&mut self, channel: &Channel) -> Result<(), Error> {
-        let name = self.required(channel.name.filled(), "name")?;
+    fn direct_channel(&mut self, direct: &Audited<Direct>) -> Result<(), Error> {
+        let names = direct.members.0.iter().chain(direct.participants.0.iter().map(|member| &member.username));
+        // Its posts are reported, if it has any.
+        let Some(index) = self.direct(&names.cloned().collect::<Vec<_>>())? else { return Ok(()) };
+        let place = self.place();
+        self.builder.drops.unread(direct, &place);
+        self.builder.skipped.add_many(Reason::BookmarkDropped, direct.favorited_by.0.len() as u64, &place);
+        let properties =
+            self.builder.drops.properties(("direct_channel.props", direct.props.as_deref()), (&[], &[]), &place);
+        self.builder.charge(direct.header.0.len() + properties.size())?;
+        let conversation = &mut self.builder.conversations[index];
+        (conversation.description, conversation.properties) = (header_text(&direct.header), properties);
+        Ok(())
+    }
+
+    fn channel(&mut self, channel: &Audited<Channel>) -> Result<(), Error> {
+        let (name, place) = (self.required(channel.name.filled(), "name")?, self.place());
+        self.builder.drops.unread(channel, &place);
         let new = Conversation {
+            properties: self.builder.drops.properties(("channel.props", channel.props.as_deref()), (&[], &[]), &place),
             title: channel.display_name.filled().or(Some(name)),
             description: crate::slack::description(channel.purpose.filled(), header_text(&channel.header)),
             is_public: channel.kind.0 == "O",
@@ -212,8 +223,11 @@ impl Reader<'_, '_> {
             .map(Some)
     }
 
-    fn person(&mut self, person: &Person, is_bot: bool) -> Result<(), Error> {
-        let username = self.required(person.username.filled(), "username")?;
+    fn person(&mut self, person: &Audited<Person>, is_bot: bool) -> Result<(), Error> {
+        let (username, line) = (self.required(person.username.filled(), "username")?, self.place());
+        self.builder.drops.unread(person, &line);
+        let properties =
+            self.builder.drops.properties(("user.props", person.props.as_deref()), (&[], &Person::PRIVATE), &line);
         let full_name = Text(format!("{} {}", person.first_name.0.trim(), person.last_name.0.trim()));
         let status = person.custom_status.iter().flat_map(|status| [&status.text, &status.emoji]);
         if status.chain([&person.position]).any(|field| field.filled().is_some()) {
@@ -234,10 +248,12 @@ impl Reader<'_, '_> {
                 || person.teams.0.iter().any(|team| has_role(&team.roles, "team_guest")),
             picture: person.profile_image.filled().map(|path| self.attachment(&path)),
             integration: None,
+            properties,
         })?;
         for team in &person.teams.0 {
             for membership in &team.channels.0 {
                 self.builder.charge(2 * size_of_val(&index))?;
+                self.builder.drops.unread(membership, &line);
                 if membership.favorite == Some(true) {
                     let place = format!("{}: {}", person.username.0, membership.name.0);
                     self.builder.skipped.add(Reason::BookmarkDropped, &place);
@@ -260,10 +276,10 @@ impl Reader<'_, '_> {
     }
 
     /// The author of a post. A webhook posts as its owner, but under a name of its choice.
-    fn author<R>(&mut self, post: &Message<R>) -> Result<UserIndex, Error> {
+    fn author<R>(&mut self, post: &Message<R>, props: &Props) -> Result<UserIndex, Error> {
         let key = self.required(post.user.filled(), "user")?.to_lowercase();
         let owner = self.builder.user(&key)?;
-        let name = post.props.as_ref().and_then(|props| props.override_username.as_deref());
+        let name = props.override_username.as_deref();
         let name = name.and_then(|raw| serde_json::from_str::<Text>(raw.get()).ok()?.filled());
         name.filter(|name| name.to_lowercase() != key).map_or(Ok(owner), |name| self.builder.named_user(owner, name))
     }
@@ -271,7 +287,7 @@ impl Reader<'_, '_> {
     fn message<R>(
         &mut self,
         conversation: usize,
-        post: &Message<R>,
+        post: &Audited<Message<R>>,
         parent: Option<&PostRef>,
     ) -> Result<PostRef, Error> {
         let micros = self.required(post.create_at, "create_at")?.saturating_mul(1_000);
@@ -287,8 +303,12 @@ impl Reader<'_, '_> {
             self.builder.skipped.add(Reason::TimeInSeconds, &place);
         }
         self.builder.skipped.add_many(Reason::BookmarkDropped, post.flagged_by.0.len() as u64, &place);
-        let author = self.author(post)?;
-        let cards = post.props.as_ref().and_then(|props| props.attachments.as_deref());
+        self.builder.drops.unread(post, &place);
+        if post.kind.0.starts_with("custom_") {
+            self.builder.drops.add(Reason::FieldDropped, "post.type", &place);
+        }
+        let props = Props::of::<R>(post);
+        let (author, cards) = (self.author::<R>(post, &props)?, props.attachments.as_deref());
         let is_late = post.text.0.trim().is_empty() && post.attachments.0.is_empty() && !markup::had_text(None, cards);
         let cards = self.builder.tree(cards, &place);
         let mut converter = Converter::new(Format::Mattermost, self.builder);
@@ -305,9 +325,11 @@ impl Reader<'_, '_> {
         for (Reacted { user, create_at, .. }, emoji) in post.reactions.0.iter().zip(emoji) {
             reactions.push(Reaction { emoji, user: self.builder.user(&user.0.to_lowercase())?, at: *create_at });
         }
+        let keys = (&Props::KEYS[..], &Props::PRIVATE[..]);
         let content = Content {
             edited_at: post.edit_at.filter(|at| *at > 0),
             reactions,
+            properties: self.builder.drops.properties(("post.props", post.props.as_deref()), keys, &place),
             attachments: post.attachments.0.iter().map(|file| self.attachment(&file.path.0)).collect(),
             ..self.builder.content(body, &place)
         };

@@ -2,23 +2,25 @@
 //!
 //! Owns: the fields that an import uses.
 //! Must not know: what is made of a record.
-//! Invariants: passwords and sign-in data of the export are never read.
+//! Invariants: passwords and sign-in data of the export are never kept.
 
+use crate::audit::{Audited, Record};
 use crate::json::{List, Text};
 use serde::Deserialize;
+use serde_json::value::RawValue;
 
 #[derive(Deserialize)]
 pub(super) struct Line {
     #[serde(rename = "type")]
     pub(super) kind: String,
     pub(super) version: Option<u64>,
-    pub(super) team: Option<Team>,
+    pub(super) team: Option<Audited<Team>>,
     pub(super) emoji: Option<Emoji>,
-    pub(super) channel: Option<Channel>,
-    pub(super) user: Option<Person>,
-    pub(super) bot: Option<Person>,
+    pub(super) channel: Option<Audited<Channel>>,
+    pub(super) user: Option<Audited<Person>>,
+    pub(super) bot: Option<Audited<Person>>,
     pub(super) post: Option<Post>,
-    pub(super) direct_channel: Option<Direct>,
+    pub(super) direct_channel: Option<Audited<Direct>>,
     pub(super) direct_post: Option<Post>,
 }
 
@@ -53,6 +55,7 @@ pub(super) struct Channel {
     pub(super) display_name: Text,
     pub(super) header: Text,
     pub(super) purpose: Text,
+    pub(super) props: Option<Box<RawValue>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -70,6 +73,7 @@ pub(super) struct Person {
     pub(super) custom_status: Option<Status>,
     pub(super) profile_image: Text,
     pub(super) teams: List<TeamMembership>,
+    pub(super) props: Option<Box<RawValue>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -84,7 +88,7 @@ pub(super) struct Status {
 pub(super) struct TeamMembership {
     pub(super) name: Text,
     pub(super) roles: Text,
-    pub(super) channels: List<Membership>,
+    pub(super) channels: List<Audited<Membership>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -103,6 +107,7 @@ pub(super) struct Direct {
     pub(super) participants: List<Participant>,
     pub(super) favorited_by: List<Text>,
     pub(super) header: Text,
+    pub(super) props: Option<Box<RawValue>>,
 }
 
 #[derive(Deserialize)]
@@ -111,7 +116,7 @@ pub(super) struct Participant {
 }
 
 /// Replies have no replies, so a line cannot nest them to multiply its size in memory.
-pub(super) type Post = Message<List<Message<serde::de::IgnoredAny>>>;
+pub(super) type Post = Audited<Message<List<Audited<Message<serde::de::IgnoredAny>>>>>;
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
@@ -124,7 +129,7 @@ pub(super) struct Message<Replies> {
     pub(super) kind: Text,
     #[serde(rename = "message")]
     pub(super) text: Text,
-    pub(super) props: Option<Props>,
+    pub(super) props: Option<Box<RawValue>>,
     pub(super) create_at: Option<u64>,
     pub(super) edit_at: Option<u64>,
     pub(super) is_pinned: Option<bool>,
@@ -135,12 +140,24 @@ pub(super) struct Message<Replies> {
     pub(super) attachments: List<File>,
 }
 
-#[derive(Deserialize)]
+/// The properties of a post that are not stored as metadata.
+#[derive(Deserialize, Default)]
 pub(super) struct Props {
     /// The cards that integrations post, in Slack's format.
-    pub(super) attachments: Option<Box<serde_json::value::RawValue>>,
+    pub(super) attachments: Option<Box<RawValue>>,
     /// The name under which a webhook posted. Properties can have any type.
-    pub(super) override_username: Option<Box<serde_json::value::RawValue>>,
+    pub(super) override_username: Option<Box<RawValue>>,
+}
+
+impl Props {
+    pub(super) const KEYS: [&str; 2] = ["attachments", "override_username"];
+    /// The properties that Mattermost removes or filters before it shows a post. Actions can hold an integration's secrets.
+    pub(super) const PRIVATE: [&str; 4] =
+        ["add_channel_member", "channel_mentions", "force_notification", "mm_blocks_actions"];
+
+    pub(super) fn of<R>(post: &Message<R>) -> Self {
+        post.props.as_ref().and_then(|raw| serde_json::from_str(raw.get()).ok()).unwrap_or_default()
+    }
 }
 
 #[derive(Deserialize)]
@@ -153,4 +170,48 @@ pub(super) struct Reacted {
 #[derive(Deserialize)]
 pub(super) struct File {
     pub(super) path: Text,
+}
+
+impl Person {
+    /// The properties in which Mattermost stores a user's settings, statuses and identity on another server.
+    pub(super) const PRIVATE: [&str; 6] = [
+        "OriginalRemoteId",
+        "RemoteEmail",
+        "RemoteUsername",
+        "customStatus",
+        "recentCustomStatuses",
+        "show_last_active",
+    ];
+}
+
+impl Record for Team {
+    const NAME: &'static str = "team";
+}
+
+impl Record for Channel {
+    const NAME: &'static str = "channel";
+}
+
+impl Record for Person {
+    const NAME: &'static str = "user";
+}
+
+impl Record for Membership {
+    const NAME: &'static str = "user.teams.channels";
+    const IGNORED: &'static [&'static str] = &[
+        "msg_count",
+        "msg_count_root",
+        "mention_count",
+        "mention_count_root",
+        "urgent_mention_count",
+        "urgend_mention_count",
+    ];
+}
+
+impl Record for Direct {
+    const NAME: &'static str = "direct_channel";
+}
+
+impl<Replies> Record for Message<Replies> {
+    const NAME: &'static str = "post";
 }

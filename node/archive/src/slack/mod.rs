@@ -7,6 +7,7 @@ mod folders;
 mod images;
 mod records;
 
+use crate::audit::Audited;
 use crate::builder::{Builder, PendingPin, PostRef};
 use crate::error::{Error, shorten};
 use crate::json::{self, Text};
@@ -106,7 +107,7 @@ pub(crate) fn read(zip: &Zip, root: &str, builder: &mut Builder<'_>) -> Result<(
     let mut reader = Reader { zip, root, builder, folders: Folders::default(), attachments: attachments.collect() };
     // Enterprise Grid exports list their users in `org_users.json`.
     for list in ["org_users.json", "users.json"] {
-        reader.each(zip.find(&format!("{root}{list}")), Reader::person)?;
+        reader.each(zip.find(&format!("{root}{list}")), |reader, person, at| reader.person(&person, at))?;
     }
     for (list, kind) in LISTS {
         let entry = zip.find(&format!("{root}{list}"));
@@ -172,14 +173,19 @@ impl Reader<'_, '_> {
         })
     }
 
-    fn person(&mut self, person: Person, at: Place<'_>) -> Result<(), Error> {
+    fn person(&mut self, person: &Audited<Person>, at: Place<'_>) -> Result<(), Error> {
         let key = required(person.id.filled(), "id", at)?;
         let is_active =
             ![person.deleted, person.is_bot, person.is_stranger].contains(&Some(true)) && key != "USLACKBOT";
         let is_guest = [person.is_restricted, person.is_ultra_restricted].contains(&Some(true));
-        let profile = person.profile.unwrap_or_default();
-        let picture = images::picture(self.zip, self.root, &key, &profile);
-        let user = described(key, person.name.filled(), &profile);
+        let (blank, place) = (Audited::<Profile>::default(), format!("{}, line {}", at.0, at.1));
+        let profile = person.profile.as_ref().unwrap_or(&blank);
+        self.builder.drops.unread(person, &place);
+        self.builder.drops.unread(profile, &place);
+        let properties =
+            self.builder.drops.properties(("user.profile.fields", profile.fields.as_deref()), (&[], &[]), &place);
+        let picture = images::picture(self.zip, self.root, &key, profile);
+        let user = User { properties, ..described(key, person.name.filled(), profile) };
         let display_name = user.display_name.clone().or_else(|| person.real_name.filled());
         let dropped = [&profile.title, &profile.phone, &profile.status_text, &profile.status_emoji];
         if dropped.into_iter().any(|field| field.filled().is_some()) {
@@ -194,11 +200,12 @@ impl Reader<'_, '_> {
 
     fn channel(
         &mut self,
-        channel: &Channel,
+        channel: &Audited<Channel>,
         (kind, is_public): (ConversationKind, bool),
         at: Place<'_>,
     ) -> Result<(), Error> {
         let id = required(channel.id.filled(), "id", at)?;
+        self.builder.drops.unread(channel, &format!("{}, line {}", at.0, at.1));
         let mut users = |keys: &[Text]| {
             keys.iter().filter_map(Text::filled).map(|key| self.builder.user(&key)).collect::<Result<Vec<_>, _>>()
         };
@@ -270,7 +277,7 @@ impl Reader<'_, '_> {
         }
     }
 
-    fn message(&mut self, conversation: usize, message: &Message, at: Place<'_>) -> Result<(), Error> {
+    fn message(&mut self, conversation: usize, message: &Audited<Message>, at: Place<'_>) -> Result<(), Error> {
         let place = format!("{}, line {}", at.0, at.1);
         if let Some(reason) = reason_to_skip(&message.subtype.0) {
             self.builder.skipped.add(reason, &place);
@@ -278,6 +285,7 @@ impl Reader<'_, '_> {
         }
         let micros = required(message.ts.filter(|ts| ts.0 > 0), "ts", at)?.0;
         let author = self.author(message)?;
+        self.builder.drops.unread(message, &place);
         if matches!(message.subtype.0.as_str(), "thread_broadcast" | "reply_broadcast") {
             self.builder.skipped.add(Reason::ReplyBroadcastDropped, &place);
         }
@@ -334,7 +342,9 @@ impl Reader<'_, '_> {
             }
         }
         let edited_at = message.edited.as_ref().and_then(|edited| edited.ts).map(|ts| ts.0 / 1_000);
-        Ok(Content { edited_at, reactions, attachments, ..self.builder.content(body, place) })
+        let properties =
+            self.builder.drops.properties(("message.metadata", message.metadata.as_deref()), (&[], &[]), place);
+        Ok(Content { edited_at, reactions, attachments, properties, ..self.builder.content(body, place) })
     }
 
     /// Files are found by id, because the tools change their names in different ways: `__uploads/ID/NAME`, or

@@ -3,6 +3,7 @@
 //! Owns: the fields that an import uses, and Slack's timestamps.
 //! Must not know: what is made of a record.
 
+use crate::audit::{Audited, Record};
 use crate::builder::MICROS_MAX;
 use crate::json::{List, Text};
 use serde::Deserialize;
@@ -48,7 +49,7 @@ pub(super) struct Person {
     pub(super) is_stranger: Option<bool>,
     pub(super) is_restricted: Option<bool>,
     pub(super) is_ultra_restricted: Option<bool>,
-    pub(super) profile: Option<Profile>,
+    pub(super) profile: Option<Audited<Profile>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -69,6 +70,8 @@ pub(super) struct Profile {
     pub(super) image_original: Text,
     pub(super) image_512: Text,
     pub(super) image_192: Text,
+    /// The custom profile fields, by id.
+    pub(super) fields: Option<Box<RawValue>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -130,6 +133,8 @@ pub(super) struct Message {
     pub(super) comment: Option<Comment>,
     pub(super) attachments: Option<Box<RawValue>>,
     pub(super) blocks: Option<Box<RawValue>>,
+    /// An app's `event_type` and `event_payload`.
+    pub(super) metadata: Option<Box<RawValue>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -169,4 +174,42 @@ pub(super) struct File {
     pub(super) is_external: Option<bool>,
     pub(super) url_private: Text,
     pub(super) url_private_download: Text,
+}
+
+impl Record for Person {
+    const NAME: &'static str = "user";
+    #[rustfmt::skip]
+    const IGNORED: &'static [&'static str] = &[
+        "team_id", "color", "updated", "tz_label", "tz_offset", "is_app_user", "is_email_confirmed", "is_primary_owner",
+        "is_invited_user", "is_workflow_bot", "who_can_share_contact_card", "enterprise_user", "presence",
+    ];
+}
+
+impl Record for Profile {
+    const NAME: &'static str = "user.profile";
+    #[rustfmt::skip]
+    const IGNORED: &'static [&'static str] = &[
+        "team", "avatar_hash", "real_name_normalized", "display_name_normalized", "status_text_canonical",
+        "status_expiration", "status_emoji_display_info", "huddle_state", "huddle_state_expiration_ts", "always_active",
+        "api_app_id", "bot_id", "image_24", "image_32", "image_48", "image_72", "image_1024",
+    ];
+}
+
+impl Record for Channel {
+    const NAME: &'static str = "channel";
+    #[rustfmt::skip]
+    const IGNORED: &'static [&'static str] = &[
+        "name_normalized", "is_general", "is_channel", "is_group", "is_im", "is_mpim", "is_member", "is_open",
+        "num_members", "updated", "user", "last_read", "context_team_id", "shared_team_ids",
+    ];
+}
+
+impl Record for Message {
+    const NAME: &'static str = "message";
+    #[rustfmt::skip]
+    const IGNORED: &'static [&'static str] = &[
+        "type", "team", "user_team", "source_team", "channel", "event_ts", "client_msg_id", "app_id", "reply_count",
+        "reply_users", "reply_users_count", "replies", "latest_reply", "subscribed", "last_read", "unread_count",
+        "upload", "upload_reply_to", "display_as_bot", "x_files",
+    ];
 }

@@ -1,6 +1,7 @@
 //! Tests of reading exports.
 
 mod archives;
+mod custom_properties;
 mod directory;
 mod markup;
 mod markup_properties;

@@ -59,6 +59,21 @@ impl Kind for AppHomeFrame<'_> {
     const T: &'static str = "app_home";
 }
 
+/// An app suggests messages for your 1:1 with it, outside any reply thread. They replace its earlier ones. This frame is not replayed.
+#[derive(Serialize, JsonSchema)]
+#[serde(tag = "t", rename(serialize = "app_prompts"))]
+pub struct AppPromptsFrame<'a> {
+    pub thread_id: ThreadId,
+    pub bot_id: &'a UserId,
+    /// Their heading.
+    pub title: Option<&'a str>,
+    pub prompts: &'a [SuggestedPrompt],
+}
+
+impl Kind for AppPromptsFrame<'_> {
+    const T: &'static str = "app_prompts";
+}
+
 /// The changed parts of an assistant thread.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AssistantUpdate {

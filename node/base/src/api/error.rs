@@ -281,6 +281,7 @@ impl From<Refusal> for ApiError {
             ErrorCode::DeviceRevoked => return AuthError::Revoked.into(),
             ErrorCode::Suspended => return AuthError::Suspended.into(),
             ErrorCode::AccountDeleted => return AuthError::Deleted.into(),
+            ErrorCode::MissingScope => return Self::missing_scope(&detail),
             ErrorCode::Unavailable | ErrorCode::OutcomeUnknown | ErrorCode::Overloaded => {
                 tracing::debug!(code = code.as_str(), detail, "request failed with a temporary error");
                 match code {

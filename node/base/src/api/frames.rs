@@ -52,8 +52,12 @@ macro_rules! frame {
     };
 }
 
+mod caught_up;
+mod metadata;
 mod streams;
 
+pub use self::caught_up::{CaughtUpFrame, RevisionsView};
+pub use self::metadata::MetadataFrame;
 pub use self::streams::{AppendedFrame, ChunkFrame};
 
 /// What the client called its frame: a string or a number, as it came.
@@ -127,11 +131,6 @@ frame! {
         #[serde(flatten)]
         asset: AssetView<'a>,
     }
-}
-
-frame! {
-    /// The replay of missed events is complete. The frames that follow are live.
-    "caught_up" => CaughtUpFrame {}
 }
 
 frame! {
@@ -427,7 +426,7 @@ frame! {
 
 frame! {
     /// One of your collections changed, possibly on another device. It is not replayed, so also reload the collections that
-    /// you display after a reconnect.
+    /// you display after a reconnect, unless the `revisions` of `caught_up` are unchanged.
     "changed" => ChangedFrame { what: messenger_proto::changed::Collection }
 }
 

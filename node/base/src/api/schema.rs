@@ -125,6 +125,22 @@ pub fn unless_alone(
     }
 }
 
+/// Applies `rule` unless the member `name` is present, even as null, and each of `others` is absent or null.
+pub fn unless_only(
+    name: &'static str,
+    others: &'static [&'static str],
+    mut rule: impl FnMut(&mut Schema),
+) -> impl FnMut(&mut Schema) {
+    move |schema| {
+        let absent: Map<String, Value> =
+            others.iter().map(|other| ((*other).into(), json!({ "type": "null" }))).collect();
+        let mut otherwise = Schema::default();
+        rule(&mut otherwise);
+        schema.insert("if".into(), with(absent.into(), &[name]));
+        schema.insert("else".into(), otherwise.into());
+    }
+}
+
 /// Has at most one of two members of an object be given; null is as good as nothing.
 pub fn not_both(one: &'static str, other: &'static str) -> impl FnMut(&mut Schema) {
     move |schema| {

@@ -59,6 +59,10 @@ pub enum Scope {
     Write,
     /// Manage webhooks. Only an API key can have it.
     Webhooks,
+    /// Delete any message, and list and resolve reports. Only an API key can have it.
+    Moderation,
+    /// Post, edit and delete system messages. Only an API key can have it.
+    System,
     /// Provision users and groups. Only an API key can have it.
     Scim,
 }
@@ -71,6 +75,8 @@ impl Scope {
             Self::Read => "chat.read",
             Self::Write => "chat.write",
             Self::Webhooks => "webhooks",
+            Self::Moderation => "moderation",
+            Self::System => "system",
             Self::Scim => "scim",
         }
     }
@@ -83,23 +89,38 @@ pub struct Scopes {
     read: bool,
     write: bool,
     webhooks: bool,
+    moderation: bool,
+    system: bool,
     scim: bool,
 }
 
 impl Scopes {
     /// Everything that a token can have.
-    pub const ALL: Self = Self { read: true, write: true, webhooks: false, scim: false };
+    pub const ALL: Self =
+        Self { read: true, write: true, webhooks: false, moderation: false, system: false, scim: false };
 
     /// These alone.
     #[must_use]
     pub fn of(read: bool, write: bool) -> Self {
-        Self { read, write, webhooks: false, scim: false }
+        Self { read, write, ..Self::default() }
     }
 
     /// The same scopes, with or without [`Scope::Webhooks`].
     #[must_use]
     pub fn with_webhooks(self, webhooks: bool) -> Self {
         Self { webhooks, ..self }
+    }
+
+    /// The same scopes, with or without [`Scope::Moderation`].
+    #[must_use]
+    pub fn with_moderation(self, moderation: bool) -> Self {
+        Self { moderation, ..self }
+    }
+
+    /// The same scopes, with or without [`Scope::System`].
+    #[must_use]
+    pub fn with_system(self, system: bool) -> Self {
+        Self { system, ..self }
     }
 
     /// The same scopes, with or without [`Scope::Scim`].
@@ -126,6 +147,8 @@ impl Scopes {
             Scope::Read => self.read,
             Scope::Write => self.write,
             Scope::Webhooks => self.webhooks,
+            Scope::Moderation => self.moderation,
+            Scope::System => self.system,
             Scope::Scim => self.scim,
         }
     }
@@ -207,6 +230,12 @@ impl Identity {
     #[must_use]
     pub fn is_for_mcp_only(&self) -> bool {
         matches!(self.holder, Holder::App(_)) && self.device.as_str().starts_with(MCP_DEVICE_PREFIX)
+    }
+
+    /// Whether it is an API key with the `system` scope that acts for its own user.
+    #[must_use]
+    pub fn is_system_key(&self) -> bool {
+        self.scopes.system && matches!(self.holder, Holder::Key { .. })
     }
 
     /// What a command says of it.

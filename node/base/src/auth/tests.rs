@@ -99,6 +99,8 @@ fn scopes_read_what_they_write() {
     }
     assert_eq!(Scopes::parse("openid chat.read chat.reader"), Scopes::of(true, false));
     assert!(!Scopes::parse("webhooks").contains(Scope::Webhooks), "only an API key has this scope");
+    assert!(!Scopes::parse("moderation").contains(Scope::Moderation), "only an API key has this scope");
+    assert!(!Scopes::parse("system").contains(Scope::System), "only an API key has this scope");
     assert!(!Scopes::parse("scim").contains(Scope::Scim), "only an API key has this scope");
     assert!(!Scopes::parse("chat.*").contains(Scope::Write));
 }

@@ -34,6 +34,9 @@ pub struct AccountRow {
     /// Whether it is a bot. Releases before 0.4.0 omit it.
     #[serde(default)]
     pub is_bot: bool,
+    /// Whether it is a service account. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_service: bool,
     /// Whether it is a guest.
     #[serde(default)]
     pub is_guest: bool,

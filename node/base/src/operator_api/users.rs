@@ -26,6 +26,9 @@ pub struct UserState {
     /// The causes of the deactivation: `admin`, `scim`, `ldap`, `saml` or `expiry`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deactivated_by: Vec<String>,
+    /// Whether the user is a service account. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_service: bool,
     /// Bytes that its photos and files take, where the cluster keeps any.
     #[serde(default)]
     pub files_bytes: Option<u64>,

@@ -10,9 +10,10 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use messenger_proto::command::IndexMembership;
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
-use messenger_proto::limits::MEMBER_SNAPSHOT_THREADS_MAX;
 use messenger_proto::member_snapshot::{MemberSnapshot, UpdateMemberSnapshot};
+use messenger_proto::query::UserThreadsQuery;
 use messenger_proto::request::CommandHeader;
+use messenger_proto::service_accounts::SharedThreadsQuery;
 use messenger_proto::slot::Slot;
 use messenger_raft::group::outbox::{CrossShard, Delivered, NotArrived};
 use messenger_router::Router;
@@ -79,6 +80,18 @@ impl CrossShard for RouterCross {
         .boxed()
     }
 
+    fn shared_threads(&self, account: UserId, other: UserId) -> BoxFuture<'_, Result<Vec<ThreadId>, NotArrived>> {
+        async move {
+            let router = self.router.load_full().ok_or(NotArrived::Starting)?;
+            let deadline = deadline(&router);
+            let theirs =
+                router.ask(UserThreadsQuery { user: other, left_since: None, accepted: false }, deadline).await?;
+            let threads = theirs.threads.into_iter().map(|row| row.thread).collect();
+            Ok(router.ask(SharedThreadsQuery { user: account, threads, accepted: false }, deadline).await?.threads)
+        }
+        .boxed()
+    }
+
     fn tell(
         &self,
         user: UserId,
@@ -87,15 +100,13 @@ impl CrossShard for RouterCross {
     ) -> BoxFuture<'_, Result<(), NotArrived>> {
         async move {
             let router = self.router.load_full().ok_or(NotArrived::Starting)?;
-            for part in threads.chunks(MEMBER_SNAPSHOT_THREADS_MAX) {
-                let update = |threads| {
-                    let (user, snapshot) = (user.clone(), snapshot.clone());
-                    CommandHeader::INTERNAL.with(UpdateMemberSnapshot { user, snapshot, threads })
-                };
-                let (threads, deadline) = (part.to_vec(), deadline(&router));
-                for group in router.run_grouped(threads, |thread| Slot::of_thread(*thread), update, deadline).await {
-                    group.result?;
-                }
+            let update = |threads| {
+                let (user, snapshot) = (user.clone(), snapshot.clone());
+                CommandHeader::INTERNAL.with(UpdateMemberSnapshot { user, snapshot, threads })
+            };
+            let deadline = deadline(&router);
+            for group in router.run_grouped(threads, |thread| Slot::of_thread(*thread), update, deadline).await {
+                group.result?;
             }
             Ok(())
         }

@@ -6,6 +6,7 @@
 
 use messenger_proto::ids::{NodeId, ThreadId, UserId};
 use messenger_proto::rpc::InterestChange;
+use messenger_raft::thread_table::{ThreadSet, ThreadTable};
 use messenger_router::Topic;
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,7 +14,14 @@ use tokio::sync::mpsc;
 
 /// The index; cheap to clone. A node is listed once for each of its subscriptions, because an old one can overlap with a new one.
 #[derive(Debug, Clone, Default)]
-pub struct Subscribers(Arc<Mutex<HashMap<Topic, Vec<NodeId>>>>);
+pub struct Subscribers(Arc<Mutex<Index>>);
+
+/// The topics of one subscription.
+#[derive(Default)]
+struct Topics {
+    threads: ThreadSet,
+    users: HashSet<UserId>,
+}
 
 impl Subscribers {
     /// Indexes a subscription's changes on their way to its shard, until either channel closes. Needs a runtime.
@@ -21,29 +29,24 @@ impl Subscribers {
     pub fn track(&self, node: NodeId, mut changes: mpsc::Receiver<InterestChange>) -> mpsc::Receiver<InterestChange> {
         let (index, (sender, tracked)) = (self.clone(), mpsc::channel(1));
         messenger_erased::spawn(async move {
-            let mut topics = HashSet::new();
+            let mut topics = Topics::default();
             loop {
                 let change = tokio::select! {
                     change = changes.recv() => change,
                     () = sender.closed() => None,
                 };
                 let Some(change) = change else { break };
-                for topic in topics_of(&change.remove_threads, &change.remove_users) {
-                    if topics.remove(&topic) {
-                        index.remove(&topic, node);
-                    }
-                }
-                for topic in topics_of(&change.add_threads, &change.add_users) {
-                    if topics.insert(topic.clone()) {
-                        index.lock().entry(topic).or_insert_with(|| Vec::with_capacity(1)).push(node);
-                    }
-                }
+                index.lock().apply(node, &mut topics, &change);
                 if sender.send(change).await.is_err() {
                     break;
                 }
             }
-            for topic in &topics {
-                index.remove(topic, node);
+            // Unlike a change, the whole set has no bound, so the lock is released after each topic.
+            for thread in topics.threads.keys() {
+                index.lock().remove_thread(thread, node);
+            }
+            for user in &topics.users {
+                index.lock().remove_user(user, node);
             }
         });
         tracked
@@ -52,27 +55,100 @@ impl Subscribers {
     /// The nodes that subscribe to a topic here. A node can appear more than once.
     #[must_use]
     pub fn of(&self, topic: &Topic) -> Vec<NodeId> {
-        self.lock().get(topic).cloned().unwrap_or_default()
+        let index = self.lock();
+        let nodes = match topic {
+            Topic::Thread(thread) => index.threads.get(*thread),
+            Topic::User(user) => index.users.get(user),
+        };
+        nodes.map(Nodes::to_vec).unwrap_or_default()
     }
 
-    fn remove(&self, topic: &Topic, node: NodeId) {
-        let mut index = self.lock();
-        let Some(nodes) = index.get_mut(topic) else { return };
-        if let Some(position) = nodes.iter().position(|listed| *listed == node) {
-            nodes.swap_remove(position);
-        }
-        if nodes.is_empty() {
-            index.remove(topic);
-        }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<Topic, Vec<NodeId>>> {
+    fn lock(&self) -> MutexGuard<'_, Index> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn topics_of(threads: &[ThreadId], users: &[UserId]) -> impl Iterator<Item = Topic> {
-    threads.iter().copied().map(Topic::Thread).chain(users.iter().cloned().map(Topic::User))
+#[derive(Debug, Default)]
+struct Index {
+    threads: ThreadTable<Nodes>,
+    users: HashMap<UserId, Nodes>,
+}
+
+impl Index {
+    /// Applies a change to a subscription's topics and to the index.
+    fn apply(&mut self, node: NodeId, topics: &mut Topics, change: &InterestChange) {
+        for &thread in &change.remove_threads {
+            if topics.threads.remove(thread).is_some() {
+                self.remove_thread(thread, node);
+            }
+        }
+        for user in &change.remove_users {
+            if topics.users.remove(user) {
+                self.remove_user(user, node);
+            }
+        }
+        for &thread in &change.add_threads {
+            if topics.threads.insert(thread) {
+                self.threads.get_or_insert_with(thread, || Nodes::Empty).add(node);
+            }
+        }
+        for user in &change.add_users {
+            if topics.users.insert(user.clone()) {
+                self.users.entry(user.clone()).or_insert(Nodes::Empty).add(node);
+            }
+        }
+    }
+
+    fn remove_thread(&mut self, thread: ThreadId, node: NodeId) {
+        if self.threads.get_mut(thread).is_some_and(|nodes| nodes.remove(node)) {
+            self.threads.remove(thread);
+        }
+    }
+
+    fn remove_user(&mut self, user: &UserId, node: NodeId) {
+        if self.users.get_mut(user).is_some_and(|nodes| nodes.remove(node)) {
+            self.users.remove(user);
+        }
+    }
+}
+
+/// The subscribers of one topic. Most topics have one at a replica, which needs no allocation.
+#[derive(Debug)]
+enum Nodes {
+    Empty,
+    One(NodeId),
+    #[allow(clippy::box_collection, reason = "an inline vector would enlarge every entry of the index")]
+    Many(Box<Vec<NodeId>>),
+}
+
+impl Nodes {
+    fn to_vec(&self) -> Vec<NodeId> {
+        match self {
+            Self::Empty => Vec::new(),
+            Self::One(node) => vec![*node],
+            Self::Many(nodes) => Vec::clone(nodes),
+        }
+    }
+
+    fn add(&mut self, node: NodeId) {
+        match self {
+            Self::Empty => *self = Self::One(node),
+            Self::One(first) => *self = Self::Many(Box::new(vec![*first, node])),
+            Self::Many(nodes) => nodes.push(node),
+        }
+    }
+
+    /// Removes one listing of a node, unless it is the last. Returns `true` in that case, and the caller removes the topic.
+    fn remove(&mut self, node: NodeId) -> bool {
+        let Self::Many(nodes) = self else { return true };
+        if let Some(position) = nodes.iter().position(|listed| *listed == node) {
+            nodes.swap_remove(position);
+        }
+        if let [only] = nodes[..] {
+            *self = Self::One(only);
+        }
+        false
+    }
 }
 
 #[cfg(test)]
@@ -102,6 +178,11 @@ mod tests {
         assert_eq!(index.of(&Topic::Thread(thread)), [NodeId(2)]);
         new.0.send(change(vec![], vec![thread])).await.unwrap();
         new.1.recv().await.unwrap();
-        assert!(index.lock().is_empty());
+        assert!(index.lock().threads.is_empty());
+    }
+
+    #[test]
+    fn a_thread_with_one_subscriber_takes_32_bytes_of_the_index() {
+        assert_eq!(size_of::<Option<(ThreadId, Nodes)>>(), 32);
     }
 }

@@ -4,7 +4,7 @@
 //! Must not know: when the device wakes, or what it sends.
 //! Invariants: one send is in flight at a time. An `error` frame, or a close by the server, ends the connection with an error.
 
-use super::LIMIT;
+use super::{LIMIT, SdkVersion};
 use crate::fleet::FleetError;
 use crate::inbox::unexpected;
 use crate::send_socket::{Counted, kind};
@@ -13,7 +13,7 @@ use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::Deserialize;
 use serde_json::Value;
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -23,7 +23,14 @@ use tokio::time::{Instant, sleep_until, timeout};
 /// The SDK combines the acknowledgements within this time.
 const ACK_DELAY: Duration = Duration::from_millis(20);
 
-/// The messages that a device has.
+/// The revisions of a `caught_up` frame that can differ during a run.
+#[derive(Deserialize)]
+pub(super) struct Revisions {
+    resume_id: String,
+    pub(super) limits: Option<String>,
+}
+
+/// What a device has received.
 pub(super) struct Received {
     user: UserId,
     /// The last message of each thread.
@@ -34,17 +41,35 @@ pub(super) struct Received {
     pub(super) own: HashMap<ThreadId, MessageId>,
     /// The number of different messages that arrived in frames, including the user's own.
     pub(super) count: u64,
+    /// Those of the last connection, if the client requested them and the server has them.
+    pub(super) revisions: Option<Revisions>,
+    /// The users whose presence the current connection has reported.
+    pub(super) announced: HashSet<String>,
 }
 
 impl Received {
     pub(super) fn new(user: UserId) -> Self {
-        Self { user, newest: HashMap::new(), unread: HashMap::new(), own: HashMap::new(), count: 0 }
+        let (newest, unread, own) = (HashMap::new(), HashMap::new(), HashMap::new());
+        Self { user, newest, unread, own, count: 0, revisions: None, announced: HashSet::new() }
     }
 
     /// Removes the unread thread with the most recent message, and returns both.
     pub(super) fn take_latest_unread(&mut self) -> Option<(ThreadId, MessageId)> {
         let thread = *self.unread.iter().max_by_key(|(_, last)| **last)?.0;
         self.unread.remove_entry(&thread)
+    }
+
+    /// Records a `caught_up` or a `presence` frame.
+    fn note(&mut self, frame: &str) -> Result<(), FleetError> {
+        #[derive(Deserialize)]
+        struct Notice {
+            user_id: Option<String>,
+            revisions: Option<Revisions>,
+        }
+        let Notice { user_id, revisions } = serde_json::from_str(frame).map_err(unexpected)?;
+        self.announced.extend(user_id);
+        self.revisions = revisions.or(self.revisions.take());
+        Ok(())
     }
 
     fn record(&mut self, frame: &str) -> Result<(), FleetError> {
@@ -77,8 +102,15 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Connects, and waits for `caught_up`.
-    pub(super) async fn open(config: &SocketConfig, received: Rc<RefCell<Received>>) -> Result<Self, FleetError> {
-        let socket = Counted::new(Socket::connect(config).await?);
+    pub(super) async fn open(
+        config: &SocketConfig,
+        client: SdkVersion,
+        received: Rc<RefCell<Received>>,
+    ) -> Result<Self, FleetError> {
+        received.borrow_mut().announced.clear();
+        let known = received.borrow().revisions.as_ref().map(|revisions| revisions.resume_id.clone());
+        let resume_id = (client == SdkVersion::Current).then(|| known.as_deref().unwrap_or("new"));
+        let socket = Counted::new(Socket::connect_resuming(config, resume_id).await?);
         let ((frames, to_send), (confirm, confirmations)) = (mpsc::channel(1), mpsc::channel(1));
         let task = spawn_local(serve(socket, received, to_send, confirm));
         let mut connection = Self { frames, confirmations, task };
@@ -124,7 +156,12 @@ async fn serve(
                 ack_due = ack_due.or(Some(Instant::now() + ACK_DELAY));
                 match kind(&text).as_ref() {
                     "msg" => received.borrow_mut().record(&text)?,
-                    "caught_up" | "sent" => confirm.try_send(()).map_err(unexpected)?,
+                    "presence" => received.borrow_mut().note(&text)?,
+                    "caught_up" => {
+                        received.borrow_mut().note(&text)?;
+                        confirm.try_send(()).map_err(unexpected)?;
+                    }
+                    "sent" => confirm.try_send(()).map_err(unexpected)?,
                     "error" => return Err(unexpected(text.as_str())),
                     _ => {}
                 }

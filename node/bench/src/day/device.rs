@@ -31,7 +31,7 @@ const PAGE_SIZE: usize = 100;
 const CONNECT_ATTEMPTS: u32 = 5;
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 const BLOCKS: &str = "/v1/users/me/blocks";
-/// What every version of the web client loads after each connection.
+/// What the web client loads after each connection without revisions. The users change none of it, and have saved no messages.
 const WEB_REQUESTS: [&str; 5] = [
     "/v1/users/me/sidebar",
     "/v1/notifications/preferences",
@@ -68,7 +68,7 @@ pub(super) enum Step {
 /// What a user does in one wake.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Wake {
-    /// Whether the SDK loads its lists again.
+    /// Whether the periodic refresh of the lists is due.
     pub(super) refreshes: bool,
     pub(super) reads: u64,
     pub(super) messages: u64,
@@ -177,7 +177,7 @@ impl<'a> Device<'a> {
                 self.connect().await?;
                 self.close().await.map(|()| 1)
             }
-            Step::List if self.wake.refreshes => self.list().await.map(|()| 1),
+            Step::List if self.refreshes() => self.list().await.map(|()| 1),
             Step::List => Ok(0),
             Step::FirstPage => self.get("/v1/threads").await.map(|()| 1),
             Step::Other => self.load_other().await.map(|()| 1),
@@ -186,6 +186,15 @@ impl<'a> Device<'a> {
             Step::ReadAll => self.read_all().await,
             Step::Send => self.send().await,
         }
+    }
+
+    /// Whether the client knows from `caught_up` what is unchanged.
+    fn has_revisions(&self) -> bool {
+        self.received.borrow().revisions.is_some()
+    }
+
+    fn refreshes(&self) -> bool {
+        self.wake.refreshes || !self.has_revisions()
     }
 
     async fn get(&self, target: &str) -> Result<(), FleetError> {
@@ -204,7 +213,7 @@ impl<'a> Device<'a> {
     async fn connect(&mut self) -> Result<(), FleetError> {
         let mut attempts = 1;
         loop {
-            match Connection::open(&self.socket_config, Rc::clone(&self.received)).await {
+            match Connection::open(&self.socket_config, self.load.client, Rc::clone(&self.received)).await {
                 Ok(connection) => {
                     self.connection = Some(connection);
                     return Ok(());
@@ -255,18 +264,27 @@ impl<'a> Device<'a> {
     }
 
     async fn load_other(&self) -> Result<(), FleetError> {
-        let user = self.user.as_str();
-        if self.wake.refreshes {
-            self.get(&format!("/v1/reply-threads?page_size={PAGE_SIZE}")).await?;
-            let ids: Vec<&str> = self.recent_partners.iter().map(String::as_str).chain([user]).collect();
-            self.get(&format!("/v1/users?ids={}", ids.join(","))).await?;
+        if !self.refreshes() {
+            return Ok(());
         }
+        let user = self.user.as_str();
+        self.get(&format!("/v1/reply-threads?page_size={PAGE_SIZE}")).await?;
+        let ids: Vec<&str> = self.recent_partners.iter().map(String::as_str).chain([user]).collect();
+        self.get(&format!("/v1/users?ids={}", ids.join(","))).await?;
         self.get(BLOCKS).await?;
         if !self.load.web {
             return Ok(());
         }
-        if self.wake.refreshes {
-            self.get("/v1/inbox?page_size=50&unread=true").await?;
+        self.get("/v1/inbox?page_size=50&unread=true").await?;
+        // The encryption checks the device's keys, the user's other devices, link requests and the backup.
+        self.get_optional(&format!("/v1/users/me/devices/{}/prekeys", self.socket_config.device.as_str())).await?;
+        self.get_optional(&format!("/v1/users/{user}/devices")).await?;
+        for prefix in ["link-1.", "backup"] {
+            self.get(&format!("/v1/users/me/data?page_size={PAGE_SIZE}&prefix={prefix}")).await?;
+        }
+        self.get("/v1/users/me/data?prefix=unlock.").await?;
+        if self.has_revisions() {
+            return Ok(());
         }
         if self.load.client == SdkVersion::Current {
             self.get_optional("/v1/users/me/access").await?;
@@ -274,11 +292,33 @@ impl<'a> Device<'a> {
         for target in WEB_REQUESTS {
             self.get(target).await?;
         }
-        // The encryption checks the device's keys, the user's other devices, link requests, the backup and the unlock keys.
-        self.get_optional(&format!("/v1/users/me/devices/{}/prekeys", self.socket_config.device.as_str())).await?;
-        self.get_optional(&format!("/v1/users/{user}/devices")).await?;
-        for prefix in ["link-1.", "backup", "unlock."] {
-            self.get(&format!("/v1/users/me/data?page_size={PAGE_SIZE}&prefix={prefix}")).await?;
+        Ok(())
+    }
+
+    /// Sends the requests of a timeline. The device has opened the thread on an earlier day, and the thread has no pins.
+    async fn open(&self, membership: &Membership) -> Result<(), FleetError> {
+        let thread = membership.thread;
+        if !self.has_revisions() {
+            self.get(&format!("/v1/threads/{thread}/pins")).await?;
+        }
+        let knows_limits =
+            self.received.borrow().revisions.as_ref().is_some_and(|revisions| revisions.limits.is_some());
+        if !knows_limits {
+            self.get(&format!("/v1/threads/{thread}/limits")).await?;
+        }
+        let Some(partner) = membership.partner.as_ref().map(UserId::as_str) else { return Ok(()) };
+        let is_released = self.load.client == SdkVersion::Released;
+        if is_released {
+            self.get(&format!("/v1/users?ids={},{partner}", self.user.as_str())).await?;
+        } else if !(self.refreshes() && self.recent_partners.iter().any(|recent| recent == partner)) {
+            self.get(&format!("/v1/users?ids={partner}")).await?;
+        }
+        if !self.has_revisions() {
+            self.get(BLOCKS).await?;
+        }
+        let is_announced = self.received.borrow().announced.contains(partner);
+        if is_released || !is_announced {
+            self.get_optional(&format!("/v1/users/{partner}/presence")).await?;
         }
         Ok(())
     }
@@ -288,13 +328,7 @@ impl<'a> Device<'a> {
             let Some((thread, last)) = self.received.borrow_mut().take_latest_unread() else { return Ok(done) };
             let membership = self.threads.iter().find(|membership| membership.thread == thread);
             let membership = membership.ok_or_else(|| unexpected("a message of another thread arrived"))?;
-            self.get(&format!("/v1/threads/{thread}/pins")).await?;
-            self.get(&format!("/v1/threads/{thread}/limits")).await?;
-            if let Some(partner) = membership.partner.as_ref().map(UserId::as_str) {
-                self.get(&format!("/v1/users?ids={},{partner}", self.user.as_str())).await?;
-                self.get(BLOCKS).await?;
-                self.get_optional(&format!("/v1/users/{partner}/presence")).await?;
-            }
+            self.open(membership).await?;
             let own = self.received.borrow_mut().own.remove(&thread);
             if let Some(own) = own.filter(|_| membership.kind != ThreadKind::Channel) {
                 self.rest.recipients(own).await?;

@@ -39,7 +39,7 @@ const REPEATS: usize = 5;
 pub enum SdkVersion {
     /// Release 0.4.0, which loads its lists after every connection.
     Released,
-    /// The SDK of this release, which keeps its lists.
+    /// The SDK of this release, which keeps its lists if the server sends revisions.
     Current,
 }
 
@@ -266,11 +266,7 @@ impl DayLoad {
     /// The wake with this number among those of all users.
     fn wake(&self, number: u64) -> Wake {
         let share = |per_day: u64| per_day * (number + 1) / self.wakes - per_day * number / self.wakes;
-        Wake {
-            refreshes: self.client == SdkVersion::Released || share(REFRESHES) > 0,
-            reads: share(self.reads),
-            messages: share(self.messages),
-        }
+        Wake { refreshes: share(REFRESHES) > 0, reads: share(self.reads), messages: share(self.messages) }
     }
 }
 

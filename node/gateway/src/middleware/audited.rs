@@ -3,8 +3,8 @@
 //! Owns: which requests are recorded, and what is gathered of one on its way through.
 //! Must not know: how a record is kept; what a request says beyond a hash of its bytes and the ids in its path.
 //! Invariants: every request that may change something is recorded once, whether it is carried out, refused anywhere on the
-//! way, or abandoned by its client; one that only reads is not, except under `/v1/admin/`. Of a path only its ids are kept: an emoji is what someone
-//! says. Votes in polls and appends to streamed replies are never recorded. Nothing here waits.
+//! way, or abandoned by its client; one that only reads is not, except under `/v1/admin/` and `/v1/moderation/`. Of a path only its ids
+//! are kept: an emoji is what someone says. Votes in polls and appends to streamed replies are never recorded. Nothing here waits.
 
 use crate::GatewayState;
 use crate::routes::devices::prekeys::TAKEN_AT;
@@ -240,6 +240,7 @@ fn recorded(request: &Request) -> Option<&'static str> {
     Some(match *request.method() {
         Method::HEAD | Method::OPTIONS => return None,
         Method::GET if request.uri().path().starts_with("/v1/admin/") => "GET",
+        Method::GET if request.uri().path().starts_with("/v1/moderation/") => "GET",
         Method::GET if request.uri().path() == crate::routes::slack_api::WRITING_GET_PATH => "GET",
         Method::GET => return fits(TAKEN_AT, request.uri().path()).then_some("GET"),
         Method::POST => "POST",
@@ -293,6 +294,7 @@ mod tests {
             assert_eq!(method(asked, path), None, "{path}");
         }
         assert_eq!(method(Method::GET, "/v1/users/bob/prekeys"), Some("GET"));
+        assert_eq!(method(Method::GET, "/v1/moderation/reports"), Some("GET"));
         assert_eq!(method(Method::POST, "/nowhere"), Some("POST"));
         assert_eq!(method(Method::TRACE, "/nowhere"), Some("OTHER"));
     }

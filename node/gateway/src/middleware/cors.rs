@@ -18,8 +18,8 @@ const EXPOSED: &str = "X-Request-Id, Idempotent-Replayed, ETag, Location, Retry-
      Content-Disposition, Tus-Resumable, Tus-Version, Tus-Extension, Tus-Max-Size, Tus-Checksum-Algorithm, Upload-Offset, \
      Upload-Length, Upload-Metadata, Upload-Expires, Link, Deprecation, Sunset, WWW-Authenticate";
 /// The headers of a request that a page's script may set.
-const TAKEN: &str = "Authorization, Content-Type, Idempotency-Key, If-None-Match, traceparent, tracestate, Range, If-Range, \
-     Tus-Resumable, Upload-Length, Upload-Offset, Upload-Metadata, Upload-Checksum, X-HTTP-Method-Override, Last-Event-ID, \
+const TAKEN: &str = "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, traceparent, tracestate, Range, \
+     If-Range, Tus-Resumable, Upload-Length, Upload-Offset, Upload-Metadata, Upload-Checksum, X-HTTP-Method-Override, Last-Event-ID, \
      MCP-Protocol-Version, Mcp-Method, Mcp-Name";
 /// The methods that a page's script may use: those of all paths.
 static METHODS: LazyLock<HeaderValue> = LazyLock::new(|| routes::allow(routes::all().map(|operation| operation.verb)));

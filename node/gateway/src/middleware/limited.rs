@@ -39,6 +39,8 @@ pub(crate) const WRITES_THAT_GRANT_READING: &[&str] =
     &["linkIdentity", "changeEmail", "registerForNotifications", "exportThread"];
 /// Reads that `chat.write` also allows, because resuming an upload needs them.
 pub(crate) const READS_OF_UPLOADERS: &[&str] = &["getUpload"];
+/// Routes that the `system` scope also allows. Their use cases restrict a key without `chat.write` to system messages.
+pub(crate) const SYSTEM_WRITES: &[&str] = &["sendMessage", "sendMessages", "editMessage", "deleteMessage"];
 
 /// The part of an operation that needs a turn from admission control.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,6 +121,15 @@ pub(crate) fn check_scope(identity: &Identity, operation: &Operation) -> Result<
     if identity.scopes.contains(scope) { Ok(()) } else { Err(ApiError::missing_scope(scope.as_str())) }
 }
 
+/// [`check_scope`] for an operation's REST route. Other APIs authorize further actions with the ids of [`SYSTEM_WRITES`].
+pub(crate) fn check_route_scope(identity: &Identity, operation: &Operation) -> Result<(), ApiError> {
+    if identity.is_system_key() && SYSTEM_WRITES.contains(&operation.id) {
+        Ok(())
+    } else {
+        check_scope(identity, operation)
+    }
+}
+
 /// Rejects a guest, unless the operation is open to guests.
 pub(crate) async fn check_guest(state: &GatewayState, who: &Identity, operation: &Operation) -> Result<(), ApiError> {
     if operation.guest_access() == GuestAccess::Refused {
@@ -147,7 +158,7 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
     }
     // The error is large, so it is boxed while it is held across an await.
     let mut rejection =
-        checked.map_err(ApiError::from).and_then(|()| check_scope(&identity, operation)).err().map(Box::new);
+        checked.map_err(ApiError::from).and_then(|()| check_route_scope(&identity, operation)).err().map(Box::new);
     if rejection.is_none() && endpoint.refuses_guests {
         rejection = state.actor(&identity).refuse_guest().await.err().map(|refusal| Box::new(refusal.into()));
     }

@@ -32,7 +32,8 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
     };
     let is_admitted = match (programs, &identity.holder) {
         (Programs::None, _) => false,
-        (Programs::All, _) => true,
+        // The handler of a moderation route checks a person's role.
+        (Programs::All, _) | (Programs::ModerationKeys, Holder::Device) => true,
         (Programs::NoDelegatedApps, holder) => !matches!(holder, Holder::App(app) if identity.user != app.user()),
         (Programs::NoActingKeys, holder) => !matches!(holder, Holder::ActsBy(_)),
         (Programs::OwnKeys, holder) => matches!(holder, Holder::Key { .. }),
@@ -40,6 +41,8 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
         // A webhook delivers messages, so creating or changing one is also a read.
         (Programs::WebhookKeys, Holder::Device) => return require(Scope::Read, ChatScope::Required),
         (Programs::WebhookKeys, _) => return Err(ApiError::missing_scope(Scope::Webhooks.as_str())),
+        (Programs::ModerationKeys, _) if is_moderation_key(identity) => return Ok(ChatScope::Waived),
+        (Programs::ModerationKeys, _) => return Err(ApiError::missing_scope(Scope::Moderation.as_str())),
         // No token can have this scope.
         (Programs::ScimKeys, _) => return require(Scope::Scim, ChatScope::Waived),
     };
@@ -47,6 +50,11 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
         check_person(identity)?;
     }
     Ok(ChatScope::Required)
+}
+
+/// Whether the caller is an API key with the `moderation` scope that acts for its own user.
+pub(crate) fn is_moderation_key(identity: &Identity) -> bool {
+    matches!(identity.holder, Holder::Key { .. }) && identity.scopes.contains(Scope::Moderation)
 }
 
 /// Refuses whoever is no person on a device of its own.
@@ -135,10 +143,26 @@ mod tests {
             (Programs::OwnKeys, [true, true, false, false, false]),
             // The callers have only the chat scopes.
             (Programs::WebhookKeys, [true, false, false, false, false]),
+            (Programs::ModerationKeys, [true, false, false, false, false]),
             (Programs::ScimKeys, [false; 5]),
         ] {
             assert_eq!(callers.each_ref().map(|who| check(who, programs).is_ok()), admitted, "{programs:?}");
         }
+        let system = callers.clone().map(|who| Identity { scopes: Scopes::default().with_system(true), ..who });
+        let [_, key, acting, ..] =
+            callers.map(|who| Identity { scopes: Scopes::default().with_moderation(true), ..who });
+        let allowed = |who: &Identity| {
+            let guarded = routes::all().filter(|operation| !matches!(operation.access, Access::Open | Access::Anyone));
+            let allowed =
+                guarded.filter(|operation| crate::middleware::limited::check_route_scope(who, operation).is_ok());
+            let mut ids: Vec<&str> = allowed.map(|operation| operation.id).collect();
+            ids.sort_unstable();
+            ids
+        };
+        assert_eq!(allowed(&key), ["listReports", "moderateMessage", "reopenReport", "resolveReport"]);
+        assert_eq!(allowed(&acting), [""; 0]);
+        assert_eq!(allowed(&system[1]), ["deleteMessage", "editMessage", "sendMessage", "sendMessages"]);
+        assert_eq!(system.each_ref().map(|who| allowed(who).is_empty()), [true, false, true, true, true]);
     }
 
     /// Whoever adds an operation decides here whether a third party's program may do it.

@@ -11,7 +11,7 @@ use crate::parse::said::{
     SendFrame, SubscribeFrame, TypingStateFrame,
 };
 use crate::routes::operation::Shape;
-use messenger_base::api::app_surfaces::{AppHomeFrame, AssistantFrame};
+use messenger_base::api::app_surfaces::{AppHomeFrame, AppPromptsFrame, AssistantFrame};
 use messenger_base::api::frames::{AppendedFrame, ChunkFrame};
 use messenger_base::api::frames::{
     AssetFrame, AuthenticatedFrame, CaughtUpFrame, ChangedFrame, DelFrame, DeliveredFrame, DeviceFrame, EditFrame,
@@ -19,7 +19,7 @@ use messenger_base::api::frames::{
     ReactionFrame, ReadFrame, ReplyThreadFrame, RequestId, SentFrame, SubscribedFrame, ThreadFrame, TypingFrame,
     UserFrame,
 };
-use messenger_base::api::frames::{LinkPreviewsFrame, PollFrame};
+use messenger_base::api::frames::{LinkPreviewsFrame, MetadataFrame, PollFrame};
 use messenger_base::api::interactions::{FormFrame, InteractionFrame, PrivateMessageFrame};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -62,6 +62,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<ReactionFrame>(),
     frame::<PollFrame>(),
     frame::<LinkPreviewsFrame>(),
+    frame::<MetadataFrame>(),
     frame::<ThreadFrame>(),
     frame::<DeliveredFrame>(),
     frame::<ReadFrame>(),
@@ -72,6 +73,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<FormFrame>(),
     frame::<PrivateMessageFrame>(),
     frame::<AppHomeFrame>(),
+    frame::<AppPromptsFrame>(),
     frame::<AssistantFrame>(),
     frame::<SentFrame>(),
     frame::<ErrorFrame>(),

@@ -53,8 +53,12 @@ static ETAG: Header = header(
     true,
     text,
     "Identifies the current version of the resource. Send it in `If-None-Match` to get 304 \
-        if the resource is unchanged.",
+        if the resource is unchanged, or in the `If-Match` of an update that accepts it.",
 );
+static UPDATED_ETAG: Header = Header {
+    component: "ETag-Updated",
+    ..header("ETag", false, text, "The `If-Match` for your next update. Absent without the `chat.read` scope.")
+};
 static LOCATION: Header = header("Location", true, text, "The path of the created resource.");
 static LINK: Header = header(
     "Link",
@@ -116,6 +120,9 @@ pub(crate) fn of(operation: &Operation, status: u16) -> Vec<&'static Header> {
     if operation.is_tagged() && matches!(status, 200 | 206 | 304) {
         headers.push(&ETAG);
     }
+    if status == 200 && operation.headers.iter().any(|header| header.name == "If-Match") {
+        headers.push(&UPDATED_ETAG);
+    }
     if operation.key != Key::Unused && (200..300).contains(&status) {
         headers.push(&REPLAYED);
     }
@@ -153,5 +160,5 @@ pub(super) fn all() -> Map<String, Value> {
 pub(crate) fn known() -> impl Iterator<Item = &'static Header> {
     let some =
         [&REQUEST_ID, &CACHE_CONTROL, &ETAG, &LOCATION, &REPLAYED, &RETRY_AFTER, &CHALLENGE, &SCOPE_CHALLENGE, &ALLOW];
-    some.into_iter().chain([&LINK]).chain(&LIMITS)
+    some.into_iter().chain([&LINK, &UPDATED_ETAG]).chain(&LIMITS)
 }

@@ -4,7 +4,7 @@
 //! Must not know: which operations there are.
 
 use super::{headers, schemas};
-use crate::middleware::limited::{READS_OF_UPLOADERS, WRITES_THAT_GRANT_READING};
+use crate::middleware::limited::{READS_OF_UPLOADERS, SYSTEM_WRITES, WRITES_THAT_GRANT_READING};
 use crate::parse::extract::IDEMPOTENCY_KEY;
 use crate::routes::events;
 use crate::routes::guest_access::GuestAccess;
@@ -138,8 +138,12 @@ impl Operation {
                 json!(format!("{} Also requires the `chat.read` scope.", self.about).trim_start());
         } else if READS_OF_UPLOADERS.contains(&self.id) {
             described["x-alternative-scope"] = json!("chat.write");
+        } else if SYSTEM_WRITES.contains(&self.id) {
+            described["x-alternative-scope"] = json!("system");
         } else if self.programs == Programs::WebhookKeys {
             described["x-alternative-scope"] = json!("webhooks");
+        } else if self.programs == Programs::ModerationKeys {
+            described["x-alternative-scope"] = json!("moderation");
         }
         if let Some(body) = &self.body {
             let content = json!({ "schema": schemas::of(body.shape), "example": (body.example)() });

@@ -6,14 +6,15 @@
 
 use super::extract::Params;
 use super::input::{Object, elements as split, integer, text};
+use super::metadata::MetadataInput;
 use super::read::{FromJson, OneOf, Wrong, elements, request};
-use super::values::{Bounded, List, decode};
+use super::values::{Bounded, Change, List, decode};
 use crate::routes::operation::{Parameter, parameter};
 use axum::http::Uri;
 use bytes::Bytes;
 use messenger_base::api::card::Card;
 use messenger_base::api::error::FieldError;
-use messenger_base::api::schema::{described_as, unless_alone, unless_given};
+use messenger_base::api::schema::{described_as, unless_alone, unless_given, unless_only};
 use messenger_base::api::view::{Ciphertext, KindView};
 use messenger_proto::edit_history::EDIT_REASON_MAX;
 use messenger_proto::envelope::{Envelope, EnvelopeKind, Envelopes, KindName, KindNumber};
@@ -22,8 +23,10 @@ use messenger_proto::ids::{DeviceId, RegistrationId, UserId};
 use messenger_proto::limits::{
     CIPHERTEXT_MAX, ENVELOPE_KIND_MAX, ENVELOPE_KIND_NAME_MAX, ENVELOPES_BYTES_MAX, ENVELOPES_MAX,
 };
+use messenger_proto::precondition::Precondition;
 use messenger_proto::weight::of_envelopes;
 use messenger_service::actor::idempotency::BodyHash;
+use messenger_service::messages::MessageUpdate;
 use schemars::{JsonSchema, Schema};
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
@@ -86,6 +89,29 @@ impl Forms {
     }
 }
 
+/// The combinations of members that an update may have: those of [`FORMS`], or only `metadata`.
+#[derive(Debug, Clone, Copy)]
+struct UpdateForms(Forms);
+
+const UPDATE_FORMS: UpdateForms = UpdateForms(FORMS);
+/// The members that make an update an edit.
+const EDITED: &[&str] = &[CONTENT, CARD, "ciphertext", "envelopes", DEVICE_LIST_VERSION, "edit_reason"];
+
+impl UpdateForms {
+    fn rule(self) -> impl FnMut(&mut Schema) {
+        unless_only("metadata", EDITED, self.0.rule())
+    }
+
+    fn check(&self, object: &mut Object<'_>) -> usize {
+        let is_edit = EDITED.iter().any(|name| object.has(name));
+        if object.contains("metadata") && !is_edit { 1 } else { self.0.check(object) }
+    }
+
+    fn require(&self, object: &mut Object<'_>, given: usize) {
+        self.0.require(object, given);
+    }
+}
+
 /// Identifies the state of a thread's device list, as the calling user sees it. Opaque.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema)]
 pub(crate) struct DeviceListVersion(#[schemars(with = "String", pattern("^[0-9a-f]{16}$"))] pub(crate) u64);
@@ -112,7 +138,7 @@ pub(crate) const MAY_DIFFER: &[Parameter] = &[parameter::<bool>(
 )];
 
 request! {
-    /// The new content of a message.
+    /// The new content of a message, its new metadata, or both.
     pub(crate) struct MessageChange {
         ciphertext: Option<Sealed>,
         envelopes: Option<EnvelopeList>,
@@ -123,8 +149,11 @@ request! {
         card: Option<Card>,
         /// Shown in the edit history. The server can read it, even in an encrypted thread.
         edit_reason: Option<EditReason>,
+        /// Replaces the whole object, and null removes it. If it is omitted, the metadata is unchanged. Server-readable threads only.
+        #[schemars(with = "Option<MetadataInput>")]
+        metadata: Change<MetadataInput>,
     }
-    one_of FORMS;
+    one_of UPDATE_FORMS;
 }
 
 /// The text of a message in a server-readable thread.
@@ -145,11 +174,12 @@ impl FromJson for EditReason {
 }
 
 impl MessageChange {
-    /// The new content and the edit reason; `None` unless the content is in exactly one form.
-    pub(crate) fn into_parts(self) -> Option<(Content, Option<String>)> {
-        let content =
-            Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version)?;
-        Some((content, self.edit_reason.map(|EditReason(reason)| reason)))
+    /// The update that a valid body describes.
+    pub(crate) fn into_update(self, allow_mismatch: bool, if_match: Option<Precondition>) -> MessageUpdate {
+        let content = Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version);
+        let reason = self.edit_reason.map(|EditReason(reason)| reason);
+        let edit = content.map(|content| (content.sealed(allow_mismatch), reason));
+        MessageUpdate { edit, metadata: self.metadata.metadata(), if_match }
     }
 }
 
@@ -371,7 +401,8 @@ mod tests {
     fn read(body: &Value) -> Result<Content, (ErrorCode, Vec<String>)> {
         let text = body.to_string();
         let mut object = Object::parse(text.as_bytes()).unwrap();
-        let content = MessageChange::take(&mut object).and_then(MessageChange::into_parts).map(|(content, _)| content);
+        let content = MessageChange::take(&mut object)
+            .and_then(|it| Content::of((it.content, it.card), it.ciphertext, it.envelopes, it.device_list_version));
         object.finish().map(|()| content.unwrap()).map_err(|error| {
             let trace = messenger_base::api::trace::TraceId([1; 16]);
             let problem = serde_json::to_value(error.problem(trace, None, messenger_proto::ids::Millis(0))).unwrap();

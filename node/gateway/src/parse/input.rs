@@ -111,6 +111,11 @@ impl<'a> Object<'a> {
         self.members.iter().any(|(member, value)| member == name && value.get() != "null")
     }
 
+    /// Whether a member is present, even as null.
+    pub(crate) fn contains(&self, name: &str) -> bool {
+        self.members.iter().any(|(member, _)| member == name)
+    }
+
     /// Takes a member; null counts as absent.
     pub fn take(&mut self, name: &str) -> Option<&'a RawValue> {
         self.take_or_null(name).filter(|value| value.get() != "null")

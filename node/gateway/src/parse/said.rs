@@ -54,6 +54,7 @@ said! {
     /// Sends a message, like `POST /v1/threads/{thread_id}/messages`. The node replies with `sent` or `error`.
     "send" => SendFrame {
         pub thread_id: ThreadId,
+        /// Required if `client_seq` is omitted.
         pub idempotency_key: Option<IdempotencyKey>,
         /// The same as the `allow_mismatch` query parameter of the REST request.
         pub allow_mismatch: Option<bool>,

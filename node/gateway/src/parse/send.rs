@@ -17,7 +17,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::schema::described_as;
 use messenger_base::api::view::AttachmentView;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{ClientSeq, MessageId, UserId};
+use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use messenger_proto::limits::{ATTACHMENT_MAX, ATTACHMENTS_MAX, TTL_MAX};
 use messenger_proto::model::ContentType;
 use messenger_proto::polls::{self, POLL_OPTION_BYTES_MAX, POLL_OPTIONS_MAX, POLL_OPTIONS_MIN};
@@ -26,7 +26,7 @@ use messenger_proto::streams::{STREAM_TIMEOUT_DEFAULT_S, StreamStart, offset_of}
 use messenger_proto::user_groups::{GROUP_MENTIONS_MAX, GroupId, MentionedGroup};
 use messenger_proto::wake::Notify;
 use messenger_proto::wire::Wire;
-use messenger_service::actor::idempotency::BodyHash;
+use messenger_service::actor::idempotency::{BodyHash, IdempotencyKey, Origin};
 use messenger_service::messages::Draft;
 use schemars::JsonSchema;
 use serde_json::Value;
@@ -36,7 +36,8 @@ use std::collections::BTreeSet;
 request! {
     /// The message to send.
     pub struct NewMessage {
-        client_seq: ClientSeq,
+        /// The device's own number for the message in the thread. If it is omitted, the server derives one from the idempotency key.
+        client_seq: Option<ClientSeq>,
         ciphertext: Option<Sealed>,
         envelopes: Option<EnvelopeList>,
         device_list_version: Option<DeviceListVersion>,
@@ -45,6 +46,7 @@ request! {
         /// Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and
         /// clients that do not display cards, and is derived from the card if it is omitted.
         card: Option<Card>,
+        /// `system` requires an API key with the `system` scope, whose owner need not be a participant.
         content_type: Option<ContentType>,
         attachments: Option<List<Attachment, 0, ATTACHMENTS_MAX>>,
         /// Shorthand for a single attachment with this id. Cannot be combined with `attachments`.
@@ -147,7 +149,7 @@ struct Ttl(#[schemars(range(min = 1, max = TTL_MAX.as_secs()))] u32);
 /// A message to be stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SendRequest {
-    client_seq: ClientSeq,
+    client_seq: Option<ClientSeq>,
     content: Content,
     allow_mismatch: bool,
     content_type: ContentType,
@@ -226,10 +228,11 @@ impl SendRequest {
         Self { allow_mismatch, ..self }
     }
 
-    /// The client's own number of the message.
+    /// Derives an omitted `client_seq` from the idempotency key, so that a retry is recognized even after the key has expired.
     #[must_use]
-    pub fn client_seq(&self) -> ClientSeq {
-        self.client_seq
+    pub fn numbered(self, sender: &UserId, thread: ThreadId, key: Option<&IdempotencyKey>) -> Self {
+        let pick = || ClientSeq::picked(Origin::of_send(sender, thread, key).id);
+        Self { client_seq: Some(self.client_seq.unwrap_or_else(pick)), ..self }
     }
 
     /// About how many bytes it takes.
@@ -243,7 +246,7 @@ impl SendRequest {
     #[must_use]
     pub fn body_hash(&self) -> u64 {
         let mut hash = BodyHash::new("send");
-        hash.integer(self.client_seq.0);
+        hash.integer(self.client_seq.map_or(u64::MAX, |number| number.0));
         hash.bytes(self.content.common());
         hash.bytes(self.content_type.as_str().as_bytes());
         hash.integer(self.attachments.len() as u64);
@@ -263,12 +266,12 @@ impl SendRequest {
         hash.finish()
     }
 
-    /// What the cluster stores of it.
+    /// The message to store. If it has no number and was not [`Self::numbered`], it gets a random one.
     #[must_use]
     pub fn into_draft(self) -> Draft {
         Draft {
             body_hash: self.body_hash(),
-            client_seq: self.client_seq,
+            client_seq: self.client_seq.unwrap_or_else(|| ClientSeq::picked(Origin::minted().id)),
             content: self.content.sealed(self.allow_mismatch),
             content_type: self.content_type,
             assets: self.attachments.iter().filter_map(Attachment::asset).collect(),
@@ -398,7 +401,7 @@ mod tests {
             "attachments": [{"id": "a", "size": 3}], "reply_to_msg_id": id.to_string(), "ttl_seconds": 31_536_000,
         });
         let request = read(&body).unwrap();
-        assert_eq!((request.client_seq(), request.content.common()), (ClientSeq(0), &b"hi"[..]));
+        assert_eq!((request.client_seq, request.content.common()), (Some(ClientSeq(0)), &b"hi"[..]));
         assert_eq!((request.content_type, request.reply_to), (ContentType::FileRef, Some(id)));
         assert_eq!(request.ttl_s, Some(31_536_000));
         assert_eq!(request.attachments[0].text, r#"{"id":"a","size":3}"#);
@@ -461,11 +464,11 @@ mod tests {
             "ttl_seconds",
         ];
         assert_eq!(fields, expected);
-        assert_eq!(refused(&json!({})), ["client_seq", "ciphertext"]);
+        assert_eq!(refused(&json!({})), ["ciphertext"]);
         for ciphertext in ["", "aGk=\n", "aGk_", "aGl=", "aGk==", "a", "===="] {
             assert_eq!(refused(&json!({"client_seq": 1, "ciphertext": ciphertext})), ["ciphertext"], "{ciphertext:?}");
         }
-        for client_seq in [json!(9_007_199_254_740_992_u64), json!(1.5), json!("1"), json!(null)] {
+        for client_seq in [json!(9_007_199_254_740_992_u64), json!(1.5), json!("1")] {
             assert_eq!(refused(&json!({"client_seq": client_seq, "ciphertext": "aGk="})), ["client_seq"]);
         }
         let both = json!({"client_seq": 1, "ciphertext": "aGk=", "attachment_id": "a", "attachments": []});

@@ -17,6 +17,10 @@ pub(crate) const LAST_SEEN: &str = "The id of a message that the device has stor
     at this message's position or at the device's last acknowledgement, whichever is earlier. A device that lost data \
     can use it to rewind; it never skips events. If omitted, the replay starts at the last acknowledgement.";
 
+/// The description of `resume_id`.
+pub(crate) const RESUME_ID: &str = "Requests `revisions` in the `caught_up` frame. Pass the `resume_id` of the last such \
+    frame, or `new` if you have none.";
+
 const CONNECT: Operation = Operation {
     path: "/v1/realtime",
     access: Access::Later,
@@ -28,6 +32,7 @@ const CONNECT: Operation = Operation {
     query: &[
         parameter::<DeviceId>("device_id", "The device id. Must match the token."),
         parameter::<MessageId>("last_seen_id", LAST_SEEN),
+        parameter::<String>("resume_id", RESUME_ID),
         Parameter {
             name: "encoding",
             about: "The frame encoding.",

@@ -128,6 +128,7 @@ const FEATURES: &[&[Operation]] = &[
     moderation::preserved::OPERATIONS,
     moderation::admin::OPERATIONS,
     moderation::admin::users::OPERATIONS,
+    moderation::admin::service_accounts::OPERATIONS,
     organization::deactivation::OPERATIONS,
     organization::repair::OPERATIONS,
     moderation::admin::access_changes::OPERATIONS,

@@ -77,6 +77,8 @@ pub(crate) enum Programs {
     OwnKeys,
     /// Only a key that acts for its own user and has the `webhooks` scope. It needs no other scope.
     WebhookKeys,
+    /// Only a key that acts for its own user and has the `moderation` scope. It needs no other scope and no role.
+    ModerationKeys,
     /// Only a key with the `scim` scope, and no person. It needs no other scope.
     ScimKeys,
 }

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use messenger_base::api::error::ApiError;
+use messenger_base::auth::{Identity, Scope};
 use serde::Serialize;
 
 /// Marks a response that repeats the result of an earlier request.
@@ -45,18 +46,38 @@ pub(crate) fn json_tagged(
     conditional(asked, &EntityTag::of(&bytes), || Ok(response(StatusCode::OK, state.admission().answer(bytes)?)))
 }
 
-/// The same as [`json_tagged`], for a body that is equivalent whenever `identity` is equal.
+/// The same as [`json_tagged`], for a resource that accepts `If-Match`. `digest` is that of its editable fields.
+///
+/// # Errors
+/// As for [`json`].
+pub(crate) fn json_editable(
+    state: &GatewayState,
+    asked: &HeaderMap,
+    digest: u64,
+    view: &impl Serialize,
+    size: usize,
+) -> Result<Response, ApiError> {
+    let bytes = written(view, size)?;
+    let tag = EntityTag::of(&bytes).editable(digest);
+    conditional(asked, &tag, || Ok(response(StatusCode::OK, state.admission().answer(bytes)?)))
+}
+
+/// The same as [`json_tagged`], for a body that is equivalent whenever `identity` is equal. `digest` is as in [`json_editable`].
 ///
 /// # Errors
 /// As for [`json`].
 pub(crate) fn json_tagged_by(
     state: &GatewayState,
     asked: &HeaderMap,
-    identity: &impl Serialize,
+    (identity, digest): (&impl Serialize, Option<u64>),
     view: &impl Serialize,
     size: usize,
 ) -> Result<Response, ApiError> {
-    conditional(asked, &EntityTag::of(&written(identity, size)?), || json(state, StatusCode::OK, view, size))
+    let mut tag = EntityTag::of(&written(identity, size)?);
+    if let Some(digest) = digest {
+        tag = tag.editable(digest);
+    }
+    conditional(asked, &tag, || json(state, StatusCode::OK, view, size))
 }
 
 fn conditional(
@@ -79,6 +100,21 @@ pub(crate) fn json_done(
     size: usize,
 ) -> Result<Response, ApiError> {
     Ok(response(status, state.admission().answer_done(written(view, size)?)))
+}
+
+/// The response to an update, with the `ETag` for the next one. A caller without `chat.read` gets only part of the resource, and no tag.
+pub(crate) fn json_updated(
+    state: &GatewayState,
+    caller: &Identity,
+    digest: u64,
+    view: &impl Serialize,
+    size: usize,
+) -> Result<Response, ApiError> {
+    let bytes = written(view, size)?;
+    let tag = EntityTag::of(&bytes).editable(digest).header().filter(|_| caller.scopes.contains(Scope::Read));
+    let mut response = response(StatusCode::OK, state.admission().answer_done(bytes));
+    response.headers_mut().extend(tag.map(|tag| (header::ETAG, tag)));
+    Ok(response)
 }
 
 fn written(view: &impl Serialize, size: usize) -> Result<Vec<u8>, ApiError> {

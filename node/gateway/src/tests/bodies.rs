@@ -100,6 +100,7 @@ fn whole_bodies(schema: &str) -> Vec<Value> {
             json!({ "envelopes": [envelope] }),
             json!({ "ciphertext": "AAAA", "envelopes": [], "device_list_version": VERSION }),
             json!({ "ciphertext": "AAAA", "device_list_version": VERSION }),
+            json!({ "metadata": {} }),
         ],
         "NewThread" => vec![json!({ "type": "GROUP", "participants": ["bob"], "title": "t", "description": "d" })],
         "ThreadChange" => vec![json!({}), json!({ "picture": "https://example.org/lunch.png" })],

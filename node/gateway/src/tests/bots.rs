@@ -26,7 +26,7 @@ async fn create(creator: &Client<'_>, thread: &str) -> Value {
     creator.post(&webhooks_of(thread), &json!({"name": "Alerts"})).await.expect(201)
 }
 
-async fn api_key<'a>(world: &'a World, user: &str, scope: KeyScope) -> Client<'a> {
+pub(super) async fn api_key<'a>(world: &'a World, user: &str, scope: KeyScope) -> Client<'a> {
     let (user, scopes) = (UserId::new(user).unwrap(), vec![scope]);
     let new = NewApiKey { user, name: None, scopes, networks: Vec::new(), expires_at: None };
     world.bearing(

@@ -40,7 +40,7 @@ async fn a_preflight_is_told_what_the_api_takes() {
         assert_eq!(told.header("access-control-allow-methods"), Some(METHODS));
         assert_eq!(told.header("allow"), Some("GET, HEAD, PATCH, OPTIONS"));
         let allowed = told.header("access-control-allow-headers").unwrap();
-        for name in ["Authorization", "Content-Type", "Idempotency-Key", "If-None-Match"] {
+        for name in ["Authorization", "Content-Type", "Idempotency-Key", "If-Match", "If-None-Match"] {
             assert!(allowed.split(", ").any(|allowed| allowed == name), "{name} in {allowed}");
         }
         assert_eq!(told.header("access-control-max-age"), Some("3600"));

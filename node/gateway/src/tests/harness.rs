@@ -18,6 +18,8 @@ use messenger_base::config::{
 use messenger_base::readiness::Phase;
 use messenger_fixtures::{SHARDS, cluster_state, keys};
 use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::meta::ClusterState;
+use messenger_proto::version::Version;
 use messenger_router::Router;
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
@@ -118,6 +120,7 @@ pub(super) struct World {
     pub(super) media: Option<Media>,
     clock: Arc<AtomicU64>,
     key: SigningKey,
+    cluster: watch::Sender<Arc<ClusterState>>,
 }
 
 /// One device of a user, as a client.
@@ -248,8 +251,6 @@ fn made(
         held: watch::Sender::new(0),
     });
     let (cluster, cluster_watch) = watch::channel(Arc::new(cluster_state()));
-    // The record never changes; the watch keeps its last value.
-    drop(cluster);
     let (key, known) = keys();
     let read_clock = Arc::clone(&clock);
     let now: messenger_base::auth::Clock = Arc::new(move || Millis(read_clock.load(Ordering::SeqCst)));
@@ -285,7 +286,7 @@ fn made(
         pusher: Pusher::new(Services::configured(None).unwrap()),
     };
     let state = GatewayState::new(parts);
-    World { app: router_with(state.clone(), more), state, memory, phase, rates, router, media, clock, key }
+    World { app: router_with(state.clone(), more), state, memory, phase, rates, router, media, clock, key, cluster }
 }
 
 impl World {
@@ -319,6 +320,11 @@ impl World {
     /// A client with whatever for a token.
     pub(super) fn bearing(&self, token: &str) -> Client<'_> {
         Client { world: self, token: token.to_owned() }
+    }
+
+    /// Changes the cluster version that the node sees. The shards still apply the newest rules.
+    pub(super) fn set_version(&self, version: Version) {
+        self.cluster.send_modify(|state| Arc::make_mut(state).version = version);
     }
 
     pub(super) fn advance(&self, ms: u64) {

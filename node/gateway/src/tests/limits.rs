@@ -84,7 +84,7 @@ async fn every_limited_route_says_so_and_no_other() {
         assert_eq!((not_allowed.status.as_u16(), fields(&not_allowed).len()), (405, 0), "{path}");
     }
     let changes = [
-        ("/v1/threads".to_owned(), "threads"),
+        ("/v1/threads".to_owned(), "writes"),
         (format!("/v1/threads/{thread}/participants"), "threads"),
         (format!("/v1/threads/{thread}/messages"), "sends"),
         (format!("/v1/threads/{thread}/read"), "writes"),

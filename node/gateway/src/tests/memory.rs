@@ -86,8 +86,17 @@ impl Memory {
                 requested: false,
                 readable: false,
                 channel: false,
+                active_at: None,
             });
             self.apply(shard, plain(op)).unwrap();
+        }
+    }
+
+    /// Delivers the outbox rows that earlier deliveries have added.
+    pub(super) fn settle(&self) {
+        for shard in (0..self.shards.len() as u32).map(ShardId) {
+            let outbox = self.shard(shard).outbox();
+            deliver(shard, outbox, |shard, command| self.apply(shard, command));
         }
     }
 

@@ -1,11 +1,16 @@
 //! Tests of abuse reports and suspensions.
 
-use super::harness::{START, world, world_limited};
+use super::audited::{audit, records};
+use super::bots::api_key;
+use super::harness::{START, world, world_audited, world_limited};
+use axum::body::Body;
+use axum::http::Method;
 use messenger_base::auth::Scopes;
 use messenger_base::config::{ClassLimits, RateLimitsConfig};
+use messenger_proto::api_key::KeyScope;
 use messenger_proto::ids::{MessageId, Millis, ReportId};
 use messenger_proto::limits::REPORT_NOTE_MAX;
-use serde_json::json;
+use serde_json::{Value, json};
 
 const PATH: &str = "/v1/reports";
 
@@ -32,6 +37,42 @@ async fn what_one_can_see_is_reported_and_kept_once() {
     assert_eq!(again.expect(202), first);
     let other = json!({"message_id": message, "reason": "abuse", "note": "something else"});
     ann.post_as("k", PATH, &other).await.problem(422, "idempotency_key_reused");
+}
+
+#[tokio::test]
+async fn a_moderation_key_handles_a_report_and_is_audited() {
+    const REPORTS: &str = "/v1/moderation/reports";
+    let data = tempfile::tempdir().unwrap();
+    let audit = audit(data.path());
+    let world = world_audited(&audit);
+    let (ann, bob) = (world.client("ann"), world.client("bob"));
+    let id = bob.say(&bob.group(&["ann"]).await, 1).await;
+    let report = ann.post(PATH, &json!({"message_id": id, "reason": "spam"})).await.expect(202)["report_id"].take();
+    let resolution = format!("/v1/admin/reports/ann/{}/resolution", report.as_str().unwrap());
+    let (message, removal) = (format!("/v1/messages/{id}"), format!("/v1/moderation/messages/{id}"));
+    let requests = [(Method::GET, REPORTS), (Method::DELETE, removal.as_str()), (Method::PUT, resolution.as_str())];
+
+    for scope in [KeyScope::Read, KeyScope::Write, KeyScope::Webhooks, KeyScope::System] {
+        let other = api_key(&world, "other", scope).await;
+        for (method, path) in requests.clone() {
+            other.request(method, path, &[], Body::empty()).await.problem(403, "missing_scope");
+        }
+    }
+    let robot = api_key(&world, "robot", KeyScope::Moderation).await;
+    for (method, path) in [(Method::GET, message.as_str()), (Method::PUT, "/v1/moderation/suspensions/bob")] {
+        assert_eq!(robot.request(method, path, &[], Body::empty()).await.status, 403, "{path}");
+    }
+    for (method, path) in requests {
+        assert!(robot.request(method, path, &[], Body::empty()).await.status.is_success(), "{path}");
+    }
+    assert_eq!(ann.get(&message).await.expect(200)["deleted"], true);
+    let resolved = robot.get(&format!("{REPORTS}?status=resolved")).await.expect(200);
+    assert_eq!(resolved["reports"][0]["report_id"], report);
+
+    let done = records(&audit, data.path()).into_iter().filter(|it| it["user"] == "robot" && it["status"] != 403);
+    let found: Value = done.map(|it| json!([it["method"], it["message_id"], it["report_id"]])).collect();
+    let read = json!(["GET", null, null]);
+    assert_eq!(found, json!([read, ["DELETE", id, null], ["PUT", null, report], read]));
 }
 
 #[tokio::test]

@@ -120,9 +120,11 @@ async fn another_owners_webhook_is_missing_except_for_an_admin() {
     for action in ["test", "rotate-secret", &format!("deliveries/{delivery}/resend")] {
         press(&other, &path, action).await.problem(404, "not_found");
     }
-    for (write, body) in
-        [("results", json!({ "results": [] })), ("dead-letters/replay", json!({ "delivery_ids": [delivery] }))]
-    {
+    for (write, body) in [
+        ("results", json!({ "results": [] })),
+        ("replay", json!({})),
+        ("dead-letters/replay", json!({ "delivery_ids": [delivery] })),
+    ] {
         other.post(&format!("{path}/{write}"), &body).await.problem(404, "not_found");
     }
     other.patch(&path, &json!({ "enabled": false })).await.problem(404, "not_found");
@@ -236,6 +238,32 @@ async fn a_change_applies_to_the_next_event() {
     assert_eq!((&switched["next_api_version"], &switched["description"]), (&Value::Null, &Value::Null));
     bob.say(&thread, 3).await;
     assert_eq!(column(&log().await, "api_version"), ["preview", "preview", "2026-12-26"]);
+}
+
+#[tokio::test]
+async fn the_events_of_a_disabled_webhook_are_counted_listed_and_replayed_on_request() {
+    let world = world();
+    let (helper, bob) = (bot(&world, "helper").await, world.client("bob"));
+    let path = listen(&helper, &["thread.created"]).await;
+    let replay = async |body: Value| helper.post(&format!("{path}/replay"), &body).await;
+    helper.patch(&path, &json!({ "enabled": false })).await.expect(200);
+    for others in [["helper"], ["helper"], ["cleo"], ["helper"]] {
+        bob.group(&others).await;
+    }
+    let missed = helper.get(&format!("{path}/deliveries?state=missed")).await.expect(200)["deliveries"].take();
+    assert_eq!(column(&missed, "state"), ["missed"; 3]);
+    let status = helper.get(&path).await.expect(200)["status"].take();
+    assert_eq!([&status["missed"], &status["backlog"], &status["dropped"]], [3, 0, 0]);
+    assert_eq!(status["oldest_missed_at"], missed[2]["created_at"]);
+    replay(json!({})).await.problem(409, "conflict");
+
+    helper.patch(&path, &json!({ "enabled": true })).await.expect(200);
+    assert_eq!(replay(json!({ "since": "yesterday" })).await.bad_fields(), ["since"]);
+    assert_eq!(replay(json!({})).await.expect(202)["status"]["is_replaying"], true);
+    assert_eq!(replay(json!({ "since": "9000-01-01T00:00:00Z" })).await.expect(202)["status"]["is_replaying"], false);
+    press(&helper, &path, &format!("deliveries/{}/resend", text(&missed[0], "id"))).await.expect(202);
+    let status = helper.get(&path).await.expect(200)["status"].take();
+    assert_eq!([&status["missed"], &status["backlog"]], [2, 1]);
 }
 
 #[tokio::test]

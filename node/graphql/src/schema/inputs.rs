@@ -43,15 +43,15 @@ pub(crate) struct SendMessageInput {
     /// The message disappears after this many seconds.
     ttl_seconds: Option<i32>,
     /// Your device's own number for the message in this conversation. If omitted, the server picks one from 2^52 upward.
-    pub(super) client_seq: Option<BigInt>,
+    client_seq: Option<BigInt>,
     /// Makes a retry safe: a repeated key returns the first message.
     pub(super) idempotency_key: Option<String>,
 }
 
 impl SendMessageInput {
-    pub(super) fn body(&self, client_seq: u64) -> String {
+    pub(super) fn body(&self) -> String {
         let body = json!({
-            "client_seq": client_seq,
+            "client_seq": self.client_seq.map(|number| number.0),
             "content": self.content,
             "card": self.card,
             "ciphertext": self.ciphertext,

@@ -20,20 +20,17 @@ use messenger_base::api::error::ApiError;
 use messenger_gateway::parse::send::SendRequest;
 use messenger_gateway::routes::graphql as rest;
 use messenger_proto::emoji::Emoji;
-use messenger_proto::ids::{Millis, ThreadId};
+use messenger_proto::ids::Millis;
 use messenger_proto::own_deletions::OWN_DELETIONS_MAX;
 use messenger_proto::request::Replied;
 use messenger_realtime::PRESENCE_LEASE;
-use messenger_service::actor::idempotency::{IdempotencyKey, Origin, PostPath};
+use messenger_service::actor::idempotency::{IdempotencyKey, Origin};
 use messenger_service::messages::{own_deletions, replies};
 use messenger_service::moderation::audit::Target;
 use messenger_service::threads::inbox;
 use messenger_service::{channels, messages, threads};
 use serde_json::json;
 use std::sync::Arc;
-
-/// The lowest `client_seq` that the server picks. Clients that count from 1 never reach it.
-const PICKED_CLIENT_SEQ: u64 = 1 << 52;
 
 pub(crate) struct Mutation;
 
@@ -55,7 +52,7 @@ impl Mutation {
         card: Option<serde_json::Value>,
     ) -> Result<EditMessagePayload, Failure> {
         let body = json!({ "content": content, "card": card, "edit_reason": edit_reason }).to_string();
-        Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body)).await?.into())
+        Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body, None)).await?.into())
     }
 
     /// The same as `editMessage`, in an encrypted conversation. The server can read `editReason`.
@@ -67,7 +64,21 @@ impl Mutation {
         edit_reason: Option<String>,
     ) -> Result<EditMessagePayload, Failure> {
         let body = input.body(edit_reason.as_deref());
-        Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body)).await?.into())
+        Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body, None)).await?.into())
+    }
+
+    /// Replaces the metadata of your own message in a server-readable conversation, at any time. `{}` removes it. The message
+    /// is not marked as edited. With `expectedMetadata`, it fails with `precondition_failed` unless that is the current object.
+    async fn update_message_metadata(
+        &self,
+        ctx: &Context<'_>,
+        id: ID,
+        metadata: serde_json::Value,
+        expected_metadata: Option<serde_json::Value>,
+    ) -> Result<EditMessagePayload, Failure> {
+        let body = json!({ "metadata": metadata }).to_string();
+        let expected = expected_metadata.map(|expected| expected.to_string());
+        Ok(mutate(ctx, of_message(&id), edit(Run::of(ctx), &id, body, expected)).await?.into())
     }
 
     /// The sender can delete a message within the conversation's time limit (15 minutes by default), and a group admin at any time.
@@ -183,7 +194,7 @@ impl Mutation {
         let work = async {
             let (key, body) = (key_of(run, input.idempotency_key.as_deref())?, input.body());
             let Replied { replayed, body: reply } =
-                rest::create_thread(&run.api.gateway, &run.client.identity, key, body.as_bytes()).await?;
+                rest::create_thread(&run.api.gateway, &run.client, key, body.as_bytes()).await?;
             let created = Target { thread: Some(reply.thread.id), ..Target::default() };
             let status = if reply.created { 201 } else { 200 };
             Ok(Applied { created, ..Applied::new(Conversation::Plain(Arc::new(reply.thread)), status, replayed) })
@@ -269,17 +280,11 @@ fn key_of(run: &Run, argument: Option<&str>) -> Result<Option<IdempotencyKey>, A
     }
 }
 
-/// Derived from the key, so that a retry has the same body as the first attempt. Random if there is no key.
-fn pick_client_seq(run: &Run, thread: ThreadId, key: Option<&IdempotencyKey>) -> u64 {
-    let origin = Origin::of(&run.client.identity.user, PostPath::Messages(thread), key);
-    PICKED_CLIENT_SEQ + u128::from_be_bytes(origin.id.0) as u64 % PICKED_CLIENT_SEQ
-}
-
 async fn send(run: &Run, input: &SendMessageInput) -> Result<Applied<Message>, ApiError> {
     let thread = parse_id("conversationId", &input.conversation_id)?;
     let key = key_of(run, input.idempotency_key.as_deref())?;
-    let client_seq = input.client_seq.map_or_else(|| pick_client_seq(run, thread, key.as_ref()), |seq| seq.0);
-    let draft = SendRequest::parse(input.body(client_seq).as_bytes())?.into_draft();
+    let request = SendRequest::parse(input.body().as_bytes())?;
+    let draft = request.numbered(&run.client.identity.user, thread, key.as_ref()).into_draft();
     let rates = rest::rates(&run.api.gateway);
     let hook = run.api.gateway.send_hook();
     let Replied { replayed, body: reply } =
@@ -294,9 +299,10 @@ async fn send(run: &Run, input: &SendMessageInput) -> Result<Applied<Message>, A
     Ok(applied)
 }
 
-async fn edit(run: &Run, id: &ID, body: String) -> Result<Applied<Message>, ApiError> {
+async fn edit(run: &Run, id: &ID, body: String, expected: Option<String>) -> Result<Applied<Message>, ApiError> {
     let id = parse_id("id", id)?;
-    let message = rest::edit_message(&run.api.gateway, &run.client.identity, id, body.as_bytes()).await?;
+    let message =
+        rest::edit_message(&run.api.gateway, &run.client.identity, id, body.as_bytes(), expected.as_deref()).await?;
     Ok(Applied::new(Message::of(&message)?, 200, false))
 }
 

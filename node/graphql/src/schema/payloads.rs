@@ -75,6 +75,7 @@ const FIELDS: &[MutationField] = fields! {
     "sendMessage" => "sendMessage",
     "editMessage" => "editMessage",
     "editEncryptedMessage" => "editMessage",
+    "updateMessageMetadata" => "editMessage",
     "deleteMessage" => "deleteMessage",
     "addReaction" => "addReaction",
     "removeReaction" => "removeReaction",

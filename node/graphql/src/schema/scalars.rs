@@ -104,7 +104,7 @@ mirror! {
 
 mirror! {
     /// The kind of content in a message, as declared by its sender.
-    MessageType = ContentType { Text = Text, Image = ImageRef, Video = VideoRef, Audio = AudioRef, File = FileRef, }
+    MessageType = ContentType { Text = Text, Image = ImageRef, Video = VideoRef, Audio = AudioRef, File = FileRef, System = System, }
 }
 
 mirror! {

@@ -65,7 +65,7 @@ impl Subscription {
         Ok(events(ctx, Added { feed, thread, unread, page: VecDeque::new(), reservation: None, backlog_end: 0 }))
     }
 
-    /// The current state of a message after each edit, deletion or change of its reactions.
+    /// The current state of a message after each edit, deletion or change of its reactions or metadata.
     async fn message_updated(&self, ctx: &Context<'_>, conversation_id: ID) -> Result<Events<Message>, Failure> {
         let feed = open(ctx, parse_id("conversationId", &conversation_id)?, false, Priority::Read).await?;
         Ok(events(ctx, Updated(feed)))

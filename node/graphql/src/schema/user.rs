@@ -61,6 +61,11 @@ impl User {
         Ok(self.seen(ctx).await?.is_some_and(|seen| seen.profile.is_guest))
     }
 
+    /// Whether an admin has designated the user as a service account.
+    async fn is_service(&self, ctx: &Context<'_>) -> Result<bool, Failure> {
+        Ok(self.seen(ctx).await?.is_some_and(|seen| seen.profile.is_service))
+    }
+
     /// Empty if it is unknown.
     async fn first_name(&self, ctx: &Context<'_>) -> Result<String, Failure> {
         Ok(self.name(ctx, |profile| profile.first_name.as_ref()).await?.unwrap_or_default())

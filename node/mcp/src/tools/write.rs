@@ -14,15 +14,12 @@ use messenger_proto::emoji::Emoji;
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::model::Message;
 use messenger_proto::request::Replied;
-use messenger_service::actor::idempotency::{IdempotencyKey, Origin, PostPath};
-use messenger_service::messages::{self, Draft};
+use messenger_service::actor::idempotency::IdempotencyKey;
+use messenger_service::messages;
 use messenger_service::moderation::audit::Ending;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-/// The lowest `client_seq` that the server picks. Clients that count from 1 never reach it.
-const PICKED_CLIENT_SEQ: u64 = 1 << 52;
 
 /// The message that was sent or reacted to.
 #[derive(Serialize, JsonSchema)]
@@ -51,19 +48,16 @@ struct Outgoing {
 }
 
 impl Outgoing {
-    fn draft(&self, client_seq: u64) -> Result<Draft, ApiError> {
+    fn request(&self) -> Result<SendRequest, ApiError> {
         let mentions = self.mentions.as_ref().filter(|users| !users.is_empty());
-        let body =
-            json!({ "client_seq": client_seq, "content": self.text, "root_id": self.root, "mentions": mentions });
-        Ok(SendRequest::parse(body.to_string().as_bytes())?.into_draft())
+        let body = json!({ "content": self.text, "root_id": self.root, "mentions": mentions });
+        SendRequest::parse(body.to_string().as_bytes())
     }
 
     async fn send(mut self, call: &Call) -> Result<Written, ApiError> {
         let key = given(self.key.take()).map(|key| IdempotencyKey::new(&key)).transpose();
         let key = key.map_err(|complaint| ApiError::field("idempotency_key", complaint))?;
-        // Derived from the key, so that a retry has the same body as the first attempt. Random if there is no key.
-        let origin = Origin::of(&call.identity().user, PostPath::Messages(self.thread), key.as_ref());
-        let draft = self.draft(PICKED_CLIENT_SEQ + u128::from_be_bytes(origin.id.0) as u64 % PICKED_CLIENT_SEQ)?;
+        let draft = self.request()?.numbered(&call.identity().user, self.thread, key.as_ref()).into_draft();
         let (rates, hook) = (rest::rates(&call.gateway), call.gateway.send_hook());
         let Replied { replayed, body: reply } =
             messages::send(call.actor(), rates, hook, key.as_ref(), self.thread, draft).await?;

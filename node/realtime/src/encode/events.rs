@@ -10,14 +10,15 @@ use messenger_base::api::frames::{
     DelFrame, DeliveredFrame, EditFrame, Head, ImportedView, MeFrame, ReactionFrame, ReactionOp, ReadFrame,
     ThreadFrame, ThreadOp,
 };
-use messenger_base::api::frames::{LinkPreviewsFrame, PollFrame};
+use messenger_base::api::frames::{LinkPreviewsFrame, MetadataFrame, PollFrame};
 use messenger_base::api::view::{
-    ContentView, KindView, LinkPreviewsView, ParticipantView, PollView, SettingsView, ThreadView, Told,
+    ContentView, KindView, LinkPreviewsView, MetadataView, ParticipantView, PollView, SettingsView, ThreadView, Told,
 };
 use messenger_proto::event::{Created, Deleted, Edited, ParticipantAdded, ParticipantRemoved, Reacted, Receipt};
 use messenger_proto::import::HistoryImported;
 use messenger_proto::inbox::SettingsChanged;
 use messenger_proto::link_previews::PreviewsChanged;
+use messenger_proto::message_update::MetadataChanged;
 use messenger_proto::model::ReceiptKind;
 use messenger_proto::pins::Pinned;
 use messenger_proto::polls::PollChanged;
@@ -101,6 +102,12 @@ pub(super) fn previews(head: Head, PreviewsChanged { of, current }: &PreviewsCha
     let previews = current.as_ref().map_or(&[][..], |current| &current.previews);
     let card_pictures = current.as_ref().and_then(|current| CardPicturesView::of(&current.card_pictures));
     members(&LinkPreviewsFrame { id: of.id, head, link_previews: LinkPreviewsView(previews), card_pictures })
+}
+
+/// An event without metadata exists only in storage, and is not delivered.
+pub(super) fn metadata(head: Head, MetadataChanged { of, current }: &MetadataChanged) -> Bytes {
+    let frame = |metadata| members(&MetadataFrame { id: of.id, head, metadata: MetadataView(metadata) });
+    current.as_ref().map_or_else(Bytes::new, frame)
 }
 
 pub(super) fn pinned(head: Head, pinned: &Pinned) -> Bytes {

@@ -3,16 +3,21 @@
 //! Owns: one subscription per shard that some session of this node is interested in, and the way from its events to
 //! those sessions' mailboxes; and the way there for what is ephemeral, which comes from other nodes and not by streams.
 //! Must not know: sockets, cursors, where a shard's replicas are.
-//! Invariants: a subscription opens with the first interest in its shard and closes with the last; an event is encoded
-//! once, whoever listens; a session's slowness never holds up the stream, which nothing here waits for and which has no
-//! queue of its own. Each topic is subscribed in the shard that the hub's own slot table names, and the two change together.
+//! Invariants: a subscription opens with its first topic and closes with its last, which can linger after its session.
+//! An event is encoded once for all listeners. A slow session never delays the stream, which has no separate queue.
+//! Each topic is subscribed in the shard that the hub's own slot table names, and the two change together.
 
+mod lingering;
 mod listeners;
 mod reads;
+mod route;
 mod routes;
+#[cfg(test)]
+mod tests;
 
 pub use self::listeners::Listeners;
 
+use self::lingering::{LINGERING_MAX, Lingering};
 use self::reads::{HeldReads, INTERVAL, LARGE};
 use self::routes::Routes;
 use super::encode;
@@ -32,11 +37,14 @@ use messenger_router::{Interest, Router, SlotWatch, Subscription, SubscriptionIt
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
 /// Listeners of a node whose part in a traced event has a span.
 const TRACED_LISTENERS: u32 = 8;
+/// The shortest time between two steps of expiring lingering topics.
+const EXPIRY_PAUSE: Duration = Duration::from_millis(1);
 
 /// The hub of a node; a cheap handle to clone.
 #[derive(Clone)]
@@ -48,13 +56,15 @@ struct Shared {
     router: Router,
     relay: Relay,
     subscriptions: Mutex<Subscriptions>,
-    /// The task that moves topics after a split.
-    mover: AbortHandle,
+    /// Notified when topics begin to linger while no others do.
+    released: Arc<Notify>,
+    /// The task that moves topics after a split, and expires lingering ones.
+    task: AbortHandle,
 }
 
 impl Drop for Shared {
     fn drop(&mut self) {
-        self.mover.abort();
+        self.task.abort();
     }
 }
 
@@ -62,6 +72,7 @@ struct Subscriptions {
     /// `None` while the cluster has no shards. It can lag behind the router's table.
     slots: Option<Arc<SlotTable>>,
     shards: HashMap<ShardId, Open>,
+    lingering: Lingering,
 }
 
 struct Open {
@@ -84,9 +95,12 @@ impl Hub {
     pub fn new(router: Router, relay: Relay) -> Self {
         let changes = router.watch_slots();
         let shared = Arc::new_cyclic(|shared: &Weak<Shared>| {
-            let subscriptions = Mutex::new(Subscriptions { slots: router.slot_table(), shards: HashMap::new() });
-            let mover = messenger_erased::spawn(follow_splits(Weak::clone(shared), changes)).abort_handle();
-            Shared { router, relay, subscriptions, mover }
+            let (slots, released) = (router.slot_table(), Arc::new(Notify::new()));
+            let lingering = Lingering::new(LINGERING_MAX, tokio::time::Instant::now());
+            let subscriptions = Mutex::new(Subscriptions { slots, shards: HashMap::new(), lingering });
+            let expiring = expire_topics(Weak::clone(shared), Arc::clone(&released));
+            let task = messenger_erased::spawn(future::join(follow_splits(Weak::clone(shared), changes), expiring));
+            Shared { router, relay, subscriptions, released, task: task.abort_handle() }
         });
         Self { shared }
     }
@@ -102,10 +116,11 @@ impl Hub {
                 subscriptions.slots = self.shared.router.slot_table();
             }
             for (shard, topics) in subscriptions.by_shard(topics) {
-                let subscribe = || self.shared.open(shard, self.shared.router.subscribe(shard), Routes::default());
+                let subscribe = || self.shared.open(shard, Routes::new(Instant::now()));
                 let open = subscriptions.shards.entry(shard).or_insert_with(subscribe);
-                lock(&open.routes).add(&topics, mailbox);
-                confirmations.push(open.interest.add(topics));
+                let (added, stamp) = lock(&open.routes).add(topics, mailbox);
+                open.interest.add(added, stamp);
+                confirmations.push(open.interest.confirmed(stamp));
             }
         }
         // Every shard already has its request, so these waits overlap.
@@ -122,22 +137,36 @@ impl Hub {
         }
         let mut subscriptions = lock(&self.shared.subscriptions);
         for (shard, mut topics) in subscriptions.by_shard(topics) {
-            let Some(open) = subscriptions.shards.get(&shard) else { continue };
-            let mut routes = lock(&open.routes);
-            topics.retain(|topic| routes.remove(topic, mailbox));
-            let is_empty = routes.is_empty();
-            drop(routes);
-            open.interest.remove(topics);
-            if is_empty {
-                subscriptions.shards.remove(&shard);
-            }
+            subscriptions.unsubscribe(shard, |routes| {
+                topics.retain(|topic| routes.remove(topic, mailbox));
+                topics
+            });
         }
     }
 
-    /// The subscribed shards whose streams have no source.
+    /// Removes a session that has ended. Its topics stay subscribed for a short time, because its device may return.
+    pub fn release(&self, topics: impl IntoIterator<Item = Topic>, mailbox: &Arc<Mailbox>) {
+        let mut subscriptions = lock(&self.shared.subscriptions);
+        let now = tokio::time::Instant::now();
+        let second = subscriptions.lingering.second(now);
+        if subscriptions.lingering.due().is_none() {
+            self.shared.released.notify_one();
+        }
+        for (shard, mut topics) in subscriptions.by_shard(topics) {
+            let Some(open) = subscriptions.shards.get(&shard) else { continue };
+            let mut routes = lock(&open.routes);
+            topics.retain(|topic| routes.release(topic, mailbox, second));
+            drop(routes);
+            subscriptions.lingering.push(shard, topics, second);
+        }
+        subscriptions.expire(now);
+    }
+
+    /// The shards that sessions listen to, and whose streams have no source.
     pub(crate) fn interrupted_shards(&self) -> Vec<ShardId> {
         let subscriptions = lock(&self.shared.subscriptions);
-        subscriptions.shards.iter().filter(|(_, open)| !open.interest.has_source()).map(|(shard, _)| *shard).collect()
+        let is_interrupted = |open: &Open| !open.interest.has_source() && lock(&open.routes).has_listeners();
+        subscriptions.shards.iter().filter(|(_, open)| is_interrupted(open)).map(|(shard, _)| *shard).collect()
     }
 
     /// The sessions that have listened to any of these threads since `time` or earlier. A thread counts only if the session's user
@@ -182,18 +211,45 @@ impl Subscriptions {
     fn routes_of(&self, topic: &Topic) -> Option<MutexGuard<'_, Routes>> {
         self.shards.get(&self.shard_of(topic)).map(|open| lock(&open.routes))
     }
+
+    /// Unsubscribes from the topics that `remove` has removed from a shard's routes, and closes the subscription if none remain.
+    fn unsubscribe(&mut self, shard: ShardId, remove: impl FnOnce(&mut Routes) -> Vec<Topic>) {
+        let Some(open) = self.shards.get(&shard) else { return };
+        let removed = remove(&mut lock(&open.routes));
+        open.interest.remove(removed);
+        if lock(&open.routes).is_empty() {
+            self.shards.remove(&shard);
+        }
+    }
+
+    /// Unsubscribes from the lingering topics that have expired. Returns when the next ones do.
+    fn expire(&mut self, now: tokio::time::Instant) -> Option<tokio::time::Instant> {
+        for (shard, entries) in self.lingering.take_expired(now) {
+            self.unsubscribe(shard, |routes| {
+                let expired = entries.into_iter().filter(|(topic, second)| routes.expire(topic, *second));
+                expired.map(|(topic, _)| topic).collect()
+            });
+        }
+        self.lingering.due()
+    }
 }
 
 impl Shared {
-    fn open(&self, shard: ShardId, (interest, subscription): (Interest, Subscription), routes: Routes) -> Open {
+    /// Opens a subscription. If `routes` has topics already, a split has moved them from another one.
+    fn open(&self, shard: ShardId, routes: Routes) -> Open {
+        let is_moved = !routes.is_empty();
         let (routes, held, poller) = (Arc::new(Mutex::new(routes)), Arc::default(), self.router.clone());
+        let listed = Arc::clone(&routes);
+        let topics = move || lock(&listed).topics();
+        let (interest, subscription) =
+            if is_moved { self.router.resubscribe(shard, topics) } else { self.router.subscribe(shard, topics) };
         let events = follow(shard, subscription, Arc::clone(&routes), Arc::clone(&held), self.relay.clone());
         let task = messenger_erased::spawn(async move { future::join(events, poller.poll_for_splits(shard)).await });
         Open { interest, routes, held, task: task.abort_handle() }
     }
 
     /// Switches to the router's slot table, and moves the topics of new shards to new subscriptions. Each of those starts with a
-    /// reset, so the sessions resume the moved topics from storage, and no others.
+    /// reset, so the sessions resume the moved topics from storage, and no others. Lingering topics are dropped instead of moved.
     fn move_topics(&self) {
         let mut subscriptions = lock(&self.subscriptions);
         let Some(slots) = self.router.slot_table() else { return };
@@ -205,18 +261,14 @@ impl Shared {
             }
             // Sessions have already counted the held reads, so storage would not return them again.
             let mut held = lock(&open.held);
-            release(&open.routes, &mut held, Instant::now() + INTERVAL);
+            deliver_held(&open.routes, &mut held, Instant::now() + INTERVAL);
             let mut routes = lock(&open.routes);
-            let extracted = routes.extract(|topic| slots.shard_of(slot_of(topic)) != shard);
-            open.interest.remove(extracted.iter().map(|(topic, _)| topic.clone()));
-            for (topic, mailboxes) in extracted {
-                moved.entry(slots.shard_of(slot_of(&topic))).or_default().insert(topic, mailboxes);
-            }
+            let moved_to = |topic: &Topic| Some(slots.shard_of(slot_of(topic))).filter(|owner| *owner != shard);
+            open.interest.remove(routes.split(moved_to, &mut moved));
             !routes.is_empty()
         });
         for (shard, routes) in moved {
-            let open = self.open(shard, self.router.resubscribe(shard, routes.topics()), routes);
-            let replaced = subscriptions.shards.insert(shard, open);
+            let replaced = subscriptions.shards.insert(shard, self.open(shard, routes));
             debug_assert!(replaced.is_none(), "a split moves slots only to a new shard");
         }
     }
@@ -244,6 +296,19 @@ async fn follow_splits(hub: Weak<Shared>, mut slots: SlotWatch) {
     }
 }
 
+/// Expires lingering topics, until it is aborted. It needs no timer while there are none.
+async fn expire_topics(hub: Weak<Shared>, released: Arc<Notify>) {
+    loop {
+        let now = tokio::time::Instant::now();
+        let due = hub.upgrade().and_then(|hub| lock(&hub.subscriptions).expire(now));
+        match due {
+            // The pause lets sessions take the lock between two steps of a large expiry.
+            Some(due) => tokio::time::sleep_until(due.max(tokio::time::Instant::now() + EXPIRY_PAUSE)).await,
+            None => released.notified().await,
+        }
+    }
+}
+
 /// Carries a shard's stream to its listeners until it is aborted.
 async fn follow(
     shard: ShardId,
@@ -259,16 +324,19 @@ async fn follow(
                 SubscriptionItem::Event(event) => deliver(&routes, &mut lock(&held), &event),
                 SubscriptionItem::Reset => {
                     lock(&routes).interrupted(shard);
-                    relay.request_replay(shard);
+                    // A session that listens later looks up presence itself.
+                    if lock(&routes).has_listeners() {
+                        relay.request_replay(shard);
+                    }
                 }
             },
-            () = sleep_until(due), if due.is_some() => release(&routes, &mut lock(&held), Instant::now()),
+            () = sleep_until(due), if due.is_some() => deliver_held(&routes, &mut lock(&held), Instant::now()),
         }
     }
 }
 
 /// Delivers the held reads that are due at `now`.
-fn release(routes: &Mutex<Routes>, held: &mut HeldReads, now: Instant) {
+fn deliver_held(routes: &Mutex<Routes>, held: &mut HeldReads, now: Instant) {
     for late in held.take(now) {
         let topic = Topic::Thread(late.thread);
         lock(routes).deliver(&topic, &Mail::Late(Arc::new(late)));

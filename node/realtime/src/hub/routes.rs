@@ -1,239 +1,282 @@
-//! Routing table from topics to sessions' mailboxes.
+//! The topics of one shard's subscription, each with its listeners.
 //!
-//! Owns: the table from topics to sessions' mailboxes.
-//! Must not know: streams, tasks, what mail says.
-//! Invariants: a mailbox is listed once per topic; a topic without listeners is not listed; a topic's listeners are sorted by
-//! user, so that finding one among the thousands of a channel is a binary search.
+//! Owns: the table, and the stamps of its additions. The router keeps no copy of the topics.
+//! Must not know: streams, tasks, or what mail contains.
+//! Invariants: the table has exactly the subscribed topics; a topic without listeners is lingering, and receives nothing.
 
+use super::lingering::Second;
+use super::route::{Route, Since};
 use crate::mailbox::{Mail, Mailbox};
 use messenger_base::metric_names as names;
-use messenger_proto::ids::{ShardId, ThreadId, UserId};
-use messenger_router::Topic;
-use std::collections::HashMap;
-use std::collections::hash_map::Entry;
-use std::hash::Hash;
+use messenger_proto::ids::{ShardId, UserId};
+use messenger_raft::thread_table::ThreadTable;
+use messenger_router::{INITIAL_STAMP, Stamp, Topic};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Instant;
 
-/// A mailbox, and when it began to listen to a topic.
-type Listener = (Arc<Mailbox>, Instant);
-
-/// The listeners of one topic. Most topics have one on a node, which needs no allocation.
+/// The routes of one shard.
 #[derive(Debug)]
-pub(super) enum TopicListeners {
-    One(Listener),
-    /// At least two. The box keeps this variant smaller than the other.
-    #[allow(clippy::box_collection, reason = "an inline vector would enlarge every entry of the table")]
-    Many(Box<Vec<Listener>>),
-}
-
-impl TopicListeners {
-    fn as_slice(&self) -> &[Listener] {
-        match self {
-            Self::One(listener) => std::slice::from_ref(listener),
-            Self::Many(listeners) => listeners,
-        }
-    }
-
-    fn add(&mut self, mailbox: &Arc<Mailbox>, now: Instant) {
-        let Err(index) = find(self.as_slice(), mailbox) else { return };
-        let added = (Arc::clone(mailbox), now);
-        match self {
-            Self::One(only) => {
-                let both = if index == 0 { vec![added, only.clone()] } else { vec![only.clone(), added] };
-                *self = Self::Many(Box::new(both));
-            }
-            Self::Many(listeners) => listeners.insert(index, added),
-        }
-    }
-
-    /// Removes a listener, unless it is the last. Returns `true` in that case, and the caller removes the topic.
-    fn remove(&mut self, mailbox: &Mailbox) -> bool {
-        let Ok(index) = find(self.as_slice(), mailbox) else { return false };
-        let Self::Many(listeners) = self else { return true };
-        listeners.remove(index);
-        if let [only] = listeners.as_slice() {
-            *self = Self::One(only.clone());
-        }
-        false
-    }
-}
-
-/// The listeners of one shard. Threads have a separate table, because their ids are half the size of a [`Topic`].
-#[derive(Debug, Default)]
 pub(super) struct Routes {
-    threads: HashMap<ThreadId, TopicListeners>,
-    users: HashMap<UserId, TopicListeners>,
+    threads: ThreadTable<Route>,
+    users: HashMap<UserId, Route>,
+    /// The number of lingering topics.
+    lingering: usize,
+    /// The stamp of the last addition.
+    latest: Stamp,
+    /// No listener is older than this.
+    origin: Instant,
 }
 
 impl Routes {
-    /// Adds a listener to each of the topics.
-    pub(super) fn add(&mut self, topics: &[Topic], mailbox: &Arc<Mailbox>) {
-        let now = Instant::now();
-        for topic in topics {
-            match topic {
-                Topic::Thread(thread) => add_to(&mut self.threads, *thread, mailbox, now),
-                Topic::User(user) => add_to(&mut self.users, user.clone(), mailbox, now),
-            }
-        }
+    pub(super) fn new(origin: Instant) -> Self {
+        Self { threads: ThreadTable::default(), users: HashMap::new(), lingering: 0, latest: INITIAL_STAMP, origin }
     }
 
-    /// Removes a listener, and returns whether it was the topic's last.
+    /// Adds a listener to the topics. Returns those that the subscription lacks, and the stamp whose confirmation covers all of
+    /// them. If any topic is new, that is the stamp of this addition.
+    pub(super) fn add(&mut self, mut topics: Vec<Topic>, mailbox: &Arc<Mailbox>) -> (Vec<Topic>, Stamp) {
+        let (now, latest) = (Since::of(self.origin.elapsed()), self.latest);
+        // A route has only the low bits of its stamp. The age can therefore be too low, which causes at worst a needless wait.
+        let mut youngest = u16::MAX;
+        topics.retain(|topic| {
+            let mut is_new = false;
+            let route = self.route_or_insert_with(topic, || {
+                is_new = true;
+                Route::One { stamp: (latest + 1) as u16, since: now, mailbox: Arc::clone(mailbox) }
+            });
+            let was_lingering = route.is_lingering();
+            youngest = youngest.min((latest as u16).wrapping_sub(route.stamp()));
+            route.add(mailbox, now);
+            self.lingering -= usize::from(was_lingering);
+            is_new
+        });
+        if topics.is_empty() {
+            return (topics, latest.saturating_sub(youngest.into()));
+        }
+        self.latest += 1;
+        (topics, self.latest)
+    }
+
+    /// Removes a listener. If it was the last, removes the topic and returns `true`.
     pub(super) fn remove(&mut self, topic: &Topic, mailbox: &Mailbox) -> bool {
-        match topic {
-            Topic::Thread(thread) => remove_from(&mut self.threads, *thread, mailbox),
-            Topic::User(user) => remove_from(&mut self.users, user.clone(), mailbox),
+        self.route_mut(topic).is_some_and(|route| route.remove(mailbox)) && self.take(topic).is_some()
+    }
+
+    /// Removes a listener. If it was the last, the topic lingers, and the result is `true`.
+    pub(super) fn release(&mut self, topic: &Topic, mailbox: &Mailbox, second: Second) -> bool {
+        let Some(route) = self.route_mut(topic) else { return false };
+        let was_last = route.remove(mailbox);
+        if was_last {
+            *route = Route::Lingering { stamp: route.stamp(), second };
+            self.lingering += 1;
         }
+        was_last
     }
 
-    /// Removes the topics that match, and returns them with their listeners.
-    pub(super) fn extract(&mut self, matches: impl Fn(&Topic) -> bool) -> Vec<(Topic, TopicListeners)> {
-        let threads = self.threads.extract_if(|thread, _| matches(&Topic::Thread(*thread)));
-        let users = self.users.extract_if(|user, _| matches(&Topic::User(user.clone())));
-        let threads = threads.map(|(thread, listeners)| (Topic::Thread(thread), listeners));
-        threads.chain(users.map(|(user, listeners)| (Topic::User(user), listeners))).collect()
+    /// Removes a topic and returns `true` if it has been lingering since `released`, and not since a later time.
+    pub(super) fn expire(&mut self, topic: &Topic, released: Second) -> bool {
+        matches!(self.route(topic), Some(Route::Lingering { second, .. }) if *second == released)
+            && self.take(topic).is_some()
     }
 
-    /// Adds a topic that was extracted from another table.
-    pub(super) fn insert(&mut self, topic: Topic, listeners: TopicListeners) {
-        match topic {
-            Topic::Thread(thread) => self.threads.insert(thread, listeners),
-            Topic::User(user) => self.users.insert(user, listeners),
-        };
+    /// Removes and returns the topics for which `moved_to` returns a shard. Those with listeners are added to that shard's table in
+    /// `children`, as its initial topics.
+    pub(super) fn split(
+        &mut self,
+        moved_to: impl Fn(&Topic) -> Option<ShardId>,
+        children: &mut BTreeMap<ShardId, Self>,
+    ) -> Vec<Topic> {
+        let mut topics = self.topics();
+        topics.retain(|topic| {
+            let Some(shard) = moved_to(topic) else { return false };
+            if let Some(route) = self.take(topic).filter(|route| !route.is_lingering()) {
+                let child = children.entry(shard).or_insert_with(|| Self::new(self.origin));
+                child.route_or_insert_with(topic, || route.with_stamp(INITIAL_STAMP as u16));
+            }
+            true
+        });
+        topics
     }
 
-    /// Every topic that has a listener.
+    /// Every subscribed topic.
     pub(super) fn topics(&self) -> Vec<Topic> {
-        self.threads.keys().copied().map(Topic::Thread).chain(self.users.keys().cloned().map(Topic::User)).collect()
+        self.threads.keys().map(Topic::Thread).chain(self.users.keys().cloned().map(Topic::User)).collect()
     }
 
     /// Whether a topic has a listener.
     pub(super) fn has(&self, topic: &Topic) -> bool {
-        !self.listeners(topic).is_empty()
+        self.route(topic).is_some_and(|route| !route.is_lingering())
     }
 
-    /// Whether no topic has a listener.
+    /// Whether any topic has a listener.
+    pub(super) fn has_listeners(&self) -> bool {
+        self.len() > self.lingering
+    }
+
+    /// Whether no topic is subscribed.
     pub(super) fn is_empty(&self) -> bool {
-        self.threads.is_empty() && self.users.is_empty()
+        self.len() == 0
     }
 
-    /// Hands mail to everyone who listens to a topic.
+    /// Delivers mail to every listener of a topic.
     pub(super) fn deliver(&self, topic: &Topic, mail: &Mail) {
         self.deliver_each(topic, |_| mail.clone());
     }
 
-    /// Hands everyone who listens to a topic mail of its own.
+    /// Delivers separate mail to each listener of a topic.
     pub(super) fn deliver_each(&self, topic: &Topic, mail: impl Fn(&Mailbox) -> Mail) {
-        for (listener, _) in self.listeners(topic) {
-            if !listener.push(mail(listener)) {
-                metrics::counter!(names::MAIL_DROPPED).increment(1);
-            }
+        let Some(route) = self.route(topic) else { return };
+        for (listener, _) in route.listeners() {
+            push(listener, mail(listener));
         }
     }
 
-    /// Delivers mail to one user's listeners of a topic, without visiting the others.
+    /// Delivers mail to one user's listeners of a topic.
     pub(super) fn deliver_to_user(&self, topic: &Topic, user: &UserId, mail: impl Fn() -> Mail) {
-        let listeners = self.listeners(topic);
-        let first = listeners.partition_point(|(listener, _)| user_of(listener) < Some(user));
-        for (listener, _) in listeners[first..].iter().take_while(|(listener, _)| user_of(listener) == Some(user)) {
-            if !listener.push(mail()) {
-                metrics::counter!(names::MAIL_DROPPED).increment(1);
-            }
+        if let Some(route) = self.route(topic) {
+            route.for_user(user, |listener| push(listener, mail()));
         }
     }
 
-    fn listeners(&self, topic: &Topic) -> &[Listener] {
-        let listeners = match topic {
-            Topic::Thread(thread) => self.threads.get(thread),
-            Topic::User(user) => self.users.get(user),
-        };
-        listeners.map(TopicListeners::as_slice).unwrap_or_default()
-    }
-
-    /// The mailboxes that have listened to a topic since `time` or earlier.
+    /// The mailboxes that have listened to a topic since `time` or earlier, to the millisecond.
     pub(super) fn listening_since(&self, topic: &Topic, time: Instant) -> impl Iterator<Item = &Arc<Mailbox>> {
-        self.listeners(topic).iter().filter(move |(_, since)| *since <= time).map(|(mailbox, _)| mailbox)
+        let cutoff = time.checked_duration_since(self.origin).map(Since::of);
+        let listeners = self.route(topic).into_iter().flat_map(Route::listeners);
+        listeners.filter(move |(_, since)| Some(*since) <= cutoff).map(|(mailbox, _)| mailbox)
     }
 
-    /// Tells everyone that the shard's stream was interrupted.
+    /// Notifies every listener that the shard's stream was interrupted.
     pub(super) fn interrupted(&self, shard: ShardId) {
-        // A mailbox that listens to several topics takes the same mark again.
-        for (listener, _) in self.threads.values().chain(self.users.values()).flat_map(TopicListeners::as_slice) {
+        // Notifying a mailbox once for each of its topics is harmless.
+        for (listener, _) in self.threads.values().chain(self.users.values()).flat_map(Route::listeners) {
             listener.interrupted(shard);
         }
     }
-}
 
-fn add_to<K: Hash + Eq>(table: &mut HashMap<K, TopicListeners>, key: K, mailbox: &Arc<Mailbox>, now: Instant) {
-    table
-        .entry(key)
-        .and_modify(|listeners| listeners.add(mailbox, now))
-        .or_insert_with(|| TopicListeners::One((Arc::clone(mailbox), now)));
-}
-
-fn remove_from<K: Hash + Eq>(table: &mut HashMap<K, TopicListeners>, key: K, mailbox: &Mailbox) -> bool {
-    let Entry::Occupied(mut listeners) = table.entry(key) else { return false };
-    let was_last = listeners.get_mut().remove(mailbox);
-    if was_last {
-        listeners.remove();
+    fn len(&self) -> usize {
+        self.threads.len() + self.users.len()
     }
-    was_last
+
+    fn route(&self, topic: &Topic) -> Option<&Route> {
+        match topic {
+            Topic::Thread(thread) => self.threads.get(*thread),
+            Topic::User(user) => self.users.get(user),
+        }
+    }
+
+    fn route_mut(&mut self, topic: &Topic) -> Option<&mut Route> {
+        match topic {
+            Topic::Thread(thread) => self.threads.get_mut(*thread),
+            Topic::User(user) => self.users.get_mut(user),
+        }
+    }
+
+    fn route_or_insert_with(&mut self, topic: &Topic, create: impl FnOnce() -> Route) -> &mut Route {
+        match topic {
+            Topic::Thread(thread) => self.threads.get_or_insert_with(*thread, create),
+            Topic::User(user) => self.users.entry(user.clone()).or_insert_with(create),
+        }
+    }
+
+    fn take(&mut self, topic: &Topic) -> Option<Route> {
+        let route = match topic {
+            Topic::Thread(thread) => self.threads.remove(*thread),
+            Topic::User(user) => self.users.remove(user),
+        }?;
+        self.lingering -= usize::from(route.is_lingering());
+        Some(route)
+    }
 }
 
-fn user_of(mailbox: &Mailbox) -> Option<&UserId> {
-    mailbox.owner().map(|owner| &owner.user)
-}
-
-/// The index of a mailbox among a topic's listeners, or the index at which it belongs.
-fn find(listeners: &[Listener], mailbox: &Mailbox) -> Result<usize, usize> {
-    let wanted = (user_of(mailbox), mailbox.id);
-    listeners.binary_search_by(|(listener, _)| (user_of(listener), listener.id).cmp(&wanted))
+fn push(listener: &Mailbox, mail: Mail) {
+    if !listener.push(mail) {
+        metrics::counter!(names::MAIL_DROPPED).increment(1);
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use messenger_proto::event::UserEvent;
-    use messenger_proto::ids::Seq;
+    use messenger_proto::ids::{Seq, ThreadId};
+    use proptest::prelude::*;
+    use std::collections::BTreeSet;
+    use std::time::Duration;
 
-    #[test]
-    fn a_thread_with_one_listener_takes_40_bytes_of_the_table() {
-        assert_eq!(size_of::<(ThreadId, TopicListeners)>(), 40);
-    }
-
-    #[test]
-    fn listeners_stay_sorted_between_inline_and_allocated_storage() {
-        let (thread, mailboxes) = (ThreadId([1; 16]), [(); 3].map(|()| Arc::new(Mailbox::default())));
-        let topic = Topic::Thread(thread);
-        let ids = |routes: &Routes| routes.listeners(&topic).iter().map(|(mailbox, _)| mailbox.id).collect::<Vec<_>>();
-        for [first, second, third] in [[0, 1, 2], [2, 1, 0], [1, 2, 0], [2, 0, 1]] {
-            let mut routes = Routes::default();
-            for index in [first, first, second, third, second] {
-                routes.add(std::slice::from_ref(&topic), &mailboxes[index]);
-            }
-            assert_eq!(ids(&routes), mailboxes.each_ref().map(|mailbox| mailbox.id));
-            for index in [first, second, second] {
-                assert!(!routes.remove(&topic, &mailboxes[index]));
-            }
-            assert_eq!(ids(&routes), [mailboxes[third].id]);
-            assert!(matches!(routes.threads[&thread], TopicListeners::One(_)));
-            assert!(routes.remove(&topic, &mailboxes[third]) && routes.is_empty());
-        }
+    fn thread(id: u8) -> Topic {
+        Topic::Thread(ThreadId([id; 16]))
     }
 
     #[test]
     fn mail_reaches_each_listener_of_its_topic_once() {
         let user = UserId::new("u").unwrap();
-        let (topic, other) = (Topic::User(user.clone()), Topic::Thread(ThreadId([1; 16])));
+        let (topic, other) = (Topic::User(user.clone()), thread(1));
         let (a, b) = (Arc::new(Mailbox::default()), Arc::new(Mailbox::default()));
-        let mut routes = Routes::default();
-        routes.add(&[topic.clone(), topic.clone()], &a);
-        routes.add(std::slice::from_ref(&other), &b);
+        let mut routes = Routes::new(Instant::now());
+        assert_eq!(routes.add(vec![topic.clone(), topic.clone()], &a), (vec![topic.clone()], 2));
+        routes.add(vec![other.clone()], &b);
         let event = UserEvent { user, thread: ThreadId([1; 16]), present: true, source_seq: Seq(1) };
         routes.deliver(&topic, &Mail::Index(event));
         assert!(a.pop().is_some() && a.pop().is_none() && b.pop().is_none());
         assert!(!routes.remove(&topic, &b));
         assert!(routes.remove(&topic, &a) && !routes.has(&topic) && !routes.is_empty());
         assert!(routes.remove(&other, &b) && routes.is_empty());
+    }
+
+    #[test]
+    fn a_returning_listener_counts_from_its_return() {
+        let (mailbox, before) = (Arc::new(Mailbox::default()), Instant::now());
+        let mut routes = Routes::new(before);
+        routes.add(vec![thread(1)], &mailbox);
+        let listening = |routes: &Routes, time| routes.listening_since(&thread(1), time).count();
+        assert_eq!(listening(&routes, Instant::now()), 1);
+        routes.release(&thread(1), &mailbox, 0);
+        assert_eq!(listening(&routes, Instant::now()), 0);
+        // Moving the origin back has the effect of waiting.
+        routes.origin = before.checked_sub(Duration::from_secs(2)).unwrap();
+        routes.add(vec![thread(1)], &mailbox);
+        let earlier = routes.origin + Duration::from_secs(1);
+        assert_eq!((listening(&routes, earlier), listening(&routes, Instant::now())), (0, 1));
+    }
+
+    proptest! {
+        /// The stamps start just before their low bits wrap.
+        #[test]
+        fn it_reports_each_change_of_its_topics_and_the_stamp_that_covers_them(
+            steps in prop::collection::vec((0_u8..5, 0_u8..4, 0_usize..3, 0_u32..2), 0..60),
+        ) {
+            let mailboxes = [(); 3].map(|()| Arc::new(Mailbox::default()));
+            let mut routes = Routes { latest: 65_530, ..Routes::new(Instant::now()) };
+            let (mut subscribed, mut listening) = (BTreeMap::<Topic, Stamp>::new(), BTreeSet::<(Topic, usize)>::new());
+            for (step, id, index, second) in steps {
+                let (topic, mailbox) = (thread(id), &mailboxes[index]);
+                let is_removed = match step {
+                    0 | 1 => {
+                        let (added, stamp) = routes.add(vec![topic.clone()], mailbox);
+                        prop_assert_eq!(added.is_empty(), subscribed.contains_key(&topic));
+                        prop_assert_eq!(stamp, *subscribed.entry(topic.clone()).or_insert(routes.latest));
+                        listening.insert((topic.clone(), index));
+                        false
+                    }
+                    2 => {
+                        listening.remove(&(topic.clone(), index));
+                        routes.remove(&topic, mailbox)
+                    }
+                    3 => {
+                        listening.remove(&(topic.clone(), index));
+                        routes.release(&topic, mailbox, second);
+                        false
+                    }
+                    _ => routes.expire(&topic, second),
+                };
+                if is_removed {
+                    subscribed.remove(&topic);
+                }
+                prop_assert_eq!(routes.has(&topic), listening.iter().any(|(of, _)| *of == topic));
+                prop_assert_eq!(routes.has_listeners(), !listening.is_empty());
+                prop_assert!(routes.topics().into_iter().collect::<BTreeSet<_>>().iter().eq(subscribed.keys()));
+            }
+        }
     }
 }

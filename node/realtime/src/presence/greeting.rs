@@ -7,6 +7,7 @@
 //! [`super::silent`]), whose users [`complete`] adds later. It covers the [`THREADS_MAX`] most recently active threads, and up to
 //! [`MEMBERS_MAX`] members in the order of those threads.
 
+use super::prefetch::Prefetched;
 use crate::Realtime;
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -20,8 +21,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Threads looked at.
-const THREADS_MAX: usize = 128;
+/// The most threads whose members are looked up.
+pub(super) const THREADS_MAX: usize = 128;
 /// The threads that are read together while each needs a separate query.
 const PART: usize = 16;
 /// Users asked for.
@@ -45,14 +46,21 @@ pub(crate) struct Found {
     pub(crate) is_partial: bool,
 }
 
-/// Finds out whom a user keeps away, and who is there in these threads of its.
-pub(crate) async fn greet(node: Realtime, user: UserId, threads: Vec<ThreadId>, priority: Priority) -> Found {
+/// Looks up a user's blocks, and the presence of the members of `threads`. Only the first attempt uses `prefetched`.
+pub(crate) async fn greet(
+    node: Realtime,
+    user: UserId,
+    threads: Vec<ThreadId>,
+    mut prefetched: Option<Box<Prefetched>>,
+    priority: Priority,
+) -> Found {
     let (mut pause, mut tries) = (PAUSE.0, 0);
     loop {
         {
             let _turn = node.turn(priority, &user).await;
             let known_shards = node.router().shard_count();
-            let found = look(&node, &user, &threads, tries < WHOLE_TRIES).await;
+            let fresh = prefetched.take().filter(|prefetched| prefetched.is_fresh());
+            let found = look(&node, &user, &threads, fresh, tries < WHOLE_TRIES).await;
             if node.router().is_outdated(&found, known_shards) {
                 continue;
             }
@@ -72,7 +80,7 @@ pub(crate) async fn complete(node: Realtime, user: UserId, threads: Vec<ThreadId
     loop {
         let _only_completion = node.silent().completions.lock().await;
         let turn = node.turn(Priority::Resume, &user).await;
-        if let Ok(found) = look(&node, &user, &threads, true).await {
+        if let Ok(found) = look(&node, &user, &threads, None, true).await {
             return found;
         }
         drop(turn);
@@ -114,15 +122,27 @@ fn heard<T>(
     answers.into_iter().map(heard).collect()
 }
 
-async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool) -> Result<Found, Refusal> {
-    let own = BTreeMap::from([(node.shard_of_user(user), vec![user.clone()])]);
-    let (away, hides) = tokio::try_join!(away(node, user), hidden(node, None, own, true))?;
-    if !hides.is_empty() {
+async fn look(
+    node: &Realtime,
+    user: &UserId,
+    threads: &[ThreadId],
+    prefetched: Option<Box<Prefetched>>,
+    whole: bool,
+) -> Result<Found, Refusal> {
+    // The futures that a usual connection skips are boxed, so that it allocates no space for them.
+    let (contacts, hides, away) = match prefetched {
+        Some(mut prefetched) => (prefetched.take_contacts(threads), prefetched.hides, prefetched.blocks),
+        None => Box::pin(own_settings(node, user)).await.map(|(hides, away)| (None, hides, away))?,
+    };
+    if hides {
         return Ok(Found { away, present: None, is_partial: false });
     }
-    let threads = latest(node, user, threads, whole).await?;
+    let contacts = match contacts {
+        Some(contacts) => contacts,
+        None => Box::pin(recent_contacts(node, user, threads, whole)).await?,
+    };
     let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
-    for member in members(node, user, &threads, whole).await? {
+    for member in contacts {
         shards.entry(node.shard_of_user(&member)).or_default().push(member);
     }
     choose(node, &mut shards, whole)?;
@@ -149,8 +169,23 @@ async fn look(node: &Realtime, user: &UserId, threads: &[ThreadId], whole: bool)
     Ok(Found { away, present: Some(present), is_partial: !whole })
 }
 
-async fn away(node: &Realtime, user: &UserId) -> Result<BlocksAnswer, Refusal> {
-    use_cases::blocks(node.router(), user, Instant::now() + DEADLINE).await
+/// Whether the user hides their presence, and the user's blocks.
+async fn own_settings(node: &Realtime, user: &UserId) -> Result<(bool, BlocksAnswer), Refusal> {
+    let own = BTreeMap::from([(node.shard_of_user(user), vec![user.clone()])]);
+    let blocks = use_cases::blocks(node.router(), user, Instant::now() + DEADLINE);
+    let (blocks, hiding) = tokio::try_join!(blocks, hidden(node, None, own, true))?;
+    Ok((!hiding.is_empty(), blocks))
+}
+
+/// The other members of the most recently active threads.
+async fn recent_contacts(
+    node: &Realtime,
+    user: &UserId,
+    threads: &[ThreadId],
+    whole: bool,
+) -> Result<BTreeSet<UserId>, Refusal> {
+    let threads = latest(node, user, threads, whole).await?;
+    members(node, user, &threads, whole).await
 }
 
 /// The users who hide their presence, who block the viewer, or whose shard did not respond. With a viewer, it includes the users

@@ -11,6 +11,7 @@ mod checkpoint;
 pub(super) mod greeting;
 mod last_known;
 mod masking;
+pub(super) mod prefetch;
 mod publisher;
 pub(super) mod shown_users;
 pub(super) mod silent;

@@ -5,6 +5,9 @@
 
 use super::{AckBeyondEnd, FrameSeq, Progress, Session};
 
+/// The entries that the window keeps once the replay is acknowledged.
+const SPARE_AFTER_REPLAY: usize = 8;
+
 impl Session {
     /// The client took `frame` and all before it; what that means for each thread.
     ///
@@ -18,6 +21,10 @@ impl Session {
             if let Some(cursor) = cursor.filter(|cursor| cursor.last_frame <= frame.0) {
                 *position = cursor.resume_from();
             }
+        }
+        if !self.is_replay_acked && self.is_caught_up() && self.window.is_empty() {
+            self.is_replay_acked = true;
+            self.window.trim(SPARE_AFTER_REPLAY);
         }
         Ok(progress)
     }

@@ -13,6 +13,7 @@ mod cursor;
 mod ephemeral;
 mod former;
 mod frame;
+mod idle;
 mod queue;
 mod single;
 mod stash;
@@ -71,6 +72,7 @@ pub struct Session {
     began: bool,
     /// `caught_up` also waits for a step outside the session.
     is_held: bool,
+    is_replay_acked: bool,
 }
 
 impl Session {
@@ -94,12 +96,14 @@ impl Session {
             replaying: None,
             began: false,
             is_held: false,
+            is_replay_acked: false,
         }
     }
 
     /// The user's threads, as its shard tells them; the first call begins the replay, to which those belong that the user
     /// left of late.
     pub fn index(&mut self, present: &[(ThreadId, Seq)], left: &[(ThreadId, Seq)]) {
+        self.drop_idle();
         let first = !self.began;
         if first {
             self.began = true;
@@ -122,11 +126,6 @@ impl Session {
             }
         }
         self.catch_up();
-    }
-
-    /// The user joined a thread.
-    pub fn joined(&mut self, thread: ThreadId, source_seq: Seq) {
-        self.enter(thread, source_seq, false);
     }
 
     /// The user left a thread, or was taken out; what it may still see of it comes from storage. One that is not listened

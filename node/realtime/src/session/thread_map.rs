@@ -36,6 +36,10 @@ impl<V> ThreadMap<V> {
         }
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.chunks.iter().map(Vec::len).sum()
+    }
+
     pub(super) fn contains_key(&self, thread: &ThreadId) -> bool {
         self.find(thread).is_ok()
     }

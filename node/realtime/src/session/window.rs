@@ -72,6 +72,11 @@ impl Window {
         frame
     }
 
+    /// Whether every thread's frames are acknowledged.
+    pub(super) fn is_empty(&self) -> bool {
+        self.unacked.is_empty()
+    }
+
     pub(super) fn trim(&mut self, spare: usize) {
         if self.unacked.is_empty() {
             self.unacked.shrink_to(spare);
@@ -129,7 +134,8 @@ impl Window {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::ids::Rev;
+    use crate::session::Session;
+    use messenger_proto::ids::{DeviceId, Rev, UserId};
 
     const A: ThreadId = ThreadId([1; 16]);
     const B: ThreadId = ThreadId([2; 16]);
@@ -165,6 +171,19 @@ mod tests {
         assert_eq!(window.ack(window.last()).unwrap()[0].position, at(100));
         window.trim(4);
         assert_eq!(window.unacked.capacity(), 4);
+    }
+
+    #[test]
+    fn acknowledging_the_replay_releases_its_capacity() {
+        let mut session = Session::new(UserId::new("u").unwrap(), DeviceId::new("d").unwrap());
+        session.index(&[], &[]);
+        for n in 1..=100 {
+            session.window.stamp_thread(A, Seq(n), at(n));
+        }
+        for frame in [FrameSeq(50), session.window.last()] {
+            session.ack(frame).unwrap();
+        }
+        assert_eq!(session.window.unacked.capacity(), 8);
     }
 
     #[test]

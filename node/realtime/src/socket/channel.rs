@@ -187,7 +187,7 @@ impl Channel {
     }
 
     /// Queues a message. A failure to write it is reported by [`Channel::next`].
-    pub fn send(&mut self, text: String) {
+    pub fn send(&mut self, text: &str) {
         self.wire.hand_over(text);
     }
 
@@ -209,7 +209,10 @@ impl Channel {
             member.timers.progress(now, is_clear, wire.written());
             match member.timers.due(now, node.tuning()) {
                 Due::Nothing => {}
-                Due::Ping => return ChannelEvent::PingDue,
+                Due::Ping => {
+                    wire.trim();
+                    return ChannelEvent::PingDue;
+                }
                 Due::Close(close) => return ChannelEvent::Closed(Some(close)),
             }
             let event = tokio::select! {
@@ -359,6 +362,6 @@ impl Drop for Member {
     fn drop(&mut self) {
         let Self { node, identity, mailbox, id, .. } = self;
         node.registrations().detach(*id);
-        node.hub().forget([Topic::User(identity.user.clone())], mailbox);
+        node.hub().release([Topic::User(identity.user.clone())], mailbox);
     }
 }

@@ -17,6 +17,7 @@ use super::inbound::RequestId;
 use super::notices::Told;
 use super::pace::Pace;
 use super::replay::Replay;
+use super::resumption::Resumption;
 use super::sends::Sends;
 use super::timers::{Due, Timers};
 use super::transport::Transport;
@@ -50,7 +51,7 @@ const ANSWERS_MAX: usize = 256;
 const ANSWER_BYTES_MAX: usize = 256 * 1024;
 /// Futures under way beyond which the socket is not read.
 const WORK_MAX: usize = 128;
-/// The entries that an empty queue keeps after a ping, so that occasional messages need no allocation.
+/// The entries that an empty queue keeps after the replay and after a ping, so that occasional messages need no allocation.
 const IDLE_SPARE: usize = 4;
 
 pub(super) struct Connection {
@@ -62,6 +63,7 @@ pub(super) struct Connection {
     mailbox: Arc<Mailbox>,
     session: Session,
     replay: Replay,
+    pub(super) resumption: Resumption,
     wire: Transport,
     work: Work,
     sends: Sends,
@@ -81,6 +83,7 @@ pub(super) struct Connection {
     last_strike: Instant,
     /// The node's lapses when it was last made sure that the device may go on.
     lapses: u64,
+    is_replay_trimmed: bool,
 }
 
 #[allow(clippy::large_enum_variant)] // one at a time, and never kept
@@ -117,6 +120,7 @@ impl Connection {
             mailbox: Arc::new(Mailbox::of(Owner { user: user.clone(), device: device.clone() }, Proof::of(&identity))),
             session: Session::new(user.clone(), device.clone()),
             replay: Replay::new(user, device, last_seen, node.unavailable().clone()),
+            resumption: Resumption::default(),
             wire,
             work: Work::new(),
             sends: Sends::default(),
@@ -132,6 +136,7 @@ impl Connection {
             strikes: 0,
             last_strike: now,
             lapses: 0,
+            is_replay_trimmed: false,
             address,
             identity,
             node,
@@ -272,9 +277,9 @@ impl Connection {
         self.begin_sends();
         let now = Instant::now();
         self.replay.retry(&mut self.session, now);
-        self.send_out()?;
+        self.send_out();
         let idle = self.wire.is_clear() && self.session.pending() == 0;
-        self.replay.start(&self.node, &mut self.session, &self.mailbox, idle, &mut self.work);
+        self.replay.start(&self.node, &mut self.session, &self.mailbox, &self.hints.prefetch, idle, &mut self.work);
         if self.session.is_caught_up()
             && self.wire.wants_presence()
             && let Some(greeting) = self.hints.begin_greeting()
@@ -284,6 +289,10 @@ impl Connection {
         if let Some(greeting) = self.hints.begin_completion() {
             self.complete_greeting(greeting);
         }
+        if idle && !self.is_replay_trimmed && self.session.is_caught_up() && self.work.is_empty() {
+            self.is_replay_trimmed = true;
+            self.trim();
+        }
         if !self.wire.is_duplex() {
             self.timers.pong(now);
         }
@@ -292,24 +301,31 @@ impl Connection {
             Due::Nothing => Ok(()),
             Due::Close(close) => Err(Over(Some(close))),
             Due::Ping => {
-                self.session.trim(IDLE_SPARE);
-                self.mailbox.trim(IDLE_SPARE);
+                self.trim();
                 self.session.push(encode::ping());
-                self.send_out()
+                self.send_out();
+                Ok(())
             }
         }
     }
 
+    fn trim(&mut self) {
+        self.session.trim(IDLE_SPARE);
+        self.mailbox.trim(IDLE_SPARE);
+        self.wire.trim();
+    }
+
     /// Hands frames to the socket as long as it takes them, and mail to the session as long as frames are short.
-    fn send_out(&mut self) -> Result<(), Over> {
+    fn send_out(&mut self) {
         self.held = None;
         if !self.wire.is_clear() {
-            return Ok(());
+            return;
         }
         let (mut handed, mut telling, mut took_mail, now) = (0, None, false, Instant::now());
         while handed < BURST {
-            if let Some(frame) = self.session.next_frame() {
-                handed += self.wire.send(&frame, &mut self.session).ok_or(Over(None))?;
+            if let Some(mut frame) = self.session.next_frame() {
+                self.resumption.complete(&self.node, &mut frame);
+                handed += self.wire.send(&frame, &mut self.session);
                 if let Some(stop) = self.typists.stopped_by(&frame.body, now) {
                     self.session.push(stop);
                 }
@@ -372,7 +388,6 @@ impl Connection {
         if took_mail && handed > 0 {
             self.pace.wrote(now, handed >= BURST);
         }
-        Ok(())
     }
 
     fn done(&mut self, done: Done) {
@@ -380,11 +395,14 @@ impl Connection {
         match done {
             Done::Probed => self.replay.gaps.is_probing = false,
             Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
-            Done::Indexed(state) => self.indexed(*state, now),
+            Done::Indexed(state) => self.indexed(state, now),
             Done::Listed => self.session.hold_caught_up(false),
             Done::Listening(threads) => self.replay.listening(&mut self.session, threads),
             Done::Turn(turn) => self.replay.admitted(Some(turn)),
-            Done::Resumed(answered) => self.replay.resumed(&mut self.session, answered, now),
+            Done::Resumed(answered, contacts) => {
+                self.hints.prefetch.add(contacts);
+                self.replay.resumed(&mut self.session, answered, now);
+            }
             Done::Greeted(greeting, found) => self.hints.greet(&mut self.session, greeting, found),
             Done::Completed(greeting, found) => self.hints.complete(&mut self.session, greeting, &found),
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
@@ -425,6 +443,6 @@ impl Drop for Connection {
         let Self { node, identity, mailbox, session, .. } = self;
         node.acks().hasten(&identity.user, &identity.device, session.known());
         let threads = session.take_heard().into_iter().map(Topic::Thread);
-        node.hub().forget(threads.chain([Topic::User(identity.user.clone())]), mailbox);
+        node.hub().release(threads.chain([Topic::User(identity.user.clone())]), mailbox);
     }
 }

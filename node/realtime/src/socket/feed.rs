@@ -20,7 +20,6 @@ use messenger_router::Topic;
 use messenger_service::devices::sessions;
 use messenger_service::threads;
 use messenger_service::users::presence;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout_at};
@@ -81,7 +80,7 @@ impl Listener {
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        self.node.hub().forget(self.topics.drain(..), &self.mailbox);
+        self.node.hub().release(self.topics.drain(..), &self.mailbox);
     }
 }
 
@@ -270,10 +269,8 @@ impl PresenceFeed {
     /// A shard does not respond.
     pub async fn open(node: &Realtime, identity: &Arc<Identity>, user: UserId) -> Result<Self, Refusal> {
         let actor = node.actor(identity, deadline());
-        let (own, theirs) =
-            tokio::try_join!(threads::accepted_by(actor, &identity.user), threads::accepted_by(actor, &user))?;
-        let own: BTreeSet<ThreadId> = own.into_iter().collect();
-        let common: Vec<_> = theirs.into_iter().filter(|id| own.contains(id)).take(SHARED_THREADS_MAX).collect();
+        let mut common = threads::shared(actor, &user, true).await?;
+        common.truncate(SHARED_THREADS_MAX);
         let mut listener = Listener::new(node, identity);
         listener.listen_to_user().await?;
         for thread in common {

@@ -9,6 +9,7 @@
 use crate::ephemeral::throttle::Throttle;
 use crate::event::{EphemeralFrame, EphemeralKind};
 use crate::presence::greeting::{Found, MEMBERS_MAX};
+use crate::presence::prefetch::Prefetch;
 use crate::session::Session;
 use crate::{Realtime, encode};
 use messenger_proto::ephemeral::{Ephemeral, Typing};
@@ -28,6 +29,7 @@ pub(super) struct Hints {
     greeting: Greeting,
     greetings: u32,
     is_completing: bool,
+    pub(super) prefetch: Prefetch,
 }
 
 /// Presence of users, by user.
@@ -90,6 +92,9 @@ impl Hints {
 
     /// What came for the device: gives what it is to be shown now.
     pub(super) fn take(&mut self, frame: Arc<EphemeralFrame>) -> Option<Arc<EphemeralFrame>> {
+        if matches!(frame.kind, EphemeralKind::Blocked | EphemeralKind::BlockedBy | EphemeralKind::Privacy) {
+            self.prefetch = Prefetch::Ended;
+        }
         match (frame.kind, &mut self.greeting) {
             (EphemeralKind::Blocked | EphemeralKind::BlockedBy, greeting) => {
                 greeting.now_blocked(&frame.from);

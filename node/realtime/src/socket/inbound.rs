@@ -71,7 +71,7 @@ pub(super) fn parse(frame: &str) -> (RequestId, Result<Inbound, ApiError>) {
         Some(AuthFrame::T) => read(&mut object, |AuthFrame { token }| Inbound::Auth(token)),
         Some(ClientAckFrame::T) => read(&mut object, |ClientAckFrame { frame_seq }| Inbound::Ack(frame_seq)),
         Some(PongFrame::T) => read(&mut object, |PongFrame {}| Inbound::Pong),
-        Some(SendFrame::T) => SendFrame::take(&mut object).and_then(send),
+        Some(SendFrame::T) => take_send(&mut object),
         Some(AppendFrame::T) => read(&mut object, |AppendFrame { thread_id, id, chunk }| {
             let (offset, text) = chunk.0.into_parts();
             Inbound::Append { at: (thread_id, id), offset, text }
@@ -104,7 +104,12 @@ fn read<F: Members>(object: &mut Object<'_>, frame: impl FnOnce(F) -> Inbound) -
     F::take(object).map(frame)
 }
 
-fn send(frame: SendFrame) -> Option<Inbound> {
+fn take_send(object: &mut Object<'_>) -> Option<Inbound> {
+    // Without either, a retry could not be recognized.
+    if !object.has("client_seq") && !object.has("idempotency_key") {
+        object.complain("client_seq", "is required without idempotency_key");
+    }
+    let frame = SendFrame::take(object)?;
     let request = SendRequest::of(frame.message.0)?.allowing_mismatch(frame.allow_mismatch.unwrap_or_default());
     Some(Inbound::Send { thread: frame.thread_id, key: frame.idempotency_key, request: Box::new(request) })
 }

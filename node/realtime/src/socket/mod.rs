@@ -14,6 +14,7 @@ mod notices;
 mod outlet;
 mod pace;
 mod replay;
+mod resumption;
 mod sends;
 mod slow_shards;
 mod timers;

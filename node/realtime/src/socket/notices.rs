@@ -24,18 +24,17 @@ const TOLD_MAX: usize = 16;
 /// Reads the user's threads, blocks and device status, once the subscription to their changes is active.
 pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
     node.hub().listen(vec![Topic::User(user.clone())], &mailbox).await;
-    let state = sessions::user_state(node.router(), &user, &device, node.now(), deadline()).await;
-    node.unavailable().note(node.shard_of_user(&user), state.index.as_ref().err());
-    Done::Indexed(Box::new(state))
+    let state = sessions::user_state(node.router(), user.clone(), device, node.now(), deadline()).await;
+    node.unavailable().note(node.shard_of_user(&user), state.as_ref().err());
+    Done::Indexed(state)
 }
 
 /// Adds a new device to its user's list.
-pub(super) async fn list(node: Realtime, identity: Arc<Identity>) -> Done {
+pub(super) async fn list(node: Realtime, identity: Arc<Identity>) {
     let bearer = Bearer { device: identity.device.clone(), issued_at: identity.issued_at };
     if let Err(refusal) = sessions::list_device(node.router(), identity.user.clone(), bearer, deadline()).await {
         tracing::debug!(%refusal, "failed to record a device; retrying when it reconnects");
     }
-    Done::Listed
 }
 
 /// Which changes were told.

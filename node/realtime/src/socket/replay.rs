@@ -15,6 +15,7 @@ use super::notices;
 use super::slow_shards::{Preparation, SLOW, UnavailableShards};
 use super::work::{Done, Work};
 use crate::mailbox::{Losses, Mailbox};
+use crate::presence::prefetch::Prefetch;
 use crate::session::{Resumed, Session};
 use crate::{Realtime, encode, turns};
 use messenger_proto::error::Refusal;
@@ -174,6 +175,7 @@ impl Replay {
         node: &Realtime,
         session: &mut Session,
         mailbox: &Arc<Mailbox>,
+        prefetch: &Prefetch,
         idle: bool,
         work: &mut Work,
     ) {
@@ -196,7 +198,7 @@ impl Replay {
         if matches!(self.admission, Admission::Admitted { is_spent: false, .. }) {
             if idle && self.wants_batch(session, now) {
                 for (shard, query) in self.queries(&shard_of, session, now) {
-                    work.push(Box::pin(resume(node.clone(), shard, query)));
+                    work.push(Box::pin(resume(node.clone(), shard, query, prefetch.contacts_wanted())));
                 }
             }
             if self.wants_index() {
@@ -398,10 +400,13 @@ async fn listen(node: Realtime, threads: Vec<ThreadId>, mailbox: Arc<Mailbox>) -
     Done::Listening(threads)
 }
 
-async fn resume(node: Realtime, shard: ShardId, query: ResumeQuery) -> Done {
+async fn resume(node: Realtime, shard: ShardId, query: ResumeQuery, contacts_max: u32) -> Done {
     let threads = query.threads.iter().map(|from| from.thread).collect();
-    let outcome = sessions::resume(node.router(), query, deadline()).await;
-    Done::Resumed(Answered { shard, threads, outcome })
+    let (outcome, contacts) = match sessions::resume(node.router(), query, contacts_max, deadline()).await {
+        Ok(answer) => (Ok(answer.resumed), answer.contacts),
+        Err(refusal) => (Err(refusal), Vec::new()),
+    };
+    Done::Resumed(Answered { shard, threads, outcome }, contacts)
 }
 
 pub(super) fn deadline() -> tokio::time::Instant {

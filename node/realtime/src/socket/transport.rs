@@ -46,15 +46,22 @@ impl Transport {
         }
     }
 
-    /// Queues the session's next frame. Returns its size in bytes, or `None` if the client has left.
-    pub(super) fn send(&mut self, frame: &Frame, session: &mut Session) -> Option<usize> {
+    /// Queues the session's next frame. Returns its size in bytes.
+    pub(super) fn send(&mut self, frame: &Frame, session: &mut Session) -> usize {
         match self {
             Self::Socket(wire) => {
                 let text = encode::text(frame);
-                let bytes = text.len();
-                wire.hand_over(text).then_some(bytes)
+                wire.hand_over(&text);
+                text.len()
             }
-            Self::Http(outlet) => Some(outlet.push(frame, session)),
+            Self::Http(outlet) => outlet.push(frame, session),
+        }
+    }
+
+    /// Frees the buffer that earlier frames have left.
+    pub(super) fn trim(&mut self) {
+        if let Self::Socket(wire) = self {
+            wire.trim();
         }
     }
 

@@ -8,6 +8,7 @@
 use super::connection::Connection;
 use super::inbound::{self, Inbound};
 use super::replay::deadline;
+use super::resumption::Resumption;
 use super::transport::Transport;
 use super::wire::{Close, Heard, Wire, WireEvent};
 use crate::session::{Frame, FrameBody, FrameSeq};
@@ -61,6 +62,7 @@ pub(super) struct Ask {
     pub(super) identity: Option<Arc<Identity>>,
     device: Option<DeviceId>,
     last_seen: Option<MessageId>,
+    resumption: Resumption,
     /// Whether the subprotocol is to be named in the answer.
     protocol: bool,
     /// Where it comes from.
@@ -188,8 +190,8 @@ pub(super) async fn check(
         *standing = Standing::tighter(standing.take(), charged.standing);
         charged.outcome?;
     }
-    let (device, last_seen) = params(uri)?;
-    let ask = Ask { identity, device, last_seen, protocol, address };
+    let (device, last_seen, resumption) = params(uri)?;
+    let ask = Ask { identity, device, last_seen, resumption, protocol, address };
     if let Some(identity) = &ask.identity {
         admit(identity, ask.device.as_ref())?;
     }
@@ -245,7 +247,7 @@ pub(super) fn admit(identity: &Identity, device: Option<&DeviceId>) -> Result<()
     }
 }
 
-fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>), ApiError> {
+fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>, Resumption), ApiError> {
     let invalid = |_| ApiError::new(ErrorCode::InvalidRequest, "The query string is malformed.");
     let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(invalid)?;
     let (mut device, mut last_seen, mut errors) = (None, None, Vec::new());
@@ -266,7 +268,9 @@ fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>), ApiError> 
         };
         errors.extend(complaint.map(|complaint| FieldError::new(name, complaint)));
     }
-    if errors.is_empty() { Ok((device, last_seen)) } else { Err(ApiError::fields(errors)) }
+    let resume_id = pairs.iter().find(|(name, _)| name == "resume_id");
+    let resumption = resume_id.map(|(_, id)| Resumption::Requested(id.parse().ok())).unwrap_or_default();
+    if errors.is_empty() { Ok((device, last_seen, resumption)) } else { Err(ApiError::fields(errors)) }
 }
 
 /// Serves a connection from the moment the transport is ours.
@@ -282,7 +286,7 @@ async fn serve(node: Realtime, on_upgrade: OnUpgrade, ask: Ask, seat: Seat) {
 async fn open(node: Realtime, on_upgrade: OnUpgrade, ask: Ask) -> Option<Box<Connection>> {
     let upgraded = tokio::time::timeout(UPGRADE_TIME, on_upgrade).await.ok()?.ok()?;
     let mut wire = Wire::new(upgraded).await;
-    let Ask { identity, device, last_seen, address, .. } = ask;
+    let Ask { identity, device, last_seen, resumption, address, .. } = ask;
     let identity = match identity {
         Some(identity) => identity,
         None => first_frame(&node, &mut wire, device.as_ref(), address).await?,
@@ -292,7 +296,9 @@ async fn open(node: Realtime, on_upgrade: OnUpgrade, ask: Ask) -> Option<Box<Con
         let (node, identity) = (node.clone(), Arc::clone(&identity));
         messenger_erased::spawn(async move { profiles::introduce(node.actor(&identity, deadline())).await });
     }
-    Some(Box::new(Connection::new(node, identity, address, last_seen, Transport::Socket(wire))))
+    let mut connection = Box::new(Connection::new(node, identity, address, last_seen, Transport::Socket(wire)));
+    connection.resumption = resumption;
+    Some(connection)
 }
 
 /// Authenticates by the first frame, or closes.
@@ -323,7 +329,7 @@ async fn first_frame(
     if let Some(error) = error {
         let members = encode::error(None, &error, node.now());
         let frame = Frame { seq: FrameSeq(1), body: FrameBody::Plain(members) };
-        wire.hand_over(encode::text(&frame));
+        wire.hand_over(&encode::text(&frame));
     }
     if wire.start_close(close) {
         let _ = tokio::time::timeout(node.tuning().close, poll_fn(|cx| wire.poll_closed(cx))).await;

@@ -5,29 +5,30 @@
 //! Invariants: text is handed over only when the socket took all that came before; a connection that ends, ends with the
 //! close code that was asked for, as far as the peer reads it.
 
-use bytes::Bytes;
 use futures_util::{Sink, Stream};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use messenger_base::auth::TOKEN_MAX;
 use messenger_proto::limits::BODY_MAX;
-use std::collections::VecDeque;
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::error::CapacityError;
-use tokio_tungstenite::tungstenite::protocol::frame::Frame;
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
 use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Data, OpCode};
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Error, Message, Utf8Bytes};
 
 /// Bytes read at a time: what an idle socket keeps.
 const READ_BUFFER: usize = 1024;
-/// Bytes gathered before the socket is written to, and of one WebSocket frame at most. A longer text goes in several, each
-/// once the one before is written: the library's buffer never shrinks, and an idle socket would keep its largest text.
-const WRITE_BUFFER: usize = 4 * 1024;
+/// A longer text is sent in fragments, because some clients limit a WebSocket frame to less than a message.
+const FRAGMENT_MAX: usize = 4 * 1024;
+/// The longest header of such a fragment.
+const HEADER_MAX: usize = 4;
+/// A larger write buffer is freed as soon as it has been written. A smaller one is reused until [`Wire::trim`].
+const WRITE_BUFFER_KEPT: usize = 8 * 1024;
 /// Bytes handed over to the socket at a time.
 pub(super) const BURST: usize = 16 * 1024;
 
@@ -37,15 +38,23 @@ const MESSAGE_MAX: usize = BODY_MAX;
 /// Bytes from a client that nobody knows yet: room for a token, and a little more.
 const STRANGER_MAX: usize = TOKEN_MAX + 2 * 1024;
 
-/// Bytes over a transport, counted.
-struct Counted<S> {
+/// A transport with a write buffer and a limit on reading.
+///
+/// Text frames are encoded directly into this buffer, because the WebSocket library's own never shrinks. The library's control frames
+/// pass through it too, so that no frame is written into the middle of another.
+struct Buffered<S> {
     inner: S,
+    /// Whole frames.
+    output: Vec<u8>,
+    /// The bytes of `output` that the transport has accepted.
+    offset: usize,
+    /// All bytes that the transport has accepted.
     written: u64,
     /// Bytes that may still be read; `None` for any number. One read may go beyond it.
     left: Option<usize>,
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for Buffered<S> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.left == Some(0) {
             return Poll::Ready(Err(io::Error::other("too much data before authentication")));
@@ -58,18 +67,38 @@ impl<S: AsyncRead + Unpin> AsyncRead for Counted<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Counted<S> {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        let outcome = Pin::new(&mut self.inner).poll_write(cx, buf);
-        if let Poll::Ready(Ok(written)) = &outcome {
-            self.written += *written as u64;
+impl<S: AsyncWrite + Unpin> Buffered<S> {
+    /// Passes the whole buffer to the transport.
+    fn poll_drain(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while self.offset < self.output.len() {
+            let written = ready!(Pin::new(&mut self.inner).poll_write(cx, &self.output[self.offset..]))?;
+            if written == 0 {
+                return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
+            }
+            self.offset += written;
+            self.written += written as u64;
         }
-        outcome
+        self.offset = 0;
+        self.output.clear();
+        if self.output.capacity() > WRITE_BUFFER_KEPT {
+            self.output = Vec::new();
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for Buffered<S> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        ready!(self.poll_drain(cx))?;
+        self.output.extend_from_slice(buf);
+        Poll::Ready(Ok(buf.len()))
     }
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.poll_drain(cx))?;
         Pin::new(&mut self.inner).poll_flush(cx)
     }
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.poll_drain(cx))?;
         Pin::new(&mut self.inner).poll_shutdown(cx)
     }
 }
@@ -124,12 +153,8 @@ pub(super) enum WireEvent {
 }
 
 /// One socket.
-pub(super) struct Wire {
-    socket: WebSocketStream<Counted<TokioIo<Upgraded>>>,
-    /// What was handed over and did not fit the library's buffer yet.
-    waiting: VecDeque<Message>,
-    /// Bytes in the library's buffer, at most.
-    buffered: usize,
+pub(super) struct Wire<S = TokioIo<Upgraded>> {
+    socket: WebSocketStream<Buffered<S>>,
     /// Something was handed over and is not written yet.
     unflushed: bool,
     /// Reading has ended.
@@ -138,14 +163,19 @@ pub(super) struct Wire {
 
 impl Wire {
     pub(super) async fn new(upgraded: Upgraded) -> Self {
+        Self::over(TokioIo::new(upgraded)).await
+    }
+}
+
+impl<S: AsyncRead + AsyncWrite + Unpin> Wire<S> {
+    async fn over(inner: S) -> Self {
         let config = WebSocketConfig::default()
             .read_buffer_size(READ_BUFFER)
-            .write_buffer_size(WRITE_BUFFER)
             .max_message_size(Some(MESSAGE_MAX))
             .max_frame_size(Some(MESSAGE_MAX));
-        let counted = Counted { inner: TokioIo::new(upgraded), written: 0, left: Some(STRANGER_MAX) };
-        let socket = WebSocketStream::from_raw_socket(counted, Role::Server, Some(config)).await;
-        Self { socket, waiting: VecDeque::new(), buffered: 0, unflushed: false, ended: false }
+        let buffered = Buffered { inner, output: Vec::new(), offset: 0, written: 0, left: Some(STRANGER_MAX) };
+        let socket = WebSocketStream::from_raw_socket(buffered, Role::Server, Some(config)).await;
+        Self { socket, unflushed: false, ended: false }
     }
 
     /// The client is known: it may say as much as it likes from now on.
@@ -163,48 +193,38 @@ impl Wire {
         !self.unflushed
     }
 
-    /// Hands over a frame. Whether the connection still stands.
-    pub(super) fn hand_over(&mut self, text: String) -> bool {
-        if text.len() > WRITE_BUFFER {
-            self.waiting.extend(pieces(text.into()));
-        } else if self.waiting.is_empty() && self.buffered < WRITE_BUFFER {
-            return self.buffer(Message::Text(text.into()));
-        } else {
-            self.waiting.push_back(Message::Text(text.into()));
+    /// Queues a text. [`Wire::poll`] writes it, and reports a failure.
+    pub(super) fn hand_over(&mut self, text: &str) {
+        let (output, last) = (&mut self.socket.get_mut().output, text.len().saturating_sub(1) / FRAGMENT_MAX);
+        output.reserve(text.len() + (last + 1) * HEADER_MAX);
+        for index in 0..=last {
+            let fragment = &text.as_bytes()[index * FRAGMENT_MAX..text.len().min((index + 1) * FRAGMENT_MAX)];
+            let opcode = OpCode::Data(if index == 0 { Data::Text } else { Data::Continue });
+            let header = FrameHeader { opcode, is_final: index == last, ..FrameHeader::default() };
+            // Writing to memory does not fail.
+            let _ = header.format(fragment.len() as u64, output);
+            output.extend_from_slice(fragment);
         }
-        self.fill()
-    }
-
-    /// Adds a frame to the library's buffer.
-    fn buffer(&mut self, message: Message) -> bool {
         self.unflushed = true;
-        self.buffered += message.len();
-        Pin::new(&mut self.socket).start_send(message).is_ok()
     }
 
-    /// Moves what waits to the library's buffer, as far as it fits.
-    fn fill(&mut self) -> bool {
-        while self.buffered < WRITE_BUFFER
-            && let Some(message) = self.waiting.pop_front()
-        {
-            if !self.buffer(message) {
-                return false;
-            }
+    /// Frees the write buffer if it is empty.
+    pub(super) fn trim(&mut self) {
+        let output = &mut self.socket.get_mut().output;
+        if output.is_empty() {
+            *output = Vec::new();
         }
-        if self.waiting.is_empty() {
-            self.waiting.shrink_to(0);
-        }
-        true
     }
 
     /// Ready once everything that was handed over is written, or cannot be.
     fn poll_written(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Error>> {
-        while self.unflushed {
-            std::task::ready!(Pin::new(&mut self.socket).poll_flush(cx))?;
-            (self.unflushed, self.buffered) = (false, 0);
-            if !self.fill() {
-                return Poll::Ready(Err(Error::ConnectionClosed));
+        if self.unflushed {
+            ready!(Pin::new(&mut self.socket).poll_flush(cx))?;
+            // The library does not flush the transport after its reply to a close frame.
+            if self.ended {
+                ready!(Pin::new(self.socket.get_mut()).poll_flush(cx))?;
             }
+            self.unflushed = false;
         }
         Poll::Ready(Ok(()))
     }
@@ -233,7 +253,7 @@ impl Wire {
             return Poll::Pending;
         }
         loop {
-            let heard = match std::task::ready!(Pin::new(&mut self.socket).poll_next(cx)) {
+            let heard = match ready!(Pin::new(&mut self.socket).poll_next(cx)) {
                 Some(Ok(Message::Text(text))) => Heard::Text(text),
                 Some(Ok(Message::Binary(_))) => Heard::Broken(Close::BINARY),
                 // The library answers a ping by itself.
@@ -250,8 +270,8 @@ impl Wire {
     /// Sends a close frame; [`Wire::poll_closed`] brings it to its end, if there is anything to bring.
     pub(super) fn start_close(&mut self, close: Close) -> bool {
         let frame = CloseFrame { code: CloseCode::from(close.code), reason: Utf8Bytes::from_static(close.reason) };
-        self.waiting.push_back(Message::Close(Some(frame)));
-        self.fill()
+        self.unflushed = true;
+        Pin::new(&mut self.socket).start_send(Message::Close(Some(frame))).is_ok()
     }
 
     /// The peer closed, and the library has its answer ready; see [`Wire::poll_closed`].
@@ -262,14 +282,14 @@ impl Wire {
 
     /// Ready once everything is written and the peer has closed too, or is gone.
     pub(super) fn poll_closed(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        if std::task::ready!(self.poll_written(cx)).is_err() {
+        if ready!(self.poll_written(cx)).is_err() {
             return Poll::Ready(());
         }
         if self.ended {
             return Poll::Ready(());
         }
         // What the peer said before it saw the close frame is read and dropped.
-        while let Some(Ok(message)) = std::task::ready!(Pin::new(&mut self.socket).poll_next(cx)) {
+        while let Some(Ok(message)) = ready!(Pin::new(&mut self.socket).poll_next(cx)) {
             if message.is_close() {
                 break;
             }
@@ -277,16 +297,6 @@ impl Wire {
         self.ended = true;
         Poll::Ready(())
     }
-}
-
-/// A text as frames that the library need not buffer whole.
-fn pieces(text: Bytes) -> impl Iterator<Item = Message> {
-    let last = text.len().saturating_sub(1) / WRITE_BUFFER;
-    (0..=last).map(move |n| {
-        let piece = text.slice(n * WRITE_BUFFER..text.len().min((n + 1) * WRITE_BUFFER));
-        let kind = if n == 0 { Data::Text } else { Data::Continue };
-        Message::Frame(Frame::message(piece, OpCode::Data(kind), n == last))
-    })
 }
 
 fn broken(error: &Error) -> Heard {
@@ -298,5 +308,79 @@ fn broken(error: &Error) -> Heard {
         | Error::ConnectionClosed
         | Error::AlreadyClosed => Heard::Gone,
         _ => Heard::Broken(Close::PROTOCOL),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bytes::Bytes;
+    use futures_util::{FutureExt, SinkExt, StreamExt};
+    use std::future::poll_fn;
+    use std::time::Duration;
+    use tokio::io::{DuplexStream, duplex};
+    use tokio::time::timeout;
+
+    const PATIENCE: Duration = Duration::from_secs(1);
+
+    /// A server and its client, over a transport that holds 1 KiB.
+    async fn pair() -> (Wire<DuplexStream>, WebSocketStream<DuplexStream>) {
+        let (server, client) = duplex(1_024);
+        (Wire::over(server).await, WebSocketStream::from_raw_socket(client, Role::Client, None).await)
+    }
+
+    /// Writes everything that is queued, and returns the first `count` messages that the client receives.
+    async fn exchange(
+        wire: &mut Wire<DuplexStream>,
+        client: &mut WebSocketStream<DuplexStream>,
+        count: usize,
+    ) -> Vec<Message> {
+        let received = client.take(count).map(Result::unwrap).collect::<Vec<_>>();
+        let both = async { tokio::join!(poll_fn(|cx| wire.poll(cx, true)), received) };
+        let (event, messages) = timeout(PATIENCE, both).await.unwrap();
+        assert!(matches!(event, WireEvent::Flushed));
+        messages
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_burst_leaves_no_buffer_and_a_small_one_is_kept_until_it_is_trimmed() {
+        let (mut wire, mut client) = pair().await;
+        let texts = [0, 126, FRAGMENT_MAX, 70_000].map(|length| "x".repeat(length));
+        for text in &texts {
+            wire.hand_over(text);
+        }
+        assert_eq!(exchange(&mut wire, &mut client, 4).await, texts.map(Message::text));
+        assert_eq!(wire.socket.get_ref().output.capacity(), 0);
+
+        wire.hand_over("small");
+        wire.trim();
+        assert_eq!(exchange(&mut wire, &mut client, 1).await, [Message::text("small")]);
+        assert!(wire.socket.get_ref().output.capacity() > 0);
+        wire.trim();
+        assert_eq!(wire.socket.get_ref().output.capacity(), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pong_waits_for_the_end_of_a_partly_written_frame() {
+        let ((mut wire, mut client), text) = (pair().await, "x".repeat(5_000));
+        wire.hand_over(&text);
+        client.send(Message::Ping(Bytes::from_static(b"ping"))).await.unwrap();
+        assert!(poll_fn(|cx| wire.poll(cx, true)).now_or_never().is_none());
+        assert_eq!(wire.written(), 1_024);
+        let expected = [Message::text(text), Message::Pong(Bytes::from_static(b"ping"))];
+        assert_eq!(exchange(&mut wire, &mut client, 2).await, expected);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_reply_to_a_close_follows_the_queued_text() {
+        let (mut wire, mut client) = pair().await;
+        client.close(None).await.unwrap();
+        assert!(matches!(poll_fn(|cx| wire.poll(cx, true)).await, WireEvent::Heard(Heard::Gone)));
+        wire.hand_over("last");
+        assert!(wire.answer_close());
+        timeout(PATIENCE, poll_fn(|cx| wire.poll_closed(cx))).await.unwrap();
+        drop(wire);
+        let received: Vec<_> = client.take(2).map(Result::unwrap).collect().await;
+        assert_eq!(received, [Message::text("last"), Message::Close(None)]);
     }
 }

@@ -12,9 +12,10 @@ use messenger_base::auth::Identity;
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::privacy::ThreadUsers;
 use messenger_proto::request::Replied;
+use messenger_proto::user_state::UserStateAnswer;
 use messenger_service::access::rates::Turn;
-use messenger_service::devices::sessions::UserState;
 use messenger_service::integrations::streams::Appended;
 use std::future::Future;
 use std::pin::Pin;
@@ -34,13 +35,13 @@ pub(super) enum Done {
     /// The device's gaps in cold history were probed.
     Probed,
     /// The user's shard was asked.
-    Indexed(Box<UserState>),
+    Indexed(Result<Box<UserStateAnswer>, Refusal>),
     /// The attempt to add a new device to its user's list has ended.
     Listed,
     /// The streams carry these threads.
     Listening(Vec<ThreadId>),
-    /// Storage was asked.
-    Resumed(Answered),
+    /// A shard has responded to a resume, with the contacts that were requested.
+    Resumed(Answered, Vec<ThreadUsers>),
     /// The node has admitted the next step of the replay.
     Turn(Turn),
     /// Sends to a thread have ended that were begun together.

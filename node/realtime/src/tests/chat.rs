@@ -132,6 +132,22 @@ async fn a_repeated_send_is_the_same_message() {
 }
 
 #[tokio::test]
+async fn a_send_needs_a_number_or_a_key() {
+    let cluster = Cluster::start(1).await;
+    let thread = cluster.group("alice", &["bob"]).await.id.to_string();
+    let mut alice = cluster.online(1, "alice", "d").await;
+    let mut sent = Vec::new();
+    for key in ["a", "b", "a"] {
+        alice.say(&json!({"t": "send", "thread_id": thread, "ciphertext": "aGk=", "idempotency_key": key})).await;
+        sent.push(alice.expect("sent").await);
+    }
+    assert_ne!(sent[0]["id"], sent[1]["id"]);
+    assert_eq!((&sent[2]["id"], &sent[2]["replayed"]), (&sent[0]["id"], &json!(true)));
+    alice.say(&json!({"t": "send", "thread_id": thread, "ciphertext": "aGk="})).await;
+    assert_eq!(alice.expect("error").await["errors"][0]["field"], "client_seq");
+}
+
+#[tokio::test]
 async fn a_device_resumes_where_it_acknowledged() {
     let cluster = Cluster::start(2).await;
     let thread = cluster.group("alice", &["bob"]).await;
@@ -357,6 +373,7 @@ async fn a_new_title_is_told_and_replayed_alike() {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     };
     cluster.command(slot, Op::UpdateThread(update)).await.unwrap();
     let live = bob.expect("thread").await;

@@ -25,6 +25,7 @@ use messenger_proto::rpc::{
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::split::{Extent, ExtentAnswer, SlotTable, Split};
+use messenger_proto::user_state::WakeQuery;
 use messenger_router::{CallError, Router, ShardStream, ShardTransport};
 use messenger_service::access::bearers::Bearers;
 use messenger_service::access::rates::Rates;
@@ -108,6 +109,8 @@ pub(super) struct Shared {
     pub(super) queries: AtomicU64,
     /// Whether the commands that list a new device are applied.
     pub(super) listing: watch::Sender<bool>,
+    /// Whether the commands that change a resume id are applied.
+    pub(super) sets_resume_ids: watch::Sender<bool>,
     acknowledgements: AtomicU64,
     /// How many commands came together.
     runs: Mutex<Vec<usize>>,
@@ -175,6 +178,12 @@ impl Shared {
         if matches!(&request.call, ShardCall::Command(command) if matches!(command.op, Op::ListDevice(_))) {
             self.listing.subscribe().wait_for(|listing| *listing).await.unwrap();
         }
+        let sets_id = |command: &Command| matches!(command.op, Op::SetResumeId(_));
+        if matches!(&request.call, ShardCall::Command(command) if sets_id(command))
+            || matches!(&request.call, ShardCall::Run(run) if run.commands.iter().any(sets_id))
+        {
+            self.sets_resume_ids.subscribe().wait_for(|sets| *sets).await.unwrap();
+        }
         if let Some(outcome) = self.after_split(&request) {
             return outcome;
         }
@@ -194,7 +203,7 @@ impl Shared {
             }
             ShardCall::Query(query) => {
                 self.queries.fetch_add(1, Ordering::SeqCst);
-                if let Query::Resume(resume) = &query {
+                if let Query::Resume(resume) | Query::Wake(WakeQuery { resume, .. }) = &query {
                     self.resumed.lock().unwrap().extend(resume.threads.iter().map(|from| from.thread));
                     self.resumes.fetch_add(1, Ordering::SeqCst);
                     self.storage.subscribe().wait_for(|open| *open).await.unwrap();
@@ -316,6 +325,7 @@ impl Shared {
             resumes: AtomicU64::new(0),
             queries: AtomicU64::new(0),
             listing: watch::Sender::new(true),
+            sets_resume_ids: watch::Sender::new(true),
             acknowledgements: AtomicU64::new(0),
             runs: Mutex::default(),
             split: OnceLock::new(),

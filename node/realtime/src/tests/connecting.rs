@@ -6,6 +6,7 @@ use messenger_proto::ids::UserId;
 use messenger_service::access::rates::Priority;
 use serde_json::json;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::task::JoinSet;
 
 #[tokio::test]
@@ -20,7 +21,7 @@ async fn connecting_costs_a_few_queries_per_shard_and_none_per_thread() {
     }
     assert_eq!(cluster.shared.resumes.load(Ordering::SeqCst), 2 * u64::from(SHARDS));
     let queries = cluster.shared.queries.load(Ordering::SeqCst) / 2;
-    assert!(queries <= 30, "{queries} queries per device");
+    assert!(queries <= 15, "{queries} queries per device");
 }
 
 #[tokio::test]
@@ -67,4 +68,43 @@ async fn a_storm_delays_new_replays_but_not_sends_or_the_repair_of_a_live_device
     for id in [thread, joined] {
         assert!(replay.iter().any(|frame| frame["thread_id"] == json!(id.to_string())), "{replay:?}");
     }
+}
+
+#[tokio::test]
+async fn a_resume_id_is_confirmed_until_another_client_uses_the_device() {
+    let cluster = Cluster::start(1).await;
+    cluster.group("alice", &["bob"]).await;
+    let revisions = async |device: &str, id: Option<&str>| {
+        let params = id.map(|id| format!("?resume_id={id}")).unwrap_or_default();
+        cluster.connect(1, "bob", device, &params).await.expect("caught_up").await.get("revisions").cloned()
+    };
+    let resume = async |id: &str| revisions("phone", Some(id)).await.unwrap()["resume_id"].as_str().unwrap().to_owned();
+    let first = resume("new").await;
+    assert_eq!(revisions("laptop", None).await, None);
+    assert_eq!(resume(&first).await, first);
+
+    assert_eq!(revisions("phone", None).await, None);
+    let second = resume(&first).await;
+    assert_ne!(second, first, "a client without a resume id has used the device");
+    assert_eq!(resume(&second).await, second);
+    resume("new").await;
+    assert_ne!(resume(&second).await, second, "a client with another resume id has used the device");
+}
+
+#[tokio::test]
+async fn nothing_is_replayed_until_the_resume_id_of_another_client_is_cleared() {
+    let cluster = Cluster::start(1).await;
+    let thread = cluster.group("alice", &["bob"]).await.id;
+    cluster.connect(1, "bob", "phone", "?resume_id=new").await.caught_up().await;
+    cluster.say(thread, "alice", 1, 10).await;
+    cluster.shared.sets_resume_ids.send_replace(false);
+    let mut bob = cluster.connect(1, "bob", "phone", "").await;
+    // A replay that did not wait would have arrived by then.
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    bob.say(&json!({"t": "auth", "token": cluster.token("bob", "phone")})).await;
+    let (_, before) = bob.until("authenticated").await;
+    assert!(before.iter().all(|frame| frame["thread_id"].is_null()), "{before:?}");
+    cluster.shared.sets_resume_ids.send_replace(true);
+    let replay = bob.caught_up().await;
+    assert!(replay.iter().any(|frame| frame["t"] == "msg"), "{replay:?}");
 }

@@ -25,6 +25,7 @@ impl Cluster {
             status_message: Some(TextChange { to: Some(status.to_owned()) }),
             metadata: None,
             status: None,
+            if_match: None,
         });
         self.command(Slot::of_user(&user("bob")), op).await.unwrap();
     }

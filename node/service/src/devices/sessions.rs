@@ -8,56 +8,66 @@ use crate::users::presence;
 use futures_util::future::join_all;
 use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
 use messenger_proto::error::Refusal;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
-use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery, ListDevice};
+use messenger_proto::keys::{DeviceStatusQuery, ListDevice};
 use messenger_proto::limits::DEPARTURE_RETENTION;
-use messenger_proto::query::{
-    BlocksAnswer, ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsAnswer, UserThreadsQuery,
-};
+use messenger_proto::query::{PrivacyQuery, ResumeAnswer, ResumeFrom, ResumeQuery, UserThreadsQuery};
 use messenger_proto::request::{CommandHeader, ShardQuery};
 use messenger_proto::slot::Slot;
+use messenger_proto::user_state::{SetResumeId, UserStateAnswer, UserStateQuery, WakeAnswer, WakeQuery};
 use messenger_router::{Group, Router};
 use tokio::time::Instant;
 
-/// What a session reads from its user's shard.
-pub struct UserState {
-    /// See [`threads`].
-    pub index: Result<UserThreadsAnswer, Refusal>,
-    /// See [`device_status`].
-    pub status: Result<DeviceStatus, Refusal>,
-    /// The users whom the user blocks.
-    pub blocks: Result<BlocksAnswer, Refusal>,
-}
-
-/// Reads a [`UserState`] with concurrent queries.
-pub async fn user_state(
-    router: &Router,
-    user: &UserId,
-    device: &DeviceId,
-    now: Millis,
-    deadline: Instant,
-) -> UserState {
-    let (index, status, blocks) = tokio::join!(
-        threads(router, user.clone(), now, deadline),
-        device_status(router, user.clone(), device.clone(), deadline),
-        presence::blocks(router, user, deadline)
-    );
-    UserState { index, status, blocks }
-}
-
-/// Returns the user's threads, including those that the user left within [`DEPARTURE_RETENTION`] before `now`.
+/// Reads what a session needs from its user's shard. The threads include those that the user left within [`DEPARTURE_RETENTION`]
+/// before `now`.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn threads(
+pub async fn user_state(
     router: &Router,
     user: UserId,
+    device: DeviceId,
     now: Millis,
     deadline: Instant,
-) -> Result<<UserThreadsQuery as ShardQuery>::Answer, Refusal> {
+) -> Result<Box<UserStateAnswer>, Refusal> {
     let retention = u64::try_from(DEPARTURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
     let left_since = Some(Millis(now.0.saturating_sub(retention)));
-    router.ask(UserThreadsQuery { user, left_since, accepted: false }, deadline).await
+    read_user_state(router, UserStateQuery { user, left_since, accepted: false, device: Some(device) }, deadline).await
+}
+
+/// Executes a [`UserStateQuery`], or its parts if the cluster's version lacks it.
+pub(crate) async fn read_user_state(
+    router: &Router,
+    query: UserStateQuery,
+    deadline: Instant,
+) -> Result<Box<UserStateAnswer>, Refusal> {
+    if router.has(Feature::ConnectQueries) {
+        router.ask(query, deadline).await
+    } else {
+        Box::pin(read_separately(router, query, deadline)).await
+    }
+}
+
+async fn read_separately(
+    router: &Router,
+    query: UserStateQuery,
+    deadline: Instant,
+) -> Result<Box<UserStateAnswer>, Refusal> {
+    let UserStateQuery { user, left_since, accepted, device } = query;
+    let status = async {
+        match device {
+            Some(device) => device_status(router, user.clone(), device, deadline).await.map(Some),
+            None => Ok(None),
+        }
+    };
+    let (index, blocks, privacy, status) = tokio::try_join!(
+        router.ask(UserThreadsQuery { user: user.clone(), left_since, accepted }, deadline),
+        presence::blocks(router, &user, deadline),
+        router.ask_at(Slot::of_user(&user), PrivacyQuery { users: vec![user.clone()], viewer: None }, deadline),
+        status
+    )?;
+    Ok(Box::new(UserStateAnswer { index, blocks, privacy, status, revisions: None }))
 }
 
 /// Returns whether a device is listed, deleted or suspended.
@@ -83,40 +93,84 @@ pub async fn list_device(router: &Router, user: UserId, bearer: Bearer, deadline
     router.run(header, op, deadline).await.map(drop)
 }
 
+/// Sets or clears the resume id of the bearer's device.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn set_resume_id(
+    router: &Router,
+    user: UserId,
+    bearer: Bearer,
+    id: Option<u64>,
+    deadline: Instant,
+) -> Result<(), Refusal> {
+    let op = SetResumeId { user, device: bearer.device.clone(), id };
+    let header = CommandHeader { id: Origin::minted().id, bearer: Some(bearer), ..CommandHeader::INTERNAL };
+    router.run(header, op, deadline).await.map(drop)
+}
+
 /// Reads the stored events that a device missed in the threads of one shard. If the shard has split, the response omits the threads
 /// of a half that fails.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn missed(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
+    Ok(read_missed(router, query, 0, deadline).await?.resumed)
+}
+
+fn slot_of(from: &ResumeFrom) -> Slot {
+    Slot::of_thread(from.thread)
+}
+
+async fn read_missed(
+    router: &Router,
+    query: ResumeQuery,
+    contacts_max: u32,
+    deadline: Instant,
+) -> Result<WakeAnswer, Refusal> {
     let ResumeQuery { user, device, threads, last_seen, max_bytes } = query;
     let all = threads.len().max(1);
     let part = |threads: Vec<ResumeFrom>| {
         let max_bytes = (u64::from(max_bytes) * threads.len() as u64).div_ceil(all as u64) as u32;
         ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes }
     };
-    let (mut resumed, mut gaps, mut failure) = (Vec::new(), Vec::new(), None);
-    for answer in router.ask_grouped(threads, |from| Slot::of_thread(from.thread), part, deadline).await {
+    let answers = if contacts_max > 0 && router.has(Feature::ConnectQueries) {
+        let wake = |threads: Vec<ResumeFrom>| WakeQuery { resume: part(threads), contacts_max };
+        router.ask_grouped(threads, slot_of, wake, deadline).await
+    } else {
+        let answers = router.ask_grouped(threads, slot_of, part, deadline).await;
+        answers.into_iter().map(|answer| answer.map(|resumed| WakeAnswer { resumed, contacts: Vec::new() })).collect()
+    };
+    let (mut resumed, mut gaps, mut contacts, mut failure) = (Vec::new(), Vec::new(), Vec::new(), None);
+    for answer in answers {
         match answer {
             Ok(answer) => {
-                resumed.extend(answer.threads);
-                gaps.extend(answer.gaps);
+                resumed.extend(answer.resumed.threads);
+                gaps.extend(answer.resumed.gaps);
+                contacts.extend(answer.contacts);
             }
             Err(refusal) => failure = Some(refusal),
         }
     }
     match failure {
         Some(refusal) if resumed.is_empty() => Err(refusal),
-        _ => Ok(ResumeAnswer { threads: resumed, gaps }),
+        _ => Ok(WakeAnswer { resumed: ResumeAnswer { threads: resumed, gaps }, contacts }),
     }
 }
 
-/// As [`missed`], and records the device's gaps in cold history. The response omits a thread whose gap could not be recorded.
+/// As [`missed`], and records the device's gaps in cold history. The response omits a thread whose gap could not be recorded. It has
+/// up to `contacts_max` contacts per shard, or none if the cluster's version cannot return them.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
-    let ResumeAnswer { mut threads, gaps } = missed(router, query, deadline).await?;
+pub async fn resume(
+    router: &Router,
+    query: ResumeQuery,
+    contacts_max: u32,
+    deadline: Instant,
+) -> Result<WakeAnswer, Refusal> {
+    let WakeAnswer { resumed, contacts } = read_missed(router, query, contacts_max, deadline).await?;
+    let ResumeAnswer { mut threads, gaps } = resumed;
     let changes: Vec<_> = gaps.iter().filter(|gap| gap.rewinds || gap.opens.is_some()).cloned().collect();
     let updates: Vec<_> =
         changes.iter().map(|gap| router.run(CommandHeader::INTERNAL, gap.clone(), deadline)).collect();
@@ -128,7 +182,7 @@ pub async fn resume(router: &Router, query: ResumeQuery, deadline: Instant) -> R
             return Err(refusal);
         }
     }
-    Ok(ResumeAnswer { threads, gaps })
+    Ok(WakeAnswer { resumed: ResumeAnswer { threads, gaps }, contacts })
 }
 
 /// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.

@@ -221,6 +221,7 @@ impl Target<'_> {
             let (mut posts, mut bytes, mut files) = (Vec::new(), 0, 0);
             for position in (from..export.stamps(index).len()).take(size) {
                 let (post, is_reply) = export.post(index, position)?;
+                bytes += post.content.properties.size();
                 bytes += post.content.text.len() + 128 * (post.content.reactions.len() + post.content.mentions.len());
                 files += post.content.attachments.len();
                 posts.push((post, is_reply));
@@ -252,6 +253,7 @@ impl Target<'_> {
             title: self.title(generation),
             description: source.description.as_deref().map(|text| clipped(text, DESCRIPTION_MAX).to_owned()),
             created_at: source.created_at.into_iter().chain(first_post).min().map_or(import.started_at, Millis),
+            metadata: import.metadata(&source.properties).map(Box::new),
         };
         import.run(create).await?;
         for authors in self.cast.authors.chunks(AUTHORS_AT_ONCE) {

@@ -10,6 +10,7 @@ mod conversation;
 mod emoji;
 mod files;
 mod leavers;
+mod mapping;
 mod members;
 mod messages;
 mod naming;
@@ -18,6 +19,7 @@ mod publishing;
 mod report;
 mod required_names;
 mod staging;
+pub mod user_map;
 mod users;
 
 use crate::accounts::Accounts;
@@ -28,7 +30,8 @@ use crate::files::assets;
 use crate::files::media::Media;
 use crate::integrations::tasks::{self, Halt, NewTask, Run};
 use crate::integrations::webhooks::WebhookSender;
-use messenger_archive::Export;
+use bytes::Bytes;
+use messenger_archive::{Export, Properties, Reason};
 use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::asset::AssetId;
@@ -36,13 +39,14 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, DeviceId, Millis, ThreadId, UserId};
 use messenger_proto::import::{IMPORT_DEVICE, ImportStatus, ImportStatusQuery};
+use messenger_proto::metadata::Metadata;
 use messenger_proto::request::{CommandHeader, Operation, Replied, Routed};
 use messenger_proto::task::{PARAMS_MAX, Task, TaskKind};
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::wire::Wire;
 use messenger_raft::background::{Background, WorkKind};
 use messenger_router::Router;
-use report::Journal;
+use report::{Journal, Notes};
 use sha2::{Digest, Sha256};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -67,6 +71,10 @@ messenger_proto::wire_struct! {
         /// Files that the archive only links to are downloaded.
         4 => download_files: bool,
         5 => users: Vec<MappedUser>,
+        /// An uploaded file with more entries; see [`user_map`]. Those of `users` take precedence.
+        55 [ImportedMetadata] => user_map: Option<AssetId>,
+        /// Whether the custom properties of users become their profiles' metadata. `None` depends on the format.
+        56 [ImportedMetadata] => profile_properties: Option<bool>,
     }
 }
 
@@ -83,7 +91,7 @@ messenger_proto::wire_struct! {
 /// Starts an import. The caller has checked that the actor is an admin.
 ///
 /// # Errors
-/// [`ErrorCode::InvalidRequest`] for an archive that the actor has not uploaded; a shard's refusal.
+/// [`ErrorCode::InvalidRequest`] for an archive or a user map that the actor has not uploaded; a shard's refusal.
 pub async fn begin(
     actor: Actor<'_>,
     key: Option<&IdempotencyKey>,
@@ -94,25 +102,29 @@ pub async fn begin(
     if options.users.iter().any(|entry| entry.required.is_some()) {
         actor.router.require(Feature::MergedImports)?;
     }
-    let invalid = |field: &str, detail: &'static str| Refusal {
-        field: Some(field.to_owned()),
-        ..Refusal::new(ErrorCode::InvalidRequest, detail)
-    };
-    let params = options.to_wire();
+    let (mut params, mut input) = (Bytes::from(options.to_wire()), Vec::new());
     if params.len() > PARAMS_MAX {
-        return Err(invalid("users", "must be at most 64 KiB in total"));
+        input.push(params);
+        params = ImportOptions { users: Vec::new(), ..options.clone() }.to_wire().into();
     }
-    let is_uploaded = match assets::own(actor, options.archive).await {
-        Ok(kept) => kept.asset.is_whole(),
-        // A finished import deletes its archive, and this may be a repeat of the request that started it.
-        Err(refusal) if refusal.code == ErrorCode::NotFound => key.is_some(),
-        Err(refusal) => return Err(refusal),
-    };
-    if !is_uploaded {
-        return Err(invalid("asset_id", "must be a file that you have uploaded completely"));
+    if !input.is_empty() || options.user_map.is_some() {
+        // A node of an earlier release would import without these entries.
+        actor.router.require(Feature::ImportedMetadata)?;
     }
-    let new = NewTask { kind: TaskKind::Import, params: params.into(), input: Vec::new(), total: None, callback_url };
-    tasks::begin(actor, key, new).await
+    for (field, file) in [("asset_id", Some(options.archive)), ("user_map_asset_id", options.user_map)] {
+        let Some(file) = file else { continue };
+        let is_uploaded = match assets::own(actor, file).await {
+            Ok(kept) => kept.asset.is_whole(),
+            // A finished import deletes its archive, and this may be a repeat of the request that started it.
+            Err(refusal) if refusal.code == ErrorCode::NotFound => key.is_some(),
+            Err(refusal) => return Err(refusal),
+        };
+        if !is_uploaded {
+            let refusal = Refusal::new(ErrorCode::InvalidRequest, "must be a file that you have uploaded completely");
+            return Err(Refusal { field: Some(field.to_owned()), ..refusal });
+        }
+    }
+    tasks::begin(actor, key, NewTask { kind: TaskKind::Import, params, input, total: None, callback_url }).await
 }
 
 /// What a node needs to execute imports.
@@ -140,6 +152,8 @@ struct Import {
     export: Arc<Export>,
     /// `None` before version 11, when imports do not check the names of channels.
     names: Option<PublicNames>,
+    /// False before version 11, when custom properties are reported as dropped.
+    keeps_properties: bool,
     started_at: Millis,
     /// Identifies this task in the messages that it stores; never 0.
     run: u64,
@@ -151,14 +165,18 @@ impl Importer {
     /// # Errors
     /// [`Halt`].
     pub async fn work(self, run: Run) -> Result<String, Halt> {
-        let options = ImportOptions::decode_from(run.task.params.clone());
-        let options = options.map_err(|error| Halt::failed(ErrorCode::Internal, error.to_string()))?;
+        let mut options = mapping::options(&run).await?;
         let (router, admin, task) = (run.router.clone(), run.user.clone(), run.task.id);
         let (archive, identity) = (options.archive, self.identity(&admin));
         let actor = || Actor::internal(&identity, &router, deadline());
         let mut journal = Journal::resume(run)?;
         if !journal.state.is_complete {
             router.require(Feature::QuietImports)?;
+            if let Some(file) = options.user_map {
+                let mut entries = mapping::read_file(&self, actor(), file).await?;
+                entries.append(&mut options.users);
+                options.users = entries;
+            }
             let export = staging::read(&self, actor(), archive, &mut journal).await?;
             let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
             let names = if router.has(Feature::MergedImports) {
@@ -167,8 +185,9 @@ impl Importer {
                 None
             };
             let (router, started_at) = (router.clone(), task.begun_at());
+            let (export, keeps_properties) = (Arc::new(export), router.has(Feature::ImportedMetadata));
             let import =
-                Import { node: self, router, admin, options, export: Arc::new(export), names, started_at, run };
+                Import { node: self, router, admin, options, export, names, keeps_properties, started_at, run };
             if journal.state.users == 0 {
                 users::check_map(&import).await?;
                 required_names::check(&import).await?;
@@ -215,6 +234,20 @@ impl Import {
     /// The actor for one step under an identity.
     fn actor<'a>(&'a self, identity: &'a Identity) -> Actor<'a> {
         Actor::internal(identity, &self.router, deadline())
+    }
+
+    /// The metadata to store for some custom properties.
+    fn metadata(&self, properties: &Properties) -> Option<Metadata> {
+        properties.to_metadata().filter(|_| self.keeps_properties)
+    }
+
+    /// Reports the custom properties of a message, a user or a conversation as dropped, if it has any.
+    fn drop_properties(&self, properties: &Properties, place: &str, notes: &mut Notes) {
+        if !properties.is_empty() {
+            let why =
+                if self.keeps_properties { "its metadata is not replaced" } else { "cluster version 11 is required" };
+            notes.skip(Reason::PropertyDropped, 1, &format!("{place} ({why})"));
+        }
     }
 
     async fn status(&self, query: ImportStatusQuery) -> Result<ImportStatus, Refusal> {

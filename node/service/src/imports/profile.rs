@@ -1,6 +1,6 @@
-//! The profile of an account that an import creates.
+//! The profiles of imported users.
 //!
-//! Owns: its username, its names and its picture.
+//! Owns: the username, names and picture of an account that an import creates, and the metadata of every assigned user.
 //! Must not know: whether a user needs an account.
 
 use super::report::Notes;
@@ -8,9 +8,10 @@ use super::{Import, clipped, files};
 use crate::accounts::Username;
 use crate::files::assets;
 use crate::users::profiles;
-use messenger_archive::{Reason, User};
+use messenger_archive::{Format, Reason, User};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::UserId;
+use messenger_proto::import::ImportProfileMetadata;
 use messenger_proto::limits::PROFILE_NAME_MAX;
 use messenger_proto::profile::{Name, Profile};
 
@@ -32,6 +33,12 @@ pub(super) fn display_name(person: &User) -> Option<Name> {
     name(person.display_name.as_ref()).or_else(|| name(Some(&person.username)))
 }
 
+/// Whether custom properties are stored in profiles, where other users can read them. A Slack export does not show which fields the
+/// workspace hides, so its fields are stored only on request.
+fn publishes_properties(import: &Import) -> bool {
+    import.options.profile_properties.unwrap_or(import.export.format != Format::Slack)
+}
+
 /// Builds the profile, and uploads its picture.
 pub(super) async fn of(import: &Import, person: &User, user: &UserId, notes: &mut Notes) -> Result<Profile, Refusal> {
     let names = [&person.display_name, &person.first_name, &person.last_name];
@@ -42,8 +49,36 @@ pub(super) async fn of(import: &Import, person: &User, user: &UserId, notes: &mu
         first_name: name(person.first_name.as_ref()),
         last_name: name(person.last_name.as_ref()),
         picture: picture(import, person, user, notes).await?,
+        metadata: import.metadata(&person.properties).filter(|_| publishes_properties(import)),
         ..Profile::default()
     })
+}
+
+/// Stores a person's custom properties unless the assigned user has metadata, and reports what that user does not receive.
+pub(super) async fn complete(
+    import: &Import,
+    person: &User,
+    (user, existing): (&UserId, Option<&Profile>),
+    notes: &mut Notes,
+) -> Result<(), Refusal> {
+    if existing.is_some_and(|profile| profile.deleted) {
+        return Ok(());
+    }
+    let is_described = person.display_name.is_some() || person.picture.is_some();
+    notes.skip(Reason::ProfileNotImported, (existing.is_none() && is_described).into(), &person.username);
+    if !publishes_properties(import) {
+        let place = format!("{} (profile_properties is off)", person.username);
+        notes.skip(Reason::PropertyDropped, (!person.properties.is_empty()).into(), &place);
+        return Ok(());
+    }
+    match (import.metadata(&person.properties), existing.and_then(|profile| profile.metadata.as_ref())) {
+        (Some(metadata), None) => {
+            import.run(ImportProfileMetadata { user: user.clone(), metadata }).await?;
+        }
+        (Some(metadata), Some(stored)) if metadata == *stored => {}
+        _ => import.drop_properties(&person.properties, &person.username, notes),
+    }
+    Ok(())
 }
 
 /// The URL of the uploaded picture.

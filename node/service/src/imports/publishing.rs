@@ -126,6 +126,9 @@ impl Target<'_> {
                 (now.visibility == ChannelVisibility::Public, now.archived) != (source.is_public, source.is_archived)
             };
             notes.skip(Reason::SettingsKept, now.channel.is_some_and(differs).into(), &self.name);
+            if now.metadata.as_deref() != source.properties.to_metadata().as_ref() {
+                self.import.drop_properties(&source.properties, &self.name, &mut notes);
+            }
         }
         let is_group = source.kind == ConversationKind::Channel && self.channel.is_none();
         notes.skip(Reason::KeptAsGroup, is_group.into(), &self.name);

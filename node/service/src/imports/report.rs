@@ -7,6 +7,7 @@
 use crate::integrations::tasks::{Checkpoint, Halt, Run};
 use messenger_archive::{Export, Reason, Skipped, Tally};
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::task::{OUTPUT_PART_MAX, Progress};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -23,6 +24,8 @@ const GUESTS_MAX: usize = 200;
 const GUEST_NAME_MAX: usize = 48;
 /// Increases when an archive yields other users or posts, which invalidates the positions in a checkpoint.
 const REVISION: u32 = 1;
+/// The reasons that a node of version 10 could not read in a checkpoint.
+const NEW_REASONS: [Reason; 3] = [Reason::FieldDropped, Reason::PropertyDropped, Reason::ProfileNotImported];
 
 /// What a step has done.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -59,6 +62,8 @@ impl Notes {
 pub(super) struct State {
     /// The number of users that are assigned.
     pub(super) users: usize,
+    /// The number of unused entries of the user map that are reported.
+    pub(super) unused_entries: usize,
     /// The number of custom emoji that are done.
     pub(super) emoji: usize,
     /// The number of conversations that are complete.
@@ -107,6 +112,11 @@ impl Journal {
             self.state.total = Some((export.users.len() + posts) as u64);
             self.state.format = Some(export.format.as_str().to_owned());
             self.state.skipped = export.skipped.clone();
+            let mut notes = Notes::default();
+            for dropped in &export.dropped {
+                notes.skip(dropped.reason, dropped.count, &dropped.place);
+            }
+            self.add(notes);
         }
     }
 
@@ -155,6 +165,11 @@ impl Journal {
     }
 
     async fn save(&mut self) -> Result<(), Halt> {
+        if !self.run.router.has(Feature::ImportedMetadata) {
+            for reason in NEW_REASONS {
+                self.state.skipped.merge(reason, Reason::UnsupportedRecord);
+            }
+        }
         let flushes = self.state.is_complete || self.state.output.len() >= OUTPUT_PART_MIN;
         let output = if flushes { std::mem::take(&mut self.state.output).into_bytes() } else { Vec::new() };
         let state = serde_json::to_vec(&self.state).map_err(|error| Halt::Retry(error.to_string()))?;

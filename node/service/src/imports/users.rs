@@ -6,6 +6,7 @@
 //! the same user after a change of address, and does not recreate a user who was deleted. A username alone matches only on request,
 //! because anyone can register one. Neither a username nor an address matches the account of a person who has left.
 
+use super::mapping::Mapping;
 use super::report::{Journal, NAME_MAX, Notes};
 use super::{Import, clipped, deadline, profile, retried};
 use crate::access::revocations::Revocations;
@@ -98,35 +99,26 @@ async fn mistaken_account(
 
 /// Assigns every user of the export. A resumed run finds the earlier assignments, and does not report them again.
 pub(super) async fn assign(import: &Import, journal: &mut Journal) -> Result<Users, Halt> {
-    let map: BTreeMap<String, &UserId> =
-        import.options.users.iter().map(|entry| (entry.name.to_lowercase(), &entry.user)).collect();
-    let mapped = |person: &User| names(person).find_map(|name| map.get(&name).copied());
+    let mapping = Mapping::of(&import.options.users);
     let revocations = Revocations::new(import.router.clone());
     let (mut users, reported) = (Users::new(), journal.state.users);
     let departed = departed(import).await?;
     for people in import.export.users.chunks(AT_ONCE) {
         let mut steps = Vec::new();
         for person in people {
-            let (mapped, revocations) = (mapped(person), &revocations);
+            let (mapped, revocations) = (mapping.user_of(person), &revocations);
             let departed = &departed;
             steps.push(retried(move || assign_one(import, revocations, person, mapped, departed)));
         }
         for (person, assigned) in people.iter().zip(try_join_all(steps).await?) {
             users.push((!assigned.is_deleted).then(|| assigned.user.clone()));
             if users.len() > reported {
-                report(journal, person, assigned, mapped(person));
+                report(journal, person, assigned, mapping.user_of(person));
             }
-        }
-        if users.len() == import.export.users.len() && users.len() > reported {
-            let known: BTreeSet<String> = import.export.users.iter().flat_map(names).collect();
-            let mut notes = Notes::default();
-            map.keys()
-                .filter(|name| !known.contains(*name))
-                .for_each(|name| notes.skip(Reason::MappingIgnored, 1, name));
-            journal.add(notes);
         }
         journal.save_if_due().await?;
     }
+    mapping.report_unused(import, journal).await?;
     Ok(users)
 }
 
@@ -268,6 +260,7 @@ async fn assign_one(
         let place = format!("{} (the account already exists)", person.username);
         notes.skip(Reason::ProfilePictureSkipped, lacks_picture.into(), &place);
     }
+    profile::complete(import, person, (&user, known.profile.as_deref()), &mut notes).await?;
     compare_access(person, (&user, user == own), &known, &mut notes);
     let account = known.account.filter(|_| user == own);
     if person.is_guest && account.as_ref().is_some_and(|account| !account.is_guest) {

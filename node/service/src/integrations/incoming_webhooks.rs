@@ -71,7 +71,7 @@ impl Secret {
     }
 }
 
-/// Creates an incoming webhook that posts as the actor.
+/// Creates an incoming webhook that posts with the actor's rights.
 ///
 /// # Errors
 /// [`ErrorCode::Unavailable`] before version 8; the shard's refusal.

@@ -7,15 +7,17 @@
 //! body, so it replays whatever the hook would decide now.
 
 use super::bot_commands;
-use super::send_hook::{Proposed, SendHook};
+use super::send_hook::{Proposed, Replacement, SendHook};
 use crate::actor::Actor;
 use crate::actor::idempotency::{IdempotencyKey, Origin};
-use crate::messages::{Draft, Sealed};
+use crate::messages::{Draft, Sealed, system_messages};
 use futures_util::future::join_all;
 use messenger_proto::bot_commands::Invocation;
 use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{CommandId, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{ClientSeq, CommandId, MessageId, ThreadId, UserId};
+use messenger_proto::metadata::Metadata;
+use messenger_proto::model::ContentType;
 use messenger_proto::query::MessageQuery;
 use messenger_proto::replies::Audience;
 use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
@@ -40,11 +42,14 @@ fn invocation_in(content: &Sealed) -> Option<Invocation<'_>> {
     (content.ciphertext.first() == Some(&b'/')).then(|| text_of(content).and_then(Invocation::parse)).flatten()
 }
 
-/// Whether a message must pass through [`screen`].
-pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, content: &Sealed) -> bool {
-    content.readable
-        && (hook.is_configured() || invocation_in(content).is_some())
+/// Whether a message must pass through [`screen`]. A system message comes from the operator's own back end, and invokes no command.
+/// The hook must not receive a message that will be rejected for a missing scope.
+pub(crate) fn is_needed(actor: Actor<'_>, hook: &SendHook, draft: &Draft) -> bool {
+    draft.content.readable
+        && draft.content_type != ContentType::System
+        && (hook.is_configured() || invocation_in(&draft.content).is_some())
         && actor.router.has(Feature::BotCommands)
+        && system_messages::check_send(actor, draft.content_type).is_ok()
 }
 
 /// Screens messages of one thread, and replaces the text of those that the hook changes. Returns one result per message.
@@ -63,7 +68,7 @@ pub(crate) async fn screen(
     let (sender, device) = (actor.identity.user.clone(), actor.identity.device.clone());
     let ids: Vec<CommandId> = drafts.iter().map(|(key, _)| Origin::of_send(&sender, thread, key.as_ref()).id).collect();
     let planned = ids.iter().zip(&*drafts);
-    let sends = planned.map(|(id, (_, draft))| PlannedSend { command: *id, client_seq: draft.client_seq }).collect();
+    let sends = planned.map(|(id, (key, draft))| planned_send(*id, key.is_some(), draft)).collect();
     let issued_at = Some(actor.identity.issued_at);
     let check = actor.ask(SendCheckQuery { thread, sender, device, sends, audience: None, issued_at }).await;
     let SendCheck { repeats, refusal } =
@@ -72,7 +77,7 @@ pub(crate) async fn screen(
     let mut results: Vec<Screened> = vec![Ok(None); drafts.len()];
     let mut reviews = Vec::new();
     for (index, ((_, draft), id)) in drafts.iter_mut().zip(ids).enumerate() {
-        if repeats.get(index) == Some(&true) || !is_needed(actor, hook, &draft.content) {
+        if repeats.get(index) == Some(&true) || !is_needed(actor, hook, draft) {
             continue;
         }
         match &refusal {
@@ -110,6 +115,13 @@ pub(crate) async fn screen(
     results
 }
 
+/// The ids by which a send is recognized as a retry. With a new key, a disappearing message can be resent, which stores its content
+/// again. Such a send must be screened, so only its key identifies it, together with a number that no message has.
+fn planned_send(command: CommandId, has_key: bool, draft: &Draft) -> PlannedSend {
+    let may_restore = has_key && draft.ttl_s.is_some();
+    PlannedSend { command, client_seq: if may_restore { ClientSeq(ClientSeq::MAX + 1) } else { draft.client_seq } }
+}
+
 /// Leaves only the command word in the text, and notifies no user whom the arguments mention.
 fn hide_arguments(draft: &mut Draft) {
     let parts = text_of(&draft.content).and_then(|text| text.split_once(char::is_whitespace));
@@ -128,6 +140,7 @@ async fn review_send(
 ) -> Result<(), Refusal> {
     // A key can be reused with another body after a rejection, and that request needs an id of its own.
     let id = CommandId((u128::from_be_bytes(id.0) ^ u128::from(draft.body_hash)).to_be_bytes());
+    let extras = draft.extras.as_deref();
     let proposed = Proposed {
         id,
         thread,
@@ -139,29 +152,58 @@ async fn review_send(
         content_type: draft.content_type,
         attachments: &draft.attachments,
         reply_to: draft.reply_to,
-        poll_options: draft.extras.as_ref().and_then(|extras| extras.poll.as_ref()).map_or(&[], |poll| &poll.options),
+        poll_options: extras.and_then(|extras| extras.poll.as_ref()).map_or(&[], |poll| &poll.options),
+        metadata: extras.and_then(|extras| extras.metadata.as_ref()),
         edit: None,
     };
-    if let Some(text) = hook.review(&proposed, actor.deadline).await? {
+    let Replacement { content, poll_options } = hook.review(&proposed, actor.deadline).await?;
+    if let Some(text) = content {
         draft.content = Sealed::text(text);
+    }
+    // The shard validates the options. Treating invalid ones as a failed call could store the originals.
+    if let Some((poll, options)) = draft.extras.as_mut().and_then(|extras| extras.poll.as_mut()).zip(poll_options) {
+        poll.options = options;
     }
     Ok(())
 }
 
-/// Passes an edit through the hook, and returns the content to store.
+/// Passes an edit through the hook, together with any new metadata, and returns the content to store.
 pub(crate) async fn screen_edit(
     actor: Actor<'_>,
     hook: &SendHook,
     id: MessageId,
     (content, reason): (Sealed, Option<&str>),
+    metadata: Option<&Metadata>,
 ) -> Result<Sealed, Refusal> {
+    let replacement = review_change(actor, hook, (id, reason), Some(&content), metadata).await?;
+    Ok(replacement.map_or(content, Sealed::text))
+}
+
+/// Passes new metadata through the hook, together with the stored text. That text is not edited, so a replacement has no effect.
+pub(crate) async fn screen_metadata(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    id: MessageId,
+    metadata: Option<&Metadata>,
+) -> Result<(), Refusal> {
+    review_change(actor, hook, (id, None), None, metadata).await.map(drop)
+}
+
+/// Shows the hook a message as it would be after a change, and returns the text that the hook wants instead.
+async fn review_change(
+    actor: Actor<'_>,
+    hook: &SendHook,
+    (id, reason): (MessageId, Option<&str>),
+    content: Option<&Sealed>,
+    metadata: Option<&Metadata>,
+) -> Result<Option<String>, Refusal> {
     // The hook receives the text before the shard checks the credential.
     actor.confirm().await?;
     let (sender, device) = (&actor.identity.user, &actor.identity.device);
     let message = actor.ask(MessageQuery { id, viewer: sender.clone(), device: device.clone() }).await?;
-    // None of these facts can change back, so the shard is certain to reject the edit.
-    if message.sender != *sender || message.deleted || !message.readable {
-        return Ok(content);
+    // None of these facts can change back, so the shard is certain to reject the change.
+    if message.sender != *sender || message.is_system() || message.deleted || !message.readable {
+        return Ok(None);
     }
     let proposed = Proposed {
         id: Origin::minted().id,
@@ -169,14 +211,14 @@ pub(crate) async fn screen_edit(
         sender,
         device,
         is_incoming_webhook: false,
-        content: text_of(&content).unwrap_or_default(),
-        card: content.card.as_deref(),
+        content: content.map_or(message.content(), text_of).unwrap_or_default(),
+        card: content.and_then(|content| content.card.as_deref()),
         content_type: message.content_type,
         attachments: &message.attachments,
         reply_to: message.reply_to,
         poll_options: &[],
+        metadata: metadata.or(message.metadata()),
         edit: Some((id, reason)),
     };
-    let replacement = hook.review(&proposed, actor.deadline).await?;
-    Ok(replacement.map_or(content, Sealed::text))
+    Ok(hook.review(&proposed, actor.deadline).await?.content)
 }

@@ -11,6 +11,7 @@ use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use messenger_base::api::card::Card;
 use messenger_base::api::time::Rfc3339;
+use messenger_base::api::view::MetadataView;
 use messenger_base::auth::Clock;
 use messenger_base::config::{Config, HookFailure};
 use messenger_base::files;
@@ -19,6 +20,7 @@ use messenger_erased::Opaque;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{CommandId, DeviceId, MessageId, Millis, ThreadId, UserId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
+use messenger_proto::metadata::Metadata;
 use messenger_proto::model::ContentType;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -82,6 +84,8 @@ pub(crate) struct Proposed<'a> {
     pub(crate) reply_to: Option<MessageId>,
     /// The options, if the text is the question of a new poll.
     pub(crate) poll_options: &'a [String],
+    /// The metadata that the message will have.
+    pub(crate) metadata: Option<&'a Metadata>,
     /// For an edit: the message, and the reason that the editor gave.
     pub(crate) edit: Option<(MessageId, Option<&'a str>)>,
 }
@@ -110,6 +114,9 @@ impl Proposed<'_> {
         if !self.poll_options.is_empty() {
             body["data"]["poll_options"] = json!(self.poll_options);
         }
+        if let Some(metadata) = MetadataView::of(self.metadata) {
+            body["data"]["metadata"] = json!(metadata);
+        }
         if let Some(card) = self.card.and_then(Card::stored) {
             body["data"]["card_text"] = json!(card.fallback());
             body["data"]["card"] = json!(card);
@@ -118,12 +125,20 @@ impl Proposed<'_> {
     }
 }
 
+/// What the hook wants stored instead of the original. What is `None` is unchanged.
+#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
+pub(crate) struct Replacement {
+    /// The new text, which also removes any card.
+    pub(crate) content: Option<String>,
+    pub(crate) poll_options: Option<Vec<String>>,
+}
+
 /// The body of the hook's response.
 #[derive(Debug, PartialEq, Eq, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 enum Decision {
     Allow,
-    Replace { content: String },
+    Replace(Replacement),
     Reject { reason: Option<String> },
 }
 
@@ -133,13 +148,14 @@ impl Decision {
         if body.trim_ascii().is_empty() {
             return Ok(Self::Allow);
         }
-        match serde_json::from_slice(body) {
-            Ok(Self::Replace { content }) if content.len() > CIPHERTEXT_MAX => {
-                Err("the replacement is longer than 65,536 bytes")
-            }
-            Ok(Self::Replace { content }) if content.is_empty() && !has_attachments => Err("the replacement is empty"),
-            Ok(decision) => Ok(decision),
-            Err(_) => Err("the response is not JSON with a valid action"),
+        let decision: Self =
+            serde_json::from_slice(body).map_err(|_| "the response is not JSON with a valid action")?;
+        let Self::Replace(Replacement { content, poll_options }) = &decision else { return Ok(decision) };
+        match content {
+            Some(content) if content.len() > CIPHERTEXT_MAX => Err("the replacement is longer than 65,536 bytes"),
+            Some(content) if content.is_empty() && !has_attachments => Err("the replacement is empty"),
+            None if poll_options.is_none() => Err("the replacement has neither content nor poll_options"),
+            _ => Ok(decision),
         }
     }
 
@@ -200,22 +216,23 @@ impl SendHook {
         self.0.endpoint.load().is_some()
     }
 
-    /// Returns the text to store instead, without any card, or `None` to store the original.
-    pub(crate) async fn review(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Option<String>, Refusal> {
+    /// Returns what to store instead of the original.
+    pub(crate) async fn review(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Replacement, Refusal> {
         let replacement = self.review_content(proposed, deadline).await?;
-        let card = proposed.card.filter(|_| replacement.is_none() && self.is_configured()).and_then(Card::stored);
+        let card =
+            proposed.card.filter(|_| replacement.content.is_none() && self.is_configured()).and_then(Card::stored);
         let Some(card_text) = card.map(|card| card.fallback()).filter(|text| text != proposed.content) else {
             return Ok(replacement);
         };
         // A hook that predates cards reads only `content`, so a card could otherwise carry any text past it.
         let id = CommandId(proposed.id.0.map(|byte| !byte));
         let of_card = Proposed { id, content: &card_text, ..*proposed };
-        let is_replaced = Box::pin(self.review_content(&of_card, deadline)).await?.is_some();
-        Ok(is_replaced.then(|| proposed.content.to_owned()))
+        let is_replaced = Box::pin(self.review_content(&of_card, deadline)).await?.content.is_some();
+        Ok(Replacement { content: is_replaced.then(|| proposed.content.to_owned()), ..replacement })
     }
 
-    async fn review_content(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Option<String>, Refusal> {
-        let Some(endpoint) = self.0.endpoint.load_full() else { return Ok(None) };
+    async fn review_content(&self, proposed: &Proposed<'_>, deadline: Instant) -> Result<Replacement, Refusal> {
+        let Some(endpoint) = self.0.endpoint.load_full() else { return Ok(Replacement::default()) };
         let started = Instant::now();
         let call = timeout(endpoint.timeout, self.call(&endpoint, proposed));
         let Ok(result) = timeout_at(deadline - STORE_TIME, call).await else {
@@ -223,7 +240,7 @@ impl SendHook {
         };
         let outcome = match &result {
             Ok(Ok(Decision::Allow)) => "allowed",
-            Ok(Ok(Decision::Replace { .. })) => "replaced",
+            Ok(Ok(Decision::Replace(_))) => "replaced",
             Ok(Ok(Decision::Reject { .. })) => "rejected",
             Ok(Err(_)) => "failed",
             Err(_) => "timeout",
@@ -231,13 +248,13 @@ impl SendHook {
         metrics::counter!(SEND_HOOK_CALLS, "outcome" => outcome).increment(1);
         metrics::histogram!(SEND_HOOK_SECONDS).record(started.elapsed());
         match result.unwrap_or_else(|_| Err("no response within send_hook.timeout_ms".to_owned())) {
-            Ok(Decision::Allow) => Ok(None),
-            Ok(Decision::Replace { content }) => Ok(Some(content)),
+            Ok(Decision::Allow) => Ok(Replacement::default()),
+            Ok(Decision::Replace(replacement)) => Ok(replacement),
             Ok(Decision::Reject { reason }) => Err(rejection(reason.as_deref())),
             Err(error) => {
                 self.warn(&error, endpoint.on_failure);
                 match endpoint.on_failure {
-                    HookFailure::Allow => Ok(None),
+                    HookFailure::Allow => Ok(Replacement::default()),
                     HookFailure::Reject => Err(Refusal::new(ErrorCode::Unavailable, "the send hook failed")),
                 }
             }
@@ -280,7 +297,10 @@ mod tests {
             assert_eq!(parse(body), Ok(Decision::Allow), "{body}");
         }
         assert_eq!(parse(r#"{"action":"reject"}"#), Ok(Decision::Reject { reason: None }));
-        assert_eq!(parse(r#"{"action":"replace","content":"a"}"#), Ok(Decision::Replace { content: "a".into() }));
+        let text = Replacement { content: Some("a".into()), poll_options: None };
+        assert_eq!(parse(r#"{"action":"replace","content":"a"}"#), Ok(Decision::Replace(text)));
+        let options = Replacement { content: None, poll_options: Some(vec!["a".into(), "b".into()]) };
+        assert_eq!(parse(r#"{"action":"replace","poll_options":["a","b"]}"#), Ok(Decision::Replace(options)));
         let (empty, long) = (r#"{"action":"replace","content":""}"#, "a".repeat(CIPHERTEXT_MAX + 1));
         let long = json!({ "action": "replace", "content": long }).to_string();
         for body in ["ok", "<html>", "{}", r#"{"action":"deny"}"#, r#"{"action":"replace"}"#, empty, &long] {
@@ -319,10 +339,11 @@ mod tests {
             attachments: &[],
             reply_to: None,
             poll_options: &[],
+            metadata: None,
             edit: None,
         };
         for (on_failure, time_ms, waited_ms, expected) in [
-            (HookFailure::Allow, 5_000, 1_000, Ok(None)),
+            (HookFailure::Allow, 5_000, 1_000, Ok(Replacement::default())),
             (HookFailure::Reject, 5_000, 1_000, Err(ErrorCode::Unavailable)),
             (HookFailure::Allow, 1_000, 750, Err(ErrorCode::Unavailable)),
         ] {

@@ -104,7 +104,7 @@ async fn review(actor: Actor<'_>, hook: &SendHook, op: &mut WriteStream) -> Resu
             slack_source: op.slack_source.take(),
             ..Sealed::text(std::mem::take(&mut text.content))
         };
-        let reviewed = Box::pin(screening::screen_edit(actor, hook, op.id, (proposed, None))).await?;
+        let reviewed = Box::pin(screening::screen_edit(actor, hook, op.id, (proposed, None), None)).await?;
         text.content = String::from_utf8_lossy(&reviewed.ciphertext).into_owned();
         (op.card, op.slack_source) = (reviewed.card, reviewed.slack_source);
     }

@@ -29,8 +29,8 @@ pub async fn list(
 ) -> Result<ActivityItems, Refusal> {
     actor.require(Feature::Inbox)?;
     let (viewer, device) = (&actor.identity.user, &actor.identity.device);
-    let (threads, seen) =
-        tokio::try_join!(threads::of_user(actor, viewer), actor.ask(ReactionsSeenQuery { user: viewer.clone() }))?;
+    let (own, seen) =
+        tokio::try_join!(threads::working_set(actor), actor.ask(ReactionsSeenQuery { user: viewer.clone() }))?;
     let seen = seen.up_to;
     let query = |threads| ActivityItemsQuery {
         threads,
@@ -41,9 +41,9 @@ pub async fn list(
         before,
         limit,
     };
-    let (pages, is_missing) = ask_responsive(actor, &threads, query).await?;
+    let (pages, is_missing) = ask_responsive(actor, &own.threads, query).await?;
     let page = merge(pages, limit as usize);
-    Ok(ActivityItems { partial: page.partial || is_missing, ..page })
+    Ok(ActivityItems { partial: page.partial || is_missing || own.is_partial, ..page })
 }
 
 fn merge(pages: Vec<ActivityItems>, limit: usize) -> ActivityItems {

@@ -12,7 +12,7 @@ use crate::messages::{self, Draft};
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::ThreadId;
+use messenger_proto::ids::{ClientSeq, ThreadId};
 use messenger_proto::message_batch::{ATOMIC_BYTES_MAX, BatchedSend, SendMessages, SentMessage, item_at_fault};
 use messenger_proto::request::Replied;
 use messenger_router::effects::{self, ReportedError};
@@ -38,12 +38,18 @@ pub async fn send(
             outcomes.extend(items.iter().map(|_| Err(late.clone())));
             break;
         }
-        // A leader sorts the sends that it receives together by `client_seq`, so only an ascending run is sent at once.
-        let ascending = items.chunk_by(|a, b| a.1.client_seq <= b.1.client_seq).next().map_or(0, <[_]>::len);
-        let rest = items.split_off(ascending);
+        let rest = items.split_off(ascending(&items));
         outcomes.extend(messages::send_each(actor, rates, hook, thread, std::mem::replace(&mut items, rest)).await);
     }
     redacted(actor, outcomes)
+}
+
+/// The number of leading items that can be sent at once. A leader sorts the sends that it receives together by the numbers that the
+/// client gave them, so those must ascend.
+fn ascending(items: &[(Option<IdempotencyKey>, Draft)]) -> usize {
+    let mut last = ClientSeq(0);
+    let numbers = items.iter().map(|(_, draft)| draft.client_seq);
+    numbers.take_while(|number| number.is_picked() || std::mem::replace(&mut last, *number) <= *number).count()
 }
 
 /// Stores all items in one log entry, or none. If an item is rejected, the others have [`ErrorCode::Conflict`].

@@ -14,10 +14,14 @@ pub mod own_deletions;
 pub mod pins;
 pub mod polls;
 pub mod replies;
+pub mod system_messages;
 pub mod unread;
 pub mod unread_messages;
+mod updates;
 
 pub use content::Sealed;
+pub(crate) use updates::edit_within;
+pub use updates::{MessageUpdate, update};
 
 use crate::access::rates::Rates;
 use crate::actor::Actor;
@@ -27,7 +31,7 @@ use crate::integrations::screening::{self, Source};
 use crate::integrations::send_hook::SendHook;
 use crate::threads::thread_limits;
 use messenger_proto::asset::AssetId;
-use messenger_proto::command::{DeleteMessage, EditMessage, MarkRead, MessageReply, React, SendMessage};
+use messenger_proto::command::{DeleteMessage, MarkRead, MessageReply, React, SendMessage};
 use messenger_proto::edit_history::{EditsAnswer, EditsQuery};
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -92,7 +96,7 @@ pub(crate) async fn send_from(
     thread: ThreadId,
     draft: Draft,
 ) -> Result<Replied<MessageReply>, Refusal> {
-    let (header, op) = if screening::is_needed(actor, hook, &draft.content) {
+    let (header, op) = if screening::is_needed(actor, hook, &draft) {
         // Boxed, so that the future of an ordinary send does not grow.
         let mut prepared = Box::pin(prepare_from(actor, (hook, source), thread, vec![(key.cloned(), draft)])).await;
         prepared.pop().unwrap_or_else(no_result)?
@@ -119,14 +123,20 @@ pub async fn send_each(
     thread: ThreadId,
     drafts: Vec<(Option<IdempotencyKey>, Draft)>,
 ) -> Vec<Result<Replied<MessageReply>, Refusal>> {
-    let (mut outcomes, mut run) = (Vec::with_capacity(drafts.len()), Vec::with_capacity(drafts.len()));
+    let mut outcomes = Vec::with_capacity(drafts.len());
+    let mut run: Vec<(CommandHeader, SendMessage)> = Vec::with_capacity(drafts.len());
     // Preparing a message attaches its files.
     let (prepared, effect) = effects::observe(|| prepare_each(actor, hook, thread, drafts)).await;
     for prepared in prepared {
         outcomes.push(prepared.map(|prepared| run.push(prepared)));
     }
     let routed = tokio::time::Instant::now();
-    let mut sent = actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await;
+    let has_picked_number = run.iter().any(|(_, op)| op.client_seq.is_picked());
+    let mut sent = if has_picked_number && !actor.router.has(Feature::PickedNumbers) {
+        Box::pin(run_one_by_one(actor, run)).await
+    } else {
+        actor.router.run_each(Slot::of_thread(thread), run, actor.deadline).await
+    };
     rates.record_sends(&sent, routed);
     for outcome in &mut sent {
         actor.conceal_in(outcome).await;
@@ -134,6 +144,15 @@ pub async fn send_each(
     let mut sent = sent.into_iter();
     let outcomes = outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result)));
     outcomes.map(|outcome| outcome.map_err(|refusal| refusal.after(effect))).collect()
+}
+
+/// Preserves the order of sends whose numbers the server picked, which a leader before version 11 would sort by those numbers.
+async fn run_one_by_one(actor: Actor<'_>, run: Vec<(CommandHeader, SendMessage)>) -> Vec<message_batch::Outcome> {
+    let mut sent = Vec::with_capacity(run.len());
+    for (header, op) in run {
+        sent.push(actor.router.run(header, op, actor.deadline).await);
+    }
+    sent
 }
 
 fn no_result<T>() -> Result<T, Refusal> {
@@ -157,7 +176,7 @@ async fn prepare_from(
     mut drafts: Vec<(Option<IdempotencyKey>, Draft)>,
 ) -> Vec<Result<(CommandHeader, SendMessage), Refusal>> {
     let begun = Instant::now();
-    let is_screened = drafts.iter().any(|(_, draft)| screening::is_needed(actor, hook, &draft.content));
+    let is_screened = drafts.iter().any(|(_, draft)| screening::is_needed(actor, hook, draft));
     let screened = if is_screened {
         Box::pin(screening::screen(actor, (hook, source), thread, &mut drafts)).await
     } else {
@@ -192,6 +211,12 @@ async fn prepare(
         mut extras,
         body_hash,
     } = draft;
+    system_messages::check_send(actor, content_type)?;
+    let is_system = content_type == ContentType::System;
+    if is_system {
+        // This also confirms the key.
+        Box::pin(actor.refuse_guest()).await?;
+    }
     if extras.is_some() {
         actor.require(Feature::Replies)?;
     }
@@ -208,7 +233,7 @@ async fn prepare(
     if content.slack_source.is_some() {
         extras.get_or_insert_default().slack_source = content.slack_source;
     }
-    if let Some(extras) = extras.as_mut().filter(|extras| !extras.audience.groups.is_empty()) {
+    if let Some(extras) = extras.as_mut().filter(|extras| !is_system && !extras.audience.groups.is_empty()) {
         Box::pin(crate::organization::groups::mentions::resolve(actor, thread, &mut extras.audience)).await?;
     }
     // Before, such ids are names that other programs give.
@@ -304,54 +329,6 @@ pub async fn mark_read(actor: Actor<'_>, origin: Origin, thread: ThreadId, up_to
     Ok(actor.run(origin, hash.finish(), MarkRead { thread, user, up_to, device }).await?.replayed)
 }
 
-/// Replaces the content of a message.
-///
-/// # Errors
-/// The refusal of the send hook or of the shard.
-pub async fn edit(
-    actor: Actor<'_>,
-    hook: &SendHook,
-    id: MessageId,
-    content: Sealed,
-    reason: Option<String>,
-) -> Result<Message, Refusal> {
-    edit_within(actor, hook, id, (content, reason), thread_limits::Window::Normal).await
-}
-
-pub(crate) async fn edit_within(
-    actor: Actor<'_>,
-    hook: &SendHook,
-    id: MessageId,
-    (mut content, reason): (Sealed, Option<String>),
-    window: thread_limits::Window,
-) -> Result<Message, Refusal> {
-    content.check_version(actor.router.version())?;
-    let reason = reason.filter(|reason| !reason.is_empty());
-    if reason.is_some() {
-        actor.require(Feature::EditHistory)?;
-    }
-    if content.readable && hook.is_configured() {
-        content = Box::pin(screening::screen_edit(actor, hook, id, (content, reason.as_deref()))).await?;
-    }
-    let Sealed { ciphertext, envelopes, readable, card, slack_source } = content;
-    let (user, device) = (actor.identity.user.clone(), Some(actor.identity.device.clone()));
-    let cluster_limits = window.apply(thread_limits::for_command(actor).await?);
-    let op = EditMessage {
-        id,
-        actor: user,
-        ciphertext,
-        envelopes,
-        device,
-        readable,
-        reason,
-        cluster_limits,
-        card,
-        slack_source,
-    };
-    let reply = actor.do_once(op).await?;
-    Ok(actor.redact_edited(reply.message))
-}
-
 /// Returns the versions of a message that the actor's device may see.
 ///
 /// # Errors
@@ -367,6 +344,9 @@ pub async fn edits(actor: Actor<'_>, id: MessageId) -> Result<EditsAnswer, Refus
 /// # Errors
 /// The shard's refusal.
 pub async fn delete(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
+    if system_messages::authorize_change(actor, id).await? {
+        return system_messages::delete(actor, id).await;
+    }
     let cluster_limits = thread_limits::for_command(actor).await?;
     actor
         .do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: false, cluster_limits })

@@ -48,9 +48,11 @@ pub struct UnreadSummary {
 pub async fn summary(actor: Actor<'_>) -> Result<UnreadSummary, Refusal> {
     actor.require(Feature::UnreadCounts)?;
     let viewer = &actor.identity.user;
-    let threads = threads::of_user(actor, viewer).await?;
+    let own = threads::working_set(actor).await?;
     let actor = Actor { deadline: actor.deadline.min(Instant::now() + SHARD_TIME), ..actor };
-    combine(threads::ask_shards(actor, &threads, |threads| UnreadQuery { viewer: viewer.clone(), threads }).await)
+    let query = |threads| UnreadQuery { viewer: viewer.clone(), threads };
+    let summary = combine(threads::ask_shards(actor, &own.threads, query).await)?;
+    Ok(UnreadSummary { partial: summary.partial || own.is_partial, ..summary })
 }
 
 /// The answers of the shards that responded, and whether any is missing. Fails if no shard responded.

@@ -19,7 +19,7 @@ pub struct UnreadPage {
     pub threads: Vec<ThreadUnreadMessages>,
     /// Where the next page starts.
     pub next: Option<UnreadCursor>,
-    /// Whether a shard did not respond.
+    /// Whether some threads were not read.
     pub partial: bool,
 }
 
@@ -31,10 +31,10 @@ pub struct UnreadPage {
 pub async fn list(actor: Actor<'_>, cursor: Option<UnreadCursor>, limit: u32) -> Result<UnreadPage, Refusal> {
     actor.require(Feature::Inbox)?;
     let (viewer, device) = (&actor.identity.user, &actor.identity.device);
-    let all = threads::of_user(actor, viewer).await?;
+    let own = threads::working_set(actor).await?;
     // One more than the page holds, which shows whether another page follows.
     let query = |threads| UnreadPlacesQuery { threads, viewer: viewer.clone(), cursor, limit: limit.saturating_add(1) };
-    let (answers, lacks_places) = ask_responsive(actor, &all, query).await?;
+    let (answers, lacks_places) = ask_responsive(actor, &own.threads, query).await?;
     let mut places: Vec<_> = answers.into_iter().flat_map(|answer| answer.places).collect();
     places.sort_unstable_by_key(|place| Reverse(*place));
     let has_more = places.len() > limit as usize;
@@ -49,5 +49,5 @@ pub async fn list(actor: Actor<'_>, cursor: Option<UnreadCursor>, limit: u32) ->
     let (answers, lacks_messages) = ask_responsive(actor, &ids, query).await?;
     let mut threads: Vec<_> = answers.into_iter().flat_map(|answer| answer.threads).collect();
     threads.sort_by_cached_key(|found| ids.iter().position(|id| *id == found.thread));
-    Ok(UnreadPage { threads, next, partial: lacks_places || lacks_messages })
+    Ok(UnreadPage { threads, next, partial: lacks_places || lacks_messages || own.is_partial })
 }

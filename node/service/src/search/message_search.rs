@@ -13,7 +13,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use messenger_proto::message_search::{
-    Criteria, Hit, PublicAccess, Rank, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer,
+    Criteria, Hit, PublicAccess, Rank, ReadableThreads, ReadableThreadsQuery, SearchMessages, SearchMessagesAnswer,
 };
 use messenger_proto::slot::Slot;
 use messenger_proto::weight;
@@ -74,9 +74,9 @@ pub async fn search(actor: Actor<'_>, search: Search) -> Result<Results, Refusal
 }
 
 async fn search_with(actor: Actor<'_>, search: &Search, public: Option<&PublicAccess>) -> Result<Results, Refusal> {
-    let threads = match search.thread {
-        Some(thread) => vec![thread],
-        None => actor.ask(ReadableThreadsQuery { user: actor.identity.user.clone() }).await?.threads,
+    let ReadableThreads { threads, is_partial } = match search.thread {
+        Some(thread) => ReadableThreads { threads: vec![thread], is_partial: false },
+        None => actor.ask(ReadableThreadsQuery { user: actor.identity.user.clone() }).await?,
     };
     // The merge tracks a position in each shard, so it starts again after a split.
     loop {
@@ -84,7 +84,7 @@ async fn search_with(actor: Actor<'_>, search: &Search, public: Option<&PublicAc
         let mut results = search_threads(actor, search, &threads, public).await;
         if actor.router.shard_count() == known_shards {
             actor.conceal_in(&mut results).await;
-            return results;
+            return results.map(|found| Results { partial: found.partial || is_partial, ..found });
         }
     }
 }

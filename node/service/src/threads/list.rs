@@ -1,37 +1,168 @@
 //! Use cases of the list of a user's threads.
 //!
-//! Owns: asking the many shards that its rows lie in.
-//! Must not know: pages and their order.
+//! Owns: reading a user's thread index within the bounds that service accounts need, and querying the shards of its threads.
+//! Must not know: cursors, or how an ordinary user's list is sorted.
 
+use super::groups;
 use crate::actor::Actor;
+use messenger_erased::boxed;
+use messenger_proto::compliance::{JOINED_THREADS_MAX, JoinedThreadsQuery};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::feature::Feature;
+use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
+use messenger_proto::metadata::ThreadFilter;
 use messenger_proto::model::ThreadSummary;
-use messenger_proto::query::{ActivityQuery, SummariesQuery, ThreadActivity, UserThreadsQuery};
+use messenger_proto::query::{ActivityQuery, SummariesQuery, ThreadActivity, UserThreadsAnswer, UserThreadsQuery};
 use messenger_proto::request::ShardQuery;
+use messenger_proto::service_accounts::{
+    ListedThreads, ListedThreadsQuery, SORTED_THREADS_MAX, SharedThreadsQuery, ThreadIndex, ThreadIndexQuery,
+};
 use messenger_proto::slot::Slot;
-use std::collections::HashMap;
+use messenger_router::Router;
+use std::collections::{HashMap, HashSet};
+use tokio::time::Instant;
 
-/// The threads that a user is in, in order of id.
+/// The threads of a user.
+pub(crate) struct WorkingSet {
+    /// In order of id.
+    pub(crate) threads: Vec<ThreadId>,
+    /// The user is a service account with too many threads, and these are the most recently active.
+    pub(crate) is_partial: bool,
+}
+
+/// The actor's threads, for a result that reports whether it is partial.
+pub(crate) async fn working_set(actor: Actor<'_>) -> Result<WorkingSet, Refusal> {
+    read(actor, &actor.identity.user, false).await
+}
+
+/// The threads that a user is in, in order of id. Of a service account with too many, only the most recently active.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn of_user(actor: Actor<'_>, user: &UserId) -> Result<Vec<ThreadId>, Refusal> {
-    index(actor, user, false).await
+    Ok(read(actor, user, false).await?.threads)
 }
 
-/// Those of them that the user has let in.
+/// As [`of_user`], without message requests and channels.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn accepted_by(actor: Actor<'_>, user: &UserId) -> Result<Vec<ThreadId>, Refusal> {
-    index(actor, user, true).await
+    Ok(read(actor, user, true).await?.threads)
 }
 
-async fn index(actor: Actor<'_>, user: &UserId, accepted: bool) -> Result<Vec<ThreadId>, Refusal> {
+async fn read(actor: Actor<'_>, user: &UserId, accepted: bool) -> Result<WorkingSet, Refusal> {
     let answer = actor.ask(UserThreadsQuery { user: user.clone(), left_since: None, accepted }).await?;
-    Ok(answer.threads.into_iter().map(|row| row.thread).collect())
+    Ok(WorkingSet { is_partial: answer.is_partial, threads: ids(answer) })
+}
+
+fn ids(answer: UserThreadsAnswer) -> Vec<ThreadId> {
+    answer.threads.into_iter().map(|row| row.thread).collect()
+}
+
+/// Every thread that a user is in, in order of id, however many there are. Each query has the deadline that `deadline` returns.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn all_of(
+    router: &Router,
+    user: &UserId,
+    deadline: impl Fn() -> Instant + Send,
+) -> Result<Vec<ThreadId>, Refusal> {
+    let query = UserThreadsQuery { user: user.clone(), left_since: None, accepted: false };
+    let until = deadline();
+    let index = router.ask(query, until).await?;
+    if !index.is_partial {
+        return Ok(ids(index));
+    }
+    let (mut all, mut after) = (Vec::new(), None);
+    loop {
+        let until = deadline();
+        let threads = router.ask(JoinedThreadsQuery { user: user.clone(), after }, until).await?.threads;
+        after = threads.last().copied().filter(|_| threads.len() == JOINED_THREADS_MAX);
+        // The page includes threads that the user has left.
+        let current = SharedThreadsQuery { user: user.clone(), threads, accepted: false };
+        all.extend(router.ask(current, until).await?.threads);
+        if after.is_none() {
+            return Ok(all);
+        }
+    }
+}
+
+/// A user's threads, unless the account is large.
+pub(crate) async fn index(actor: Actor<'_>, user: &UserId, accepted: bool) -> Result<ThreadIndex, Refusal> {
+    if actor.router.has(Feature::ServiceAccounts) {
+        return actor.ask(ThreadIndexQuery { user: user.clone(), accepted }).await;
+    }
+    Ok(ThreadIndex { threads: read(actor, user, accepted).await?.threads, is_large: false, is_service: false })
+}
+
+/// The threads that the actor shares with `other`, in order of id. With `accepted`, only those that share presence. If both are
+/// large service accounts, only the actor's recent threads are compared.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn shared(actor: Actor<'_>, other: &UserId, accepted: bool) -> Result<Vec<ThreadId>, Refusal> {
+    let me = &actor.identity.user;
+    let (own, mut theirs) = tokio::try_join!(index(actor, me, accepted), index(actor, other, accepted))?;
+    let (user, threads) = match (own.is_large, theirs.is_large) {
+        (false, false) => {
+            theirs.threads.retain(|thread| own.threads.binary_search(thread).is_ok());
+            return Ok(theirs.threads);
+        }
+        (false, true) => (other, own.threads),
+        (true, false) => (me, theirs.threads),
+        (true, true) => (other, read(actor, me, accepted).await?.threads),
+    };
+    Ok(actor.ask(SharedThreadsQuery { user: user.clone(), threads, accepted }).await?.threads)
+}
+
+/// The threads from which a page of the actor's list is made.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Listed {
+    /// All of the actor's threads, in order of id. The caller filters and sorts them.
+    All(Vec<ThreadId>),
+    /// The page of a large service account. It can be short or empty without being the last.
+    Page {
+        /// Most recently active first.
+        threads: Vec<ThreadId>,
+        /// Where the page ends, unless it is the last.
+        end: Option<ThreadActivity>,
+    },
+}
+
+/// Returns the threads for a page of up to `limit` rows. `after` is the end of the previous page.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn listed(
+    actor: Actor<'_>,
+    selection: (ThreadList, Option<&ThreadFilter>),
+    after: Option<ThreadActivity>,
+    limit: usize,
+) -> Result<Listed, Refusal> {
+    let user = &actor.identity.user;
+    if !actor.router.has(Feature::ServiceAccounts) {
+        return Ok(Listed::All(of_user(actor, user).await?));
+    }
+    let examined = if selection.1.is_some() { SORTED_THREADS_MAX } else { SORTED_THREADS_MAX.min(limit + 1) };
+    let query = ListedThreadsQuery { user: user.clone(), list: selection.0, after, limit: examined as u32 };
+    let mut next = match actor.ask(query).await? {
+        ListedThreads::All(all) => return Ok(Listed::All(ids(all))),
+        ListedThreads::Next(next) => next.threads,
+    };
+    let mut end = next.last().filter(|_| next.len() == examined).cloned();
+    // Only a thread's shard knows whether the thread is hidden or matches the filter.
+    let candidates: Vec<ThreadId> = next.iter().map(|row| row.thread).collect();
+    let matching = boxed(groups::active_matching(actor, selection, &candidates, Millis(MessageId::MS_MAX))).await?;
+    let matching: HashSet<ThreadId> = matching.into_iter().map(|row| row.thread).collect();
+    next.retain(|row| matching.contains(&row.thread));
+    if next.len() > limit {
+        next.truncate(limit);
+        end = next.last().cloned();
+    }
+    Ok(Listed::Page { threads: next.into_iter().map(|row| row.thread).collect(), end })
 }
 
 /// When each of some threads was last active, as of an instant; of those that are on one of the actor's lists.

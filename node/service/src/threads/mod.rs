@@ -12,14 +12,14 @@ pub mod thread_exports;
 pub mod thread_invites;
 pub mod thread_limits;
 
-pub(crate) use list::ask_shards;
-pub use list::{accepted_by, active, in_order, of_user, summaries};
+pub use list::{Listed, accepted_by, active, all_of, in_order, listed, of_user, shared, summaries};
+pub(crate) use list::{ask_shards, index, working_set};
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};
 use crate::channels;
 use crate::files::assets;
-use crate::users::contacts;
+use crate::users::{contacts, service_accounts};
 use creation::{Creation, KeyClaim};
 use messenger_base::config::ThreadsConfig;
 use messenger_erased::boxed;
@@ -32,8 +32,10 @@ use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::{USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
 use messenger_proto::member_snapshot::KnownAccess;
 use messenger_proto::model::{Encryption, TextChange, Thread, ThreadKind};
+use messenger_proto::precondition::{self, Precondition};
 use messenger_proto::query::{ThreadCapacityAnswer, ThreadCapacityQuery, ThreadQuery};
 use messenger_proto::request::Replied;
+use messenger_proto::service_accounts::SERVICE_THREADS_MAX;
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::thread_update::UpdateThread;
@@ -122,13 +124,10 @@ async fn check_encryption(
         let is_supported = creatable(allowed, actor.router.version()).contains(&encryption);
         return if is_supported { Ok(()) } else { Err(Feature::ReadableThreads.inactive()) };
     }
-    if let Some(thread) = pair {
-        match one(actor, thread).await {
-            // The thread is hidden from a member who declined it.
-            Ok(_) | Err(Refusal { code: ErrorCode::NotAMember, .. }) => return Ok(()),
-            Err(Refusal { code: ErrorCode::NotFound, .. }) => {}
-            Err(refusal) => return Err(refusal),
-        }
+    if let Some(thread) = pair
+        && pair_exists(actor, thread).await?
+    {
+        return Ok(());
     }
     let detail = match encryption {
         Encryption::E2e => {
@@ -137,6 +136,29 @@ async fn check_encryption(
         Encryption::Server => "This cluster does not allow new server-readable threads. Set encryption to \"e2e\".",
     };
     Err(Refusal::new(ErrorCode::Forbidden, detail))
+}
+
+/// Whether a 1:1 of the actor exists.
+async fn pair_exists(actor: Actor<'_>, thread: ThreadId) -> Result<bool, Refusal> {
+    match one(actor, thread).await {
+        // The thread is hidden from a member who declined it.
+        Ok(_) | Err(Refusal { code: ErrorCode::NotAMember, .. }) => Ok(true),
+        Err(Refusal { code: ErrorCode::NotFound, .. }) => Ok(false),
+        Err(refusal) => Err(refusal),
+    }
+}
+
+/// Whether [`create`] is exempt from the rate limit on new threads, because the actor is a service account or the 1:1 exists.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn is_exempt_from_limit(actor: Actor<'_>, secret: &ClusterSecret, new: &NewThread) -> Result<bool, Refusal> {
+    let creator = &actor.identity.user;
+    if service_accounts::is_service(actor.router, creator, actor.deadline).await? {
+        return Ok(true);
+    }
+    let Some(other) = new.partner() else { return Ok(false) };
+    pair_exists(actor, secret.pair(creator, other, new.encryption)).await
 }
 
 /// Makes a thread, or gives the one that the pair has. Those to whom the actor is a stranger are asked first, where that is so.
@@ -235,7 +257,10 @@ async fn check_thread_capacity(actor: Actor<'_>, room: ThreadCapacityQuery) -> R
     }
     let names: Vec<_> = said.full.iter().map(UserId::as_str).collect();
     let most = if room.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
-    let detail = format!("These users have reached the limit of {most} threads: {}.", names.join(", "));
+    let detail = format!(
+        "These users have reached the limit of {most} threads, or {SERVICE_THREADS_MAX} for a service account: {}.",
+        names.join(", ")
+    );
     Err(Refusal::new(ErrorCode::Conflict, detail))
 }
 
@@ -258,6 +283,8 @@ pub struct ThreadChange {
     pub picture: Option<TextChange>,
     /// Replaces the metadata.
     pub metadata: Option<messenger_proto::metadata::Metadata>,
+    /// The states of the thread in which the change applies.
+    pub if_match: Option<Precondition>,
 }
 
 /// Changes what a group is called, and its picture.
@@ -266,7 +293,9 @@ pub struct ThreadChange {
 /// [`ErrorCode::InvalidRequest`] for a file that is no picture of the actor's; the shard's refusal.
 pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) -> Result<Thread, Refusal> {
     actor.refuse_guest().await?;
-    let ThreadChange { title, description, mut picture, metadata } = change;
+    let ThreadChange { title, description, mut picture, metadata, if_match } = change;
+    let read = async move { one(actor, thread).await.map(|current| precondition::of_thread(&current)) };
+    let if_match = actor.precondition(if_match, read).await?;
     if metadata.is_some() {
         actor.require(Feature::Metadata)?;
     }
@@ -292,6 +321,7 @@ pub async fn update(actor: Actor<'_>, thread: ThreadId, change: ThreadChange) ->
         picture,
         metadata,
         name_permit: None,
+        if_match,
     };
     let title = op.title.as_ref().and_then(|title| title.to.as_deref());
     let run = |name_permit| actor.do_once(UpdateThread { name_permit, ..op.clone() });

@@ -64,12 +64,17 @@ pub(crate) async fn requests(
     Ok(if asks { strangers.into_iter().collect() } else { Vec::new() })
 }
 
-/// Those of some users who are in no thread with the actor that they accepted.
+/// Returns the users who have accepted no thread with the actor. A service account is a stranger to no user.
 async fn strangers(actor: Actor<'_>, users: Vec<UserId>) -> Result<BTreeSet<UserId>, Refusal> {
     if users.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let threads = threads::of_user(actor, &actor.identity.user).await?;
+    let own = &actor.identity.user;
+    let index = threads::index(actor, own, false).await?;
+    if index.is_service {
+        return Ok(BTreeSet::new());
+    }
+    let threads = if index.is_large { threads::of_user(actor, own).await? } else { index.threads };
     let query = |users| StrangersQuery { users, threads: threads.clone() };
     let answers = actor.router.ask_grouped(users, Slot::of_user, query, actor.deadline).await;
     let mut strangers = BTreeSet::new();

@@ -10,7 +10,7 @@ use messenger_proto::accounts::{Account, AccountQuery, KeptSignIn, SignInsQuery}
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::export::{BeginExport, CountExport, Export, ExportQuery, ExportSize, TaskId};
 use messenger_proto::ids::UserId;
-use messenger_proto::query::{ThreadQuery, UserThreadsQuery};
+use messenger_proto::query::ThreadQuery;
 use messenger_proto::request::CommandHeader;
 use messenger_router::Router;
 use std::time::Duration;
@@ -61,12 +61,11 @@ pub async fn sign_ins(actor: Actor<'_>) -> Result<Vec<KeptSignIn>, Refusal> {
 /// A shard's refusal: another run begins anew.
 pub async fn count(router: &Router, work: &BulkWork, user: &UserId, id: TaskId) -> Result<(), Refusal> {
     let until = || Instant::now() + STEP_WITHIN;
-    let index = UserThreadsQuery { user: user.clone(), left_since: None, accepted: false };
-    let threads = router.ask(index, until()).await?.threads;
+    let threads = crate::threads::all_of(router, user, until).await?;
     let mut size = ExportSize { of: Some(u32::try_from(threads.len()).unwrap_or(u32::MAX)), ..ExportSize::default() };
     for some in threads.chunks(AT_ONCE) {
         let ask = |thread| router.ask(ThreadQuery { thread, viewer: user.clone() }, until());
-        for thread in work.step(|_| join_all(some.iter().map(|row| ask(row.thread)))).await {
+        for thread in work.step(|_| join_all(some.iter().map(|thread| ask(*thread)))).await {
             size.events += match thread {
                 Ok(thread) => thread.last_seq.0,
                 // It was left meanwhile.

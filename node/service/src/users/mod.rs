@@ -8,6 +8,7 @@ pub mod deletion;
 pub mod exports;
 pub mod presence;
 pub mod profiles;
+pub mod service_accounts;
 pub mod sidebar;
 
 use crate::access::revocations::Revocations;
@@ -19,7 +20,7 @@ use messenger_proto::command::{SetBlock, SetPrivacy};
 use messenger_proto::ephemeral::{BlockChange, Ephemeral, Presence, PrivacyChange};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{DeviceId, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, UserId};
 use messenger_proto::keys::{DeleteDevice, DeviceInfo, DevicesQuery};
 use messenger_proto::model::{PresenceAudience, SearchAudience};
 use messenger_proto::moderation::Suspend;
@@ -29,7 +30,6 @@ use messenger_proto::query::{BlocksQuery, PrivacyAnswer, PrivacyQuery};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
 use messenger_router::Router;
-use std::collections::BTreeSet;
 use tokio::time::Instant;
 
 /// Whether two users are in some thread together.
@@ -37,17 +37,12 @@ use tokio::time::Instant;
 /// # Errors
 /// A shard's refusal.
 pub async fn share_a_thread(actor: Actor<'_>, user: &UserId) -> Result<bool, Refusal> {
-    let (theirs, own) = tokio::try_join!(threads::of_user(actor, user), threads::of_user(actor, &actor.identity.user))?;
-    let own: BTreeSet<ThreadId> = own.into_iter().collect();
-    Ok(theirs.iter().any(|thread| own.contains(thread)))
+    Ok(!threads::shared(actor, user, false).await?.is_empty())
 }
 
 /// Whether two users are in some thread together that both of them accepted.
 async fn know_each_other(actor: Actor<'_>, user: &UserId) -> Result<bool, Refusal> {
-    let own = &actor.identity.user;
-    let (theirs, own) = tokio::try_join!(threads::accepted_by(actor, user), threads::accepted_by(actor, own))?;
-    let own: BTreeSet<ThreadId> = own.into_iter().collect();
-    Ok(theirs.iter().any(|thread| own.contains(thread)))
+    Ok(!threads::shared(actor, user, true).await?.is_empty())
 }
 
 /// Returns a user's presence, without the part that the user hides.

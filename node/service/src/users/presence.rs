@@ -4,14 +4,15 @@
 //! Must not know: who is online, or how a status reaches a device.
 //! Invariants: a function that queries several shards returns one result for each, in the order of its argument.
 
+use crate::devices::sessions::read_user_state;
 use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, ShardId, ThreadId, UserId};
 use messenger_proto::model::{Thread, ThreadKind};
 use messenger_proto::privacy::{PresenceMembersQuery, PresencePart};
-use messenger_proto::query::{ActivityQuery, BlocksAnswer, BlocksQuery, PrivacyQuery, ThreadQuery, UserThreadsQuery};
+use messenger_proto::query::{ActivityQuery, BlocksAnswer, BlocksQuery, PrivacyQuery, ThreadQuery};
 use messenger_proto::request::ShardQuery;
-use messenger_proto::slot::Slot;
+use messenger_proto::user_state::{UserStateAnswer, UserStateQuery};
 use messenger_router::Router;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
@@ -36,13 +37,8 @@ pub struct Audience {
 /// # Errors
 /// The shard's refusal.
 pub async fn audience(router: &Router, user: &UserId, deadline: Instant) -> Result<Audience, Refusal> {
-    let threads = UserThreadsQuery { user: user.clone(), left_since: None, accepted: true };
-    let privacy = PrivacyQuery { users: vec![user.clone()], viewer: None };
-    let (index, privacy, away) = tokio::try_join!(
-        router.ask(threads, deadline),
-        router.ask_at(Slot::of_user(user), privacy, deadline),
-        blocks(router, user, deadline)
-    )?;
+    let query = UserStateQuery { user: user.clone(), left_since: None, accepted: true, device: None };
+    let UserStateAnswer { index, privacy, blocks: away, .. } = *read_user_state(router, query, deadline).await?;
     let threads = index.threads.into_iter().map(|row| row.thread).collect();
     let hidden_part = privacy.partly_hidden.first().map(|hidden| hidden.part);
     Ok(Audience { threads, hides: !privacy.hidden.is_empty(), hidden_part, away })

@@ -200,7 +200,7 @@ fn merged(args: &Args, message: &Message) -> Args {
 pub(super) async fn update(call: Call<'_>) -> Outcome {
     let thread = lookup::channel(call).await?;
     let message = lookup::message(call, &thread, "ts").await?;
-    if message.sender != call.identity().user {
+    if message.sender != call.identity().user || message.is_system() {
         return Err(SlackError::new("cant_update_message"));
     }
     let Content { text, card, source, .. } = content::read(call.actor(), &merged(call.args, &message)).await?;

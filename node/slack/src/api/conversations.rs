@@ -60,7 +60,7 @@ pub(super) async fn create(call: Call<'_>) -> Outcome {
     call.require_scope(&[scope_for(MANAGE, if is_private { "group" } else { "channel" })])?;
     let visibility = if is_private { "private" } else { "public" };
     let body = json!({ "type": "CHANNEL", "title": name(call)?, "visibility": visibility }).to_string();
-    let thread = rest::create_thread(call.gateway(), call.identity(), None, body.as_bytes()).await?.body.thread;
+    let thread = rest::create_thread(call.gateway(), &call.caller.client, None, body.as_bytes()).await?.body.thread;
     call.subject.thread.get_or_init(|| thread.id);
     Ok(described(call, &thread))
 }
@@ -93,7 +93,7 @@ async fn group(call: Call<'_>, users: &[UserId]) -> Result<(Thread, bool), Slack
     let key = IdempotencyKey::new(&format!("slack-group-{:016x}", hash.finish())).ok();
     let names: Vec<&str> = users.iter().map(UserId::as_str).collect();
     let body = json!({ "type": "GROUP", "participants": names, "encryption": "server" }).to_string();
-    let created = rest::create_thread(call.gateway(), call.identity(), key, body.as_bytes()).await?;
+    let created = rest::create_thread(call.gateway(), &call.caller.client, key, body.as_bytes()).await?;
     call.subject.thread.get_or_init(|| created.body.thread.id);
     Ok((created.body.thread, created.body.created && !created.replayed))
 }

@@ -236,9 +236,8 @@ pub(super) async fn direct(call: Call<'_>, user: UserId) -> Result<(Thread, bool
         return Ok((*thread, false));
     }
     check_users(call, std::slice::from_ref(&user)).await?;
-    rest::charge(call.gateway(), &call.caller.client, rest::class_of("createThread")?).outcome?;
     let body = json!({ "type": "1_TO_1", "participants": [user.as_str()], "encryption": "server" }).to_string();
-    let reply = rest::create_thread(call.gateway(), call.identity(), None, body.as_bytes()).await?.body;
+    let reply = rest::create_thread(call.gateway(), &call.caller.client, None, body.as_bytes()).await?.body;
     Ok((reply.thread, reply.created))
 }
 

@@ -43,6 +43,8 @@ const CHAT: &[&str] = &["chat:write"];
 const USERS: &[&str] = &["users:read"];
 
 const METHODS: &[Method] = methods! {
+    POST "agents.sessions.rename", Token::Bot("editMessage"), CHAT, surfaces::rename_session;
+    POST "agents.sessions.setStatus", Token::Bot("editMessage"), CHAT, surfaces::set_session_status;
     POST "apps.connections.open", Token::App, &[], open_connection;
     POST "assistant.threads.setStatus", Token::Bot("editMessage"), &["assistant:write", "chat:write"], surfaces::set_status;
     POST "assistant.threads.setSuggestedPrompts", Token::Bot("editMessage"), &["assistant:write"], surfaces::set_prompts;
@@ -97,10 +99,10 @@ const METHODS: &[Method] = methods! {
     GET "users.list", Token::Bot("listUserDirectory"), USERS, users::list;
     GET "users.lookupByEmail", Token::Bot("getUser"), &[EMAIL_SCOPE], users::by_email;
     GET "users.profile.get", Token::Bot("getUser"), &["users.profile:read"], users::profile;
-    POST "views.open", Token::Bot("editMessage"), &[], open_view;
+    POST "views.open", Token::Bot("editMessage"), &[], surfaces::open_view;
     POST "views.publish", Token::Bot("editMessage"), &[], surfaces::publish;
-    POST "views.push", Token::Bot("editMessage"), &[], push_view;
-    POST "views.update", Token::Bot("editMessage"), &[], update_view;
+    POST "views.push", Token::Bot("editMessage"), &[], surfaces::open_view;
+    POST "views.update", Token::Bot("editMessage"), &[], surfaces::update_view;
 };
 
 pub(super) fn find(name: &str) -> Result<&'static Method, SlackError> {
@@ -112,21 +114,6 @@ pub(super) fn find(name: &str) -> Result<&'static Method, SlackError> {
 
 async fn open_connection(call: Call<'_>) -> Outcome {
     crate::socket::open(call.slack, call.caller)
-}
-
-async fn open_view(call: Call<'_>) -> Outcome {
-    crate::interactions::views::call(call.slack, call.caller, "views.open", call.args.all()).await
-}
-
-async fn push_view(call: Call<'_>) -> Outcome {
-    crate::interactions::views::call(call.slack, call.caller, "views.push", call.args.all()).await
-}
-
-async fn update_view(call: Call<'_>) -> Outcome {
-    if let Some(user) = call.args.text("view_id").and_then(|id| crate::interactions::views::home_owner(&id)) {
-        return surfaces::publish_for(call, user).await;
-    }
-    crate::interactions::views::call(call.slack, call.caller, "views.update", call.args.all()).await
 }
 
 #[cfg(test)]

@@ -20,7 +20,8 @@ pub(super) fn command<'a>(app: &'a App, name: &str) -> Option<&'a SlashCommand> 
 }
 
 fn is_command(app: &App, message: &Message) -> bool {
-    message.content().and_then(Invocation::parse).is_some_and(|invocation| command(app, &invocation.name).is_some())
+    let typed = message.content().filter(|_| !message.is_system() && message.incoming_webhook().is_none());
+    typed.and_then(Invocation::parse).is_some_and(|invocation| command(app, &invocation.name).is_some())
 }
 
 /// Rules out, without a query, the new messages that an app does not want. Most apps want only their mentions.
@@ -121,7 +122,7 @@ fn of_message(
             let mut event = render::message(message, authors);
             event["channel"] = json!(channel);
             // In Slack, every message to an assistant is in a thread, and Bolt ignores any other.
-            if channel_type == "im" && app.manifest.surfaces().assistant.is_some() && event.get("thread_ts").is_none() {
+            if channel_type == "im" && app.manifest.surfaces().requires_threads() && event.get("thread_ts").is_none() {
                 event["thread_ts"] = event["ts"].clone();
             }
             let is_mention = channel_type != "im" && message.sender != app.bot && render::mentions(message, &app.bot);

@@ -31,10 +31,12 @@ pub(crate) async fn notify(slack: &Slack, notice: &AppNotice<'_>, deadline: Inst
             slack.send((app, app.manifest.interactivity_url()), Kind::Interaction, &payload, deadline).await.map(drop)
         }
         AppEvent::User(kind, root) => {
-            let mut event = event_of(notice, kind, root);
-            if !subscribes(app, event["type"].as_str().unwrap_or_default()) {
+            let events = [agent_context(notice, kind), Some(event_of(notice, kind, root))];
+            let wanted =
+                events.into_iter().flatten().find(|it| subscribes(app, it["type"].as_str().unwrap_or_default()));
+            let Some(mut event) = wanted else {
                 return Ok(());
-            }
+            };
             if kind == UserEvent::HomeOpened
                 && let Some(form) = Interactions::published_home(bot, app, notice.user).await?
             {
@@ -65,6 +67,22 @@ async fn shortcut(
         payload["response_url"] = responses::url(slack, app, token).into();
     }
     Ok(payload)
+}
+
+/// The event that an agent receives instead of those of assistant threads, if it subscribes to it.
+fn agent_context(notice: &AppNotice<'_>, kind: UserEvent) -> Option<Value> {
+    let AppNotice { app, user, thread, .. } = *notice;
+    let (UserEvent::AssistantStarted(chosen) | UserEvent::ContextChanged(_, chosen)) = kind else { return None };
+    let context = chosen.map_or_else(
+        || json!({}),
+        |id| {
+            let value = ids::channel(app, id, ThreadKind::Channel);
+            json!({ "entities": [{ "type": "slack#/types/channel_id", "value": value, "team_id": ids::TEAM }] })
+        },
+    );
+    let (user, channel) = (ids::user(user), ids::channel(app, thread.id, thread.kind));
+    let event = json!({ "type": "app_context_changed", "user": user, "channel": channel, "context": context });
+    app.manifest.surfaces().is_agent().then_some(event)
 }
 
 fn event_of(notice: &AppNotice<'_>, kind: UserEvent, root: Option<MessageId>) -> Value {

@@ -14,7 +14,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::UserId;
 use messenger_service::actor::Actor;
 use messenger_service::integrations::cards::block_kit;
-use messenger_service::integrations::interactions::{Action, NewForm, Outcome};
+use messenger_service::integrations::interactions::{Action, HOME_ID, Interactions, NewForm, Outcome};
 use messenger_service::integrations::slack_apps::{App, app_id, bot_id};
 use serde_json::{Map, Value, json};
 
@@ -61,6 +61,7 @@ pub(crate) async fn read_as(kind: &str, bot: Actor<'_>, view: Option<&Value>) ->
         callback_id: view["callback_id"].as_str().unwrap_or_default().to_owned(),
         metadata: Value::Object(extras).to_string(),
         notify_on_cancel: view["notify_on_close"] == true,
+        name: view["external_id"].as_str().filter(|name| !name.is_empty()).map(str::to_owned),
     })
 }
 
@@ -98,9 +99,13 @@ pub(super) fn render(app: &App, id: &str, form: &NewForm, inputs: &[Action]) -> 
     view
 }
 
+fn home_id(user: &UserId) -> String {
+    format!("{HOME_PREFIX}{}", ids::user(user))
+}
+
 /// The view object of a user's Home tab.
 pub(crate) fn render_home(app: &App, user: &UserId, form: &NewForm, inputs: &[Action]) -> Value {
-    let mut view = render(app, &format!("{HOME_PREFIX}{}", ids::user(user)), form, inputs);
+    let mut view = render(app, &home_id(user), form, inputs);
     view["type"] = "home".into();
     view
 }
@@ -125,27 +130,40 @@ pub(super) async fn outcome(bot: Actor<'_>, response: &Value) -> Result<Outcome,
     })
 }
 
-/// Runs one of the `views.*` methods.
-pub(crate) async fn call(
+/// Opens a modal, or covers the current one.
+pub(crate) async fn open(
     slack: &Slack,
     caller: &Caller,
-    method: &str,
-    args: &Map<String, Value>,
+    trigger: &str,
+    view: Option<&Value>,
 ) -> Result<Value, SlackError> {
-    let (target, expired) = match method {
-        "views.open" | "views.push" => ("trigger_id", "expired_trigger_id"),
-        "views.update" => ("view_id", "not_found"),
-        _ => return Err(SlackError::new("unknown_method").because(format!("{method} is not supported."))),
-    };
-    let id =
-        args.get(target).and_then(Value::as_str).ok_or_else(|| invalid(format!("missing required field: {target}")))?;
-    let (bot, interactions) = (actor(&slack.gateway, &caller.client.identity), slack.gateway.interactions());
-    let form = read(bot, args.get("view")).await?;
-    let sent = if target == "view_id" {
-        interactions.update_form(bot, id, form.clone()).await
-    } else {
-        interactions.open_form(bot, id, form.clone()).await
-    };
-    let sent = sent.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::InteractionExpired, expired)]))?;
+    let bot = actor(&slack.gateway, &caller.client.identity);
+    let form = read(bot, view).await?;
+    let sent = slack.gateway.interactions().open_form(bot, trigger, form.clone()).await;
+    let sent =
+        sent.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::InteractionExpired, "expired_trigger_id")]))?;
     Ok(json!({ "view": render(&caller.app, &sent.id, &form, &[]) }))
+}
+
+/// Replaces a modal.
+pub(crate) async fn update(
+    slack: &Slack,
+    caller: &Caller,
+    id: &str,
+    view: Option<&Value>,
+) -> Result<Value, SlackError> {
+    let bot = actor(&slack.gateway, &caller.client.identity);
+    let form = read(bot, view).await?;
+    let sent = slack.gateway.interactions().update_form(bot, id, form.clone()).await;
+    let sent = sent.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::InteractionExpired, "not_found")]))?;
+    Ok(json!({ "view": render(&caller.app, &sent.id, &form, &[]) }))
+}
+
+/// The id of the modal or Home tab that has an `external_id`.
+pub(crate) async fn id_of_external(bot: Actor<'_>, external_id: &str) -> Result<String, SlackError> {
+    let found = Interactions::named_view(bot, external_id).await;
+    let found =
+        found.map_err(|refusal| SlackError::naming(refusal, &[(ErrorCode::Conflict, "duplicate_external_id")]))?;
+    let named = found.ok_or_else(|| SlackError::new("not_found").because("No recent view has this external_id."))?;
+    Ok(if named.view == HOME_ID { home_id(&named.viewer) } else { named.view })
 }

@@ -2,7 +2,8 @@
 //!
 //! Owns: reading them as the app's bot, and the members of a message object that describe its sender.
 //! Must not know: the content of a message.
-//! Invariants: the message of a bot or an incoming webhook has `bot_id`, by which apps avoid answering each other forever.
+//! Invariants: a system message and the message of a bot or an incoming webhook have `bot_id`, by which apps avoid answering each
+//! other forever.
 
 use super::{bot_profile, emoji_name};
 use crate::ids;
@@ -142,6 +143,9 @@ impl<'a> Authors<'a> {
     pub(crate) fn of(&self, message: &Message) -> Value {
         let (sender, webhook, persona) = (&message.sender, message.webhook_author(), message.persona());
         let mut object = match webhook {
+            _ if message.is_system() => {
+                json!({ "subtype": "bot_message", "bot_id": bot_id(sender), "username": "System" })
+            }
             _ if self.bots.contains_key(sender) || persona.is_some() => {
                 json!({ "user": ids::user(sender), "bot_id": bot_id(sender), "app_id": app_id(sender) })
             }

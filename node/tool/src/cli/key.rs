@@ -24,7 +24,9 @@ const CREATE_EXAMPLES: &str = "Examples:
   messenger key create --id backend --scopes chat.read,chat.write,act
 
 Prints the key once; it is not stored and cannot be shown again. The `act` scope allows acting on behalf of other
-users. The `webhooks` scope allows managing webhooks, which receive the events of the owner's threads.";
+users. The `webhooks` scope allows managing webhooks, which receive the events of the owner's threads. The
+`moderation` scope allows deleting any message, and listing and resolving reports. The `system` scope allows
+posting system messages into any server-readable thread.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
@@ -72,7 +74,7 @@ struct CreateArgs {
     /// Specify the owner by user id, without a name lookup; the user need not exist yet
     #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
     id: Option<UserId>,
-    /// Scopes of the key: chat.read, chat.write, act, webhooks; or scim alone
+    /// Scopes of the key: chat.read, chat.write, act, webhooks, moderation, system; or scim alone
     #[arg(long, value_delimiter = ',', required = true, value_parser = scope)]
     scopes: Vec<KeyScope>,
     /// Addresses or networks allowed to use the key, comma-separated, such as 10.0.0.7 or 10.0.0.0/8 [default: any]
@@ -113,7 +115,8 @@ struct RevokeArgs {
 }
 
 fn scope(text: &str) -> Result<KeyScope, String> {
-    KeyScope::parse(text).ok_or_else(|| "must be chat.read, chat.write, act, webhooks or scim".to_owned())
+    KeyScope::parse(text)
+        .ok_or_else(|| "must be chat.read, chat.write, act, webhooks, moderation, system or scim".to_owned())
 }
 
 /// Runs the command.

@@ -46,6 +46,15 @@ Examples:
   messenger user reactivate ann
   messenger user reactivate ann && messenger user reset ann    # for an account with a local password";
 
+const SERVICE_EXAMPLES: &str = "\
+Examples:
+  messenger user service support
+  messenger user service --id orders    # the user need not exist yet
+  messenger user service support --off
+
+The new threads of a service account are not message requests, and it can be in 1,000,000 threads. Users can still mute
+or block it.";
+
 const SHOW_EXAMPLES: &str = "\
 Examples:
   messenger user show mallory
@@ -93,6 +102,9 @@ enum UserCommand {
     /// Record whether an account belongs to a person or a bot
     #[command(after_help = kind::EXAMPLES)]
     Kind(kind::KindArgs),
+    /// Make a user a service account for support or notices, or an ordinary user again
+    #[command(after_help = SERVICE_EXAMPLES)]
+    Service(ServiceArgs),
     /// Make an account a guest, or change a guest's expiry
     #[command(after_help = guests::GUEST_EXAMPLES)]
     Guest(guests::GuestArgs),
@@ -168,6 +180,15 @@ struct ShowArgs {
     admin: AdminArgs,
 }
 
+#[derive(Debug, Args)]
+struct ServiceArgs {
+    #[command(flatten)]
+    user: ShowArgs,
+    /// End the designation; the user keeps all threads
+    #[arg(long)]
+    off: bool,
+}
+
 /// Runs the command.
 ///
 /// # Errors
@@ -187,6 +208,7 @@ pub async fn run(args: UserArgs) -> Result<(), CliError> {
         UserCommand::Create(args) => accounts::create(&args).await,
         UserCommand::Role(args) => accounts::role(&args).await,
         UserCommand::Kind(args) => kind::set(&args).await,
+        UserCommand::Service(args) => set_service(&args.user, !args.off).await,
         UserCommand::Guest(args) => guests::make(&args).await,
         UserCommand::Promote(args) => guests::promote(&args).await,
         UserCommand::Links(args) => repair::links(&args).await,
@@ -237,6 +259,17 @@ async fn set_activation(args: &ShowArgs, action: &str) -> Result<(), CliError> {
     show(&said, &person, args.output)
 }
 
+async fn set_service(args: &ShowArgs, is_service: bool) -> Result<(), CliError> {
+    let person = args.person.find_the_only(&args.admin).await?;
+    let method = if is_service { Method::PUT } else { Method::DELETE };
+    let said = args.admin.ask(&Call::new(method, format!("/admin/users/{}/service-account", person.id))).await?;
+    match args.output {
+        Output::Json => outln!("{said}"),
+        Output::Text => outln!("{person} is {}a service account", if is_service { "" } else { "not " }),
+    }
+    Ok(())
+}
+
 fn show(said: &Said, person: &Person, output: Output) -> Result<(), CliError> {
     match output {
         Output::Json => outln!("{said}"),
@@ -256,6 +289,9 @@ fn render(state: &UserState, user: &str) -> String {
     };
     if let Some(since) = state.deactivated_at {
         let _ = writeln!(text, "{user} has been deactivated since {since} ({})", state.deactivated_by.join(", "));
+    }
+    if state.is_service {
+        let _ = writeln!(text, "{user} is a service account");
     }
     if !state.known {
         let _ = writeln!(text, "  the cluster has no threads or devices for {user}; check the name");
@@ -292,6 +328,7 @@ mod tests {
             devices: Vec::new(),
             deactivated_at: None,
             deactivated_by: Vec::new(),
+            is_service: false,
             files_bytes: None,
             files_bytes_max: None,
         };

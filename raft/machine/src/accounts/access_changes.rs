@@ -43,6 +43,7 @@ fn existing(step: &Step<'_>, key: &AccessChangeKey) -> Result<AccessChange, Stop
 
 fn store_and_notify(step: &mut Step<'_>, user: &UserId, change: &AccessChange, command: CommandId) -> Result<(), Stop> {
     step.put(&AccessChangeKey { user: user.clone(), id: change.id }, change);
+    crate::users::revisions::account_changed(step, user)?;
     if !change.former.email_verified {
         return Ok(());
     }

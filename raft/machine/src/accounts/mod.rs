@@ -70,6 +70,7 @@ pub(crate) fn put(step: &mut Step<'_>, user: &UserId, mut account: Account) -> R
     claims::settle(step, user, &mut account)?;
     let (version, settled) = (account.version.saturating_add(1), account.kind);
     step.put(&AccountKey { user: user.clone() }, &AccountRow::There(Account { version, ..account }));
+    crate::users::revisions::account_changed(step, user)?;
     settled.map_or(Ok(()), |settled| kind::label(step, user, settled))
 }
 

@@ -10,6 +10,7 @@ use crate::accounts::rows::account::{AccountKey, AccountRow};
 use crate::engine::apply::Outcome;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
+use crate::users::revisions;
 use messenger_proto::accounts::{Account, Challenge};
 use messenger_proto::command::{Command, ReplyBody};
 use messenger_proto::error::ErrorCode;
@@ -47,9 +48,10 @@ fn load(step: &Step<'_>, user: &UserId, mark: Option<u64>) -> Result<(Account, T
 }
 
 /// The account's version stays, so that attempts cannot make a password change fail with a conflict.
-fn store(step: &mut Step<'_>, user: &UserId, account: Account, state: TwoFactor) {
+fn store(step: &mut Step<'_>, user: &UserId, account: Account, state: TwoFactor) -> Result<(), Stop> {
     let account = Account { two_factor: Some(Box::new(state)), ..account };
     step.put(&AccountKey { user: user.clone() }, &AccountRow::There(account));
+    revisions::account_changed(step, user)
 }
 
 fn check_unused(state: &TwoFactor, challenge: &Challenge, now: Millis) -> Result<(), Stop> {
@@ -121,7 +123,7 @@ impl Rule for UseFactor {
             FactorAttempt::Recovery(_) => count_failure(&mut state.recovery_failures, RECOVERY_LOCK_MAX_MS, now),
             FactorAttempt::Passkey(_) => return Ok(rejected(0)),
         }
-        store(step, &self.user, account, state);
+        store(step, &self.user, account, state)?;
         Ok(if is_accepted { Outcome::done(None) } else { rejected(0) })
     }
 }
@@ -195,7 +197,7 @@ impl Rule for ChangeFactors {
             FactorChange::Reset(_) => return Ok(Outcome::done(None)),
         }
         super::factor_mail::queue(step, self, (&account, &before), command.id)?;
-        store(step, &self.user, account, state);
+        store(step, &self.user, account, state)?;
         Ok(Outcome::done(barrier))
     }
 }

@@ -58,7 +58,8 @@ pub(crate) fn shown(
     blocked: &[UserId],
 ) -> Result<Option<Message>, TableError> {
     let is_shown = |user: &UserId| blocked.binary_search(user).is_err();
-    if !is_shown(&message.sender) || own_deletions::contains(tables, message.thread, viewer, message.seq)? {
+    let is_blocked = !message.is_system() && !is_shown(&message.sender);
+    if is_blocked || own_deletions::contains(tables, message.thread, viewer, message.seq)? {
         return Ok(None);
     }
     message.reactions.iter_mut().for_each(|reaction| reaction.retain(is_shown));

@@ -39,6 +39,7 @@ use crate::threads::rows::former_thread::FormerThreadKey;
 use crate::threads::rows::head::{HeadKey, HeadRow, Skipped};
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
+use crate::threads::rows::recent_thread::RecentThreadKey;
 use crate::threads::rows::user_thread::UserThreadKey;
 use crate::users::rows::user::{UserKey, UserRow};
 use messenger_proto::command::{AllBarrier, Command, OutboxBarrier, Reply, ReplyBody};
@@ -144,11 +145,12 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
         return refuse(ErrorCode::InvalidRequest, &format!("cannot read a row of the backup: {error}"));
     }
     match key.first().copied() {
-        // What is told anew, and what may have been handed out.
+        // Rows that are rebuilt, keys that may have been handed out, and resume ids, which must not outlast their cluster.
         Some(
             OutboxRowKey::TAG
             | MemberSnapshotDueKey::TAG
             | UserThreadKey::TAG
+            | RecentThreadKey::TAG
             | FormerThreadKey::TAG
             | DepartureKey::TAG
             | BegunThreadKey::TAG
@@ -157,6 +159,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | MemberAccessKey::TAG
             | ColdShardKey::TAG
             | PrekeyKey::TAG
+            | rows::revisions::RevisionsKey::TAG
             | SpentKey::TAG,
         ) => {}
         Some(ShardKey::TAG) => go_on(&mut step.shard, rows::decode::<ShardKey>(value)?),
@@ -211,7 +214,7 @@ fn go_on(shard: &mut ShardRow, was: ShardRow) {
 /// A thread whose next event has a number that none had.
 fn beyond(mut head: HeadRow, skip: u64) -> HeadRow {
     head.skipped.push(Skipped { after: head.seq, numbers: skip });
-    HeadRow { seq: Seq(head.seq.0.saturating_add(skip)), ..head }
+    HeadRow { seq: Seq(head.seq.0.saturating_add(skip)), tracked: Vec::new(), ..head }
 }
 
 /// Leaves word to the user's shard of how the user stands here. Its number is that of no event, so that it says nothing of
@@ -230,6 +233,8 @@ fn known_anew(user: &UserRow, skip: u64) -> UserRow {
         snapshot_version: later(user.snapshot_version),
         devices_version: later(user.devices_version),
         profile_version: later(user.profile_version),
+        is_service: user.is_service,
+        is_tracked: user.is_tracked,
         ..UserRow::default()
     }
 }

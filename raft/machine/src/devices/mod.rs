@@ -11,3 +11,4 @@ pub(crate) mod private_data;
 pub(crate) mod rows;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod user_state;

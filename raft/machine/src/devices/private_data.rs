@@ -12,6 +12,7 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, Tables};
+use crate::users::revisions;
 use bytes::Bytes;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
@@ -62,6 +63,7 @@ impl Rule for ChangeData {
             0 => step.delete(&size_key),
             _ => step.put(&size_key, &used),
         }
+        revisions::private_data_changed(step, &self.user)?;
         Ok(Outcome::done(None))
     }
 }

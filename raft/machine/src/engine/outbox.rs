@@ -14,7 +14,8 @@ use super::tables::{Direction, TableError, Tables};
 use crate::devices::access;
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
-use crate::threads::{member_snapshot, succession};
+use crate::threads::{activity_reports, member_snapshot, succession};
+use bytes::Bytes;
 use messenger_proto::command::{Command, IndexMembership, OutboxBarrier, OutboxDelivered, OutboxKey, ThreadBarrier};
 use messenger_proto::ids::{CommandId, Seq, ThreadId, UserId};
 use std::collections::BTreeSet;
@@ -27,7 +28,10 @@ pub(crate) fn post(step: &mut Step<'_>, thread: ThreadId, seq: Seq, user: &UserI
         Word::Accepted => (true, false, true),
         Word::Left => (false, false, false),
     };
-    step.put(&OutboxRowKey { thread, seq, user: user.clone() }, &OutboxRow { present, requested, accepts });
+    step.put(
+        &OutboxRowKey { thread, seq, user: user.clone() },
+        &OutboxRow { present, requested, accepts, is_activity: false },
+    );
 }
 
 /// What a user's shard is told of the user's place in a thread.
@@ -92,6 +96,7 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
         step.delete(&key);
         if row.present {
             access::arrived(step, *thread, user)?;
+            activity_reports::report_join(step, *thread, user)?;
             joined.insert(*thread);
         }
     }
@@ -108,8 +113,11 @@ pub fn outbox_pending(tables: &dyn Tables, barrier: &OutboxBarrier) -> Result<bo
         OutboxBarrier::Thread(ThreadBarrier { thread, seq, users }) => {
             let mut prefix = KeyWriter::of::<OutboxRowKey>();
             let (range, mut waits) = (prefix.thread(*thread).numbers(Seq(0), *seq), false);
-            rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, _| {
-                waits = users.is_empty() || users.contains(&key.user);
+            rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, value| {
+                if users.is_empty() || users.contains(&key.user) {
+                    let row = rows::decode::<OutboxRowKey>(Bytes::copy_from_slice(value))?;
+                    waits = !activity_reports::is_of_message(&key, &row);
+                }
                 Ok(if waits { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
             })?;
             Ok(waits)
@@ -135,11 +143,18 @@ pub fn outbox_scan(
     }
     let rows = rows::collect::<OutboxRowKey>(tables, &range, Direction::Forward, limit)?;
     let message = |(OutboxRowKey { thread, seq, user }, row): (OutboxRowKey, OutboxRow)| {
-        let OutboxRow { present, requested, .. } = row;
-        let head = rows::get(tables, &rows::head::HeadKey { thread })?;
-        let (readable, channel) = head.map_or((false, false), |head| (head.readable, head.channel));
-        let change =
-            IndexMembership { user: user.clone(), thread, source_seq: seq, present, requested, readable, channel };
+        let head = rows::get(tables, &rows::head::HeadKey { thread })?.unwrap_or_default();
+        let active_at = row.is_activity.then(|| activity_reports::active_at(tables, (thread, &head), &user));
+        let change = IndexMembership {
+            user: user.clone(),
+            thread,
+            source_seq: seq,
+            present: row.present || row.is_activity,
+            requested: row.requested,
+            readable: head.readable,
+            channel: head.channel,
+            active_at: active_at.transpose()?,
+        };
         Ok((OutboxKey { thread, seq, user }, change))
     };
     rows.into_iter().map(message).collect()

@@ -20,10 +20,11 @@ use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow, RowExt
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
 use crate::messages::rows::watermark::Mark;
 use crate::messages::watermarks;
-use crate::threads::membership;
+use crate::threads::activity_reports;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{PinnedMessage, ThreadKey};
+use crate::threads::{membership, thread_policy};
 use crate::users::blocks;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
@@ -34,7 +35,8 @@ use messenger_proto::import::{
     IMPORT_BATCH_MAX, IMPORT_DEVICE, ImportMessages, ImportStatus, ImportStatusQuery, ImportedMessage, StoredImport,
 };
 use messenger_proto::limits::{ATTACHMENTS_MAX, CIPHERTEXT_MAX, MESSAGE_REACTIONS_MAX, PINS_MAX, THREAD_MEMBERS_MAX};
-use messenger_proto::model::{Message, ReceiptKind};
+use messenger_proto::metadata::Metadata;
+use messenger_proto::model::{ContentType, Message, ReceiptKind};
 use messenger_proto::pins::Pin;
 use messenger_proto::replies::{Audience, MENTIONS_MAX};
 use messenger_proto::slot::Slot;
@@ -84,6 +86,7 @@ impl Rule for ImportMessages {
 fn check(step: &Step<'_>, thread: ThreadId, head: &HeadRow, message: &ImportedMessage) -> Result<(), Stop> {
     let is_valid = message.id.slot() == Slot::of_thread(thread)
         && step.get(&MessageIdKey { id: message.id })?.is_none()
+        && message.content_type != ContentType::System
         && message.text.len() <= CIPHERTEXT_MAX
         && !(message.text.is_empty() && message.attachments.is_empty())
         && message.attachments.len() <= ATTACHMENTS_MAX
@@ -91,8 +94,12 @@ fn check(step: &Step<'_>, thread: ThreadId, head: &HeadRow, message: &ImportedMe
         && message.reactions.iter().all(|reaction| !reaction.by.is_empty())
         && message.reactions.iter().map(|reaction| reaction.by.len()).sum::<usize>() <= MESSAGE_REACTIONS_MAX;
     if !is_valid {
-        return refuse(ErrorCode::InvalidRequest, "an imported message has an invalid id, text, mention or reaction");
+        return refuse(
+            ErrorCode::InvalidRequest,
+            "an imported message has an invalid id, type, text, mention or reaction",
+        );
     }
+    super::check_metadata(step, message.metadata.as_deref())?;
     if message.id.created_at() >= step.now {
         return refuse(ErrorCode::Unavailable, "an imported message is not older than the shard's clock");
     }
@@ -113,12 +120,13 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
     let mut audience = message.audience.as_deref().cloned().unwrap_or_default();
     let root = audience.root.map(|parent| root_of(&step.rows, (thread, head), parent)).transpose()?.flatten();
     audience.root = root.as_ref().map(|root| root.id);
-    let mut extras = None;
+    let metadata = message.metadata.as_deref().and_then(Metadata::stored);
+    let mut extras = metadata.map(|metadata| Box::new(RowExtras { metadata: Some(metadata), ..RowExtras::default() }));
     if let Some(root) = root {
         head.has_replies = true;
         let root = MessageKey { thread, seq: root.seq };
-        let reply_number = replies::add_imported(step, root, sender, &LastMessage { id, seq })?;
-        extras = Some(Box::new(RowExtras { reply_number, ..RowExtras::default() }));
+        extras.get_or_insert_default().reply_number =
+            replies::add_imported(step, root, sender, &LastMessage { id, seq })?;
     }
     let (key, number) = (MessageKey { thread, seq }, number(thread, sender, seq));
     let sender = sender.clone();
@@ -132,6 +140,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
             control: false,
             notify: None,
             streamed: false,
+            author: None,
             audience: (audience != Audience::default()).then(|| Box::new(audience)),
         },
         device: number.device.clone(),
@@ -151,6 +160,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
         last_edit: None,
         extras,
     };
+    activity_reports::report_message(step, (thread, &*head), seq, Some(&message.sender))?;
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);
     named_assets::name(step, key, &message.assets)?;
@@ -271,6 +281,18 @@ impl Lookup for ImportStatusQuery {
         let row = rows::expect(tables, &ThreadKey { thread })?;
         let (pins, awaits_members) = (row.pins.iter().map(|pinned| pinned.pin.message).collect(), head.awaits_members);
         let (channel, accepts_merge) = (row.channel, super::merging::accepts(tables, thread, &row)?);
-        Ok(ImportStatus { exists: true, last, stored, channel, awaits_members, pins, strangers, roots, accepts_merge })
+        let metadata = thread_policy::of(tables, thread, &head)?.and_then(|policy| policy.metadata).map(Box::new);
+        Ok(ImportStatus {
+            exists: true,
+            last,
+            stored,
+            channel,
+            awaits_members,
+            pins,
+            strangers,
+            roots,
+            accepts_merge,
+            metadata,
+        })
     }
 }

@@ -29,7 +29,9 @@ use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::{MemberKey, MemberRow, Span};
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::threads::rows::user_thread::UserThreadKey;
-use crate::users::deletion;
+use crate::threads::thread_policy;
+use crate::users::rows::imported_metadata::ImportedMetadataKey;
+use crate::users::{deletion, profiles};
 use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelInfo, ChannelSettings, ChannelVisibility};
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
@@ -37,10 +39,13 @@ use messenger_proto::event::{Created, ThreadEventBody};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::import::{
-    CreateImportedThread, IMPORT_DEVICE, ImportAccount, MarkImportedGuest, PublishImportedThread, RecordImportedAuthors,
+    CreateImportedThread, IMPORT_DEVICE, ImportAccount, ImportProfileMetadata, MarkImportedGuest,
+    PublishImportedThread, RecordImportedAuthors,
 };
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
+use messenger_proto::metadata::Metadata;
 use messenger_proto::model::{Encryption, Participant, Role, Thread, ThreadKind};
+use messenger_proto::profile::Profile;
 use std::collections::BTreeSet;
 
 /// The settings of a channel until it is published.
@@ -52,6 +57,13 @@ fn begin(step: &mut Step<'_>, needed: Feature) -> Result<(), Stop> {
     step.require(needed)?;
     step.mute_webhooks();
     Ok(())
+}
+
+/// Rejects metadata before version 11, and metadata that exceeds the limits.
+fn check_metadata(step: &Step<'_>, metadata: Option<&Metadata>) -> Result<(), Stop> {
+    let Some(metadata) = metadata else { return Ok(()) };
+    step.require(Feature::ImportedMetadata)?;
+    thread_policy::check_metadata(step, metadata)
 }
 
 /// A reply that waits until the members' thread lists have the thread.
@@ -84,6 +96,8 @@ impl Rule for CreateImportedThread {
         (head.channel, head.awaits_members) = (is_channel, is_channel);
         let (seq, rev) = head.next_event()?;
         head.changes_hidden_from = Some(seq);
+        check_metadata(step, self.metadata.as_deref())?;
+        thread_policy::created(step, (thread, &mut head), &self.creator, self.metadata.as_deref())?;
         let at = self.created_at.min(step.now);
         let row = ThreadRow {
             kind: self.kind,
@@ -115,7 +129,7 @@ impl Rule for CreateImportedThread {
             picture: None,
             encryption: Encryption::Server,
             channel: row.channel.map(|settings| ChannelInfo { settings, members: 0 }),
-            policy: None,
+            policy: thread_policy::of(&step.rows, thread, &head)?,
         };
         if let Some(partner) = partner {
             join(step, &mut head, &mut created, &BTreeSet::from([&self.creator, partner]), &[]);
@@ -233,6 +247,25 @@ impl Rule for ImportAccount {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         begin(step, if self.create.account.is_guest { Feature::QuietImports } else { Feature::Imports })?;
         self.create.carry_out(step, command)
+    }
+}
+
+impl Rule for ImportProfileMetadata {
+    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        begin(step, Feature::ImportedMetadata)?;
+        check_metadata(step, Some(&self.metadata))?;
+        if self.metadata.is_empty() || deletion::is_deleted(&step.rows, &self.user)? {
+            return Ok(Outcome::done(None));
+        }
+        match profiles::of(&step.rows, &self.user)? {
+            // Creating the profile here would keep the user's first token from supplying the names.
+            None => step.put(&ImportedMetadataKey { user: self.user.clone() }, &self.metadata),
+            Some(profile) if profile.metadata.is_none() => {
+                profiles::put(step, &self.user, Profile { metadata: self.metadata.stored(), ..profile })?;
+            }
+            Some(_) => {}
+        }
+        Ok(Outcome::done(None))
     }
 }
 

@@ -16,4 +16,5 @@ pub(crate) mod streams;
 pub(crate) mod tasks;
 #[cfg(test)]
 pub(crate) mod tests;
+mod view_names;
 pub mod webhooks;

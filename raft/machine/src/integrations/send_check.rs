@@ -63,5 +63,5 @@ fn accepts_text(tables: &dyn Tables, query: &SendCheckQuery) -> Result<(), Stop>
     if head.deserted {
         return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
     }
-    crate::messages::replies::check_audience(tables, query.thread, (&query.sender, &member), audience, false)
+    crate::messages::replies::check_audience(tables, query.thread, Some((&query.sender, &member)), audience, false)
 }

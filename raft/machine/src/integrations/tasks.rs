@@ -32,9 +32,9 @@ use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::slot::Slot;
 use messenger_proto::task::{
     AdvanceTask, BeginTask, CALLBACK_URL_MAX, CHECKPOINT_MAX, CancelTask, ERROR_DETAIL_MAX, EXPIRE_TASK, ExpireTask,
-    FinishTask, INPUT_MAX, OUTPUT_MAX, OUTPUT_PART_MAX, PARAMS_MAX, PARTS_MAX, Progress, RUNNING_TASKS_MAX,
-    TASK_CALLBACK, Task, TaskAnswer, TaskKind, TaskList, TaskPartAnswer, TaskPartQuery, TaskQuery, TaskRef, TaskReply,
-    TaskState, TasksQuery, USER_TASKS_MAX,
+    FinishTask, IMPORT_OUTPUT_FACTOR, INPUT_MAX, OUTPUT_MAX, OUTPUT_PART_MAX, PARAMS_MAX, PARTS_MAX, Progress,
+    RUNNING_TASKS_MAX, TASK_CALLBACK, Task, TaskAnswer, TaskKind, TaskList, TaskPartAnswer, TaskPartQuery, TaskQuery,
+    TaskRef, TaskReply, TaskState, TasksQuery, USER_TASKS_MAX,
 };
 use messenger_proto::wire::Wire;
 use std::ops::ControlFlow;
@@ -223,8 +223,10 @@ impl Rule for AdvanceTask {
             return refuse(ErrorCode::BodyTooLarge, "The task's checkpoint or output is too large.");
         }
         if !self.output.is_empty() {
+            let is_import = task.kind == TaskKind::Import && step.has(Feature::ImportedMetadata);
+            let factor = if is_import { IMPORT_OUTPUT_FACTOR } else { 1 };
             let (size, added) = (&mut task.output, self.output.len() as u64);
-            size.truncated |= size.parts >= PARTS_MAX || size.bytes + added > OUTPUT_MAX;
+            size.truncated |= size.parts >= factor * PARTS_MAX || size.bytes + added > u64::from(factor) * OUTPUT_MAX;
             if !size.truncated {
                 let part = TaskPartRow { content: self.output.clone() };
                 step.put(&part_key(&self.user, self.id, true, size.parts), &part);

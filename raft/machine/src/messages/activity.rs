@@ -15,11 +15,11 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::MemberKey;
+use crate::users::revisions;
 use messenger_proto::activity::{MarkReactionsSeen, ReactionsSeen, ReactionsSeenQuery};
-use messenger_proto::changed::{Changed, Collection};
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::emoji::Emoji;
-use messenger_proto::event::Event;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use xxhash_rust::xxh3::xxh3_64;
@@ -32,7 +32,9 @@ fn is_member(step: &Step<'_>, thread: ThreadId, user: &UserId) -> Result<bool, T
 fn mention_feeds(meta: &MessageMeta) -> Vec<Feed> {
     match &meta.audience {
         Some(audience) if audience.everyone => vec![Feed::Everyone],
-        Some(audience) => audience.users().filter(|user| **user != meta.sender).cloned().map(Feed::Mentions).collect(),
+        Some(audience) => {
+            audience.users().filter(|user| !meta.is_written_by(user)).cloned().map(Feed::Mentions).collect()
+        }
         None => Vec::new(),
     }
 }
@@ -67,14 +69,15 @@ fn reaction_key(thread: ThreadId, meta: &MessageMeta, (by, emoji): (&UserId, &Em
     ActivityKey { thread, feed: Feed::Reactions(meta.sender.clone()), id }
 }
 
-/// Lists a reaction that this step has added, for the sender of its message.
+/// Lists a reaction that this step has added, for the user who wrote its message.
 pub(crate) fn reacted(
     step: &mut Step<'_>,
     MessageKey { thread, seq }: MessageKey,
     meta: &MessageMeta,
     (by, emoji): (&UserId, &Emoji),
 ) -> Result<(), Stop> {
-    if !step.has(Feature::Inbox) || *by == meta.sender || !is_member(step, thread, &meta.sender)? {
+    let is_for_sender = meta.author.is_none() && *by != meta.sender;
+    if !step.has(Feature::Inbox) || !is_for_sender || !is_member(step, thread, &meta.sender)? {
         return Ok(());
     }
     let row = ActivityRow { seq, by: Some(by.clone()), emoji: Some(emoji.clone()) };
@@ -124,7 +127,7 @@ impl Rule for MarkReactionsSeen {
         let (key, up_to) = (ReactionsSeenKey { user: self.user.clone() }, Some(self.up_to));
         if step.get(&key)?.unwrap_or_default().up_to < up_to {
             step.put(&key, &ReactionsSeen { up_to });
-            step.emit_event(Event::Changed(Changed { user: key.user, what: Collection::Inbox }));
+            revisions::collection_changed(step, &self.user, Collection::Inbox)?;
         }
         Ok(Outcome::done(None))
     }

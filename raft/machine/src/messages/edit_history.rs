@@ -16,13 +16,13 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::disappear;
 use crate::messages::query::message;
-use crate::messages::rows::message::{EditRecord, MessageKey, MessageRow};
+use crate::messages::rows::message::{EditRecord, MessageKey, MessageMeta, MessageRow};
 use crate::messages::rows::message_version::{MessageVersionKey, MessageVersionRow};
 use crate::threads::arrival;
 use crate::threads::view::View;
 use messenger_proto::edit_history::{EditsAnswer, EditsQuery, MessageVersion, VERSIONS_MAX};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::Millis;
 use std::ops::ControlFlow;
 
 /// The number of a message's current version. Edits from before version 8 were not counted, and count as one.
@@ -111,15 +111,15 @@ fn versions(
     key: MessageKey,
     row: MessageRow,
 ) -> Result<Vec<MessageVersion>, TableError> {
-    let (sender, sent_at) = (row.meta.sender.clone(), query.id.created_at());
+    let sent_at = query.id.created_at();
     let is_current_hidden = match &row.last_edit {
-        Some(edit) => view.visibility.hides_change(view.tables, &sender, edit.event)?,
+        Some(edit) => view.visibility.hides_edit(view.tables, &row.meta, edit.event)?,
         None => false,
     };
     let mut versions = Vec::new();
     let range = of_message::<MessageVersionKey>(key);
     for (version, earlier) in rows::collect::<MessageVersionKey>(view.tables, &range, Direction::Forward, usize::MAX)? {
-        if is_shown(view, &sender, &earlier)? {
+        if is_shown(view, &row.meta, &earlier)? {
             versions.push(open(view.tables, query, version, earlier)?);
         }
     }
@@ -139,11 +139,9 @@ fn versions(
 }
 
 /// Whether the viewer may see an earlier version of a message that the viewer can see.
-fn is_shown(view: &View<'_>, sender: &UserId, earlier: &MessageVersionRow) -> Result<bool, TableError> {
+fn is_shown(view: &View<'_>, meta: &MessageMeta, earlier: &MessageVersionRow) -> Result<bool, TableError> {
     match &earlier.edit {
-        Some(edit) => {
-            Ok(view.member.sees(edit.event) && !view.visibility.hides_change(view.tables, sender, edit.event)?)
-        }
+        Some(edit) => Ok(view.member.sees(edit.event) && !view.visibility.hides_edit(view.tables, meta, edit.event)?),
         // The event of an edit from before version 8 is unknown, so any block may have hidden it.
         None => Ok(earlier.edited_at.is_none() || view.visibility.is_open()),
     }

@@ -172,7 +172,7 @@ impl Rule for RemoveLinkPreview {
         step.require(Feature::LinkPreviews)?;
         let (key, mut row) = message::find(&step.rows, self.id, &self.actor)?;
         access::check(step, key.thread, &self.actor)?;
-        if row.meta.sender != self.actor {
+        if row.meta.sender != self.actor || row.meta.is_system() {
             return refuse(ErrorCode::Forbidden, "only the sender may remove a link preview");
         }
         let mut previews = stored(&row).cloned().unwrap_or_default();

@@ -24,8 +24,10 @@ pub(crate) mod reply_counts;
 pub(crate) mod resend;
 pub(crate) mod rows;
 pub(crate) mod senders;
+pub(crate) mod system_messages;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod updates;
 pub(crate) mod watermarks;
 
 use crate::devices::envelopes::{self, Viewer};
@@ -42,6 +44,7 @@ use crate::messages::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use crate::messages::rows::message::{MessageKey, MessageMeta, MessageRow};
 use crate::messages::rows::message_id::{MessageIdKey, MessageIdRow};
 use crate::notifications::wake;
+use crate::threads::activity_reports;
 use crate::threads::inbox;
 use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
@@ -53,10 +56,12 @@ use messenger_proto::command::{Command, Done, MessageReply, Reply, ReplyBody, Re
 use messenger_proto::envelope::Envelope;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ClientSeq, MessageId, Millis, Rev, Seq, ThreadId, UserId};
 use messenger_proto::limits::{CIPHERTEXT_MAX, MINTED_RETENTION, TTL_MAX};
-use messenger_proto::model::Message;
+use messenger_proto::model::{ContentType, Message};
 use messenger_proto::slot::Slot;
+use messenger_proto::system_messages::NonUserAuthor;
 
 impl Rule for SendMessage {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
@@ -93,9 +98,12 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
         let is_own_retry = command.nonce != 0 && message.id.0.to_be_bytes()[10..] == command.id.0[10..];
         return Ok(Outcome { reply: reply(message, !is_own_retry), reference: None });
     }
-    let sender = membership::present_shared(step, op.thread, &op.sender)?;
+    // The sender of a system message never acts as a member, even if it is one.
+    let is_system = op.content_type == ContentType::System;
+    let member = if is_system { None } else { Some(membership::present_shared(step, op.thread, &op.sender)?) };
+    let sender = member.as_deref();
     if let Some(row) = earlier {
-        if row.body_hash == command.body_hash && resend::attempt(step, op, command, row.seq)? {
+        if !is_system && row.body_hash == command.body_hash && resend::attempt(step, op, command, row.seq)? {
             return again(step, op, row.seq);
         }
         return duplicate(step, op, &row, command.body_hash);
@@ -103,14 +111,16 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
     if op.lacks_asset {
         return refuse(ErrorCode::NotFound, "the file does not exist or was deleted");
     }
-    validate(step, op, &head, &sender)?;
-    crate::threads::thread_limits::pace(step, (op.thread, &head), (&op.sender, &sender))?;
+    validate(step, op, &head, sender)?;
+    if let Some(sender) = sender {
+        crate::threads::thread_limits::pace(step, (op.thread, &head), (&op.sender, sender))?;
+    }
     let device = Viewer { user: &op.sender, device: Some(&op.device) };
     let sealed = match &op.envelopes {
         Some(sent) => Some(envelopes::check(step, op.thread, device, sent)?),
         None => None,
     };
-    let mut head = show(step, op, head, &sender)?;
+    let mut head = show(step, op, head, sender)?;
     let id = step.next_message_id(Slot::of_thread(op.thread), command.id)?;
     let (seq, rev) = head.next_event()?;
     let key = MessageKey { thread: op.thread, seq };
@@ -120,6 +130,7 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
         row.extras.get_or_insert_default().imitates_webhook = true;
     }
     streams::start(step, op, &mut row, command.id)?;
+    activity_reports::report_message(step, (op.thread, &head), seq, (!is_system).then_some(&op.sender))?;
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);
@@ -156,20 +167,26 @@ fn announce(
         step.omitted.messages += 1;
         return Ok(if wants_reply { reply(message(), false) } else { unused() });
     }
-    let message = message();
+    let mut message = message();
+    let hidden_from = if message.is_system() {
+        // The initial counts assume that the sender is a member.
+        let sender = message.sender.clone();
+        query::receipts::count_own(&step.rows, &sender, std::slice::from_mut(&mut message))?;
+        Vec::new()
+    } else {
+        blocks::keeping_away(&step.rows, head, key.thread, &message.sender)?
+    };
     let result = if wants_reply { reply(message.clone(), false) } else { unused() };
-    let hidden_from = blocks::keeping_away(&step.rows, head, key.thread, &message.sender)?;
     let event =
         ThreadEvent::new(key.thread, rev, Some(key.seq), message.id.created_at(), ThreadEventBody::Message(message));
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, envelopes, ..event }));
     Ok(result)
 }
 
-/// Who writes in a thread has accepted it, and shows it to those from whom it was hidden.
-fn show(step: &mut Step<'_>, op: &SendMessage, head: HeadRow, sender: &MemberRow) -> Result<HeadRow, Stop> {
-    if head.hidden == 0 && !sender.is_request() {
-        return Ok(head);
-    }
+/// A member's message accepts the thread for that member, and reveals it to those from whom it was hidden. A system message does
+/// neither.
+fn show(step: &mut Step<'_>, op: &SendMessage, head: HeadRow, sender: Option<&MemberRow>) -> Result<HeadRow, Stop> {
+    let Some(sender) = sender.filter(|sender| head.hidden > 0 || sender.is_request()) else { return Ok(head) };
     if head.hidden > 0 {
         blocks::hidden::show(step, op.thread, &op.sender, None)?;
     }
@@ -213,7 +230,17 @@ fn meta(step: &Step<'_>, op: &SendMessage, id: MessageId, rev: Rev) -> MessageMe
         notify: op.notify,
         audience: replies::audience(op),
         streamed: false,
+        author: non_user_author(step, op),
     }
+}
+
+/// The author of a new message, unless that is its sender.
+fn non_user_author(step: &Step<'_>, op: &SendMessage) -> Option<NonUserAuthor> {
+    if op.content_type == ContentType::System {
+        return Some(NonUserAuthor::System);
+    }
+    let is_post = op.extras.as_ref().is_some_and(|extras| extras.webhook_name.is_some());
+    (is_post && step.has(Feature::WebhookAuthors)).then_some(NonUserAuthor::IncomingWebhook)
 }
 
 fn reply(message: Message, duplicate: bool) -> Reply {
@@ -262,7 +289,7 @@ pub(crate) fn sent(step: &Step<'_>, op: &SendMessage, key: MessageKey) -> Result
     let visibility = Visibility::of(&step.rows, key.thread, &step.head(key.thread)?, &op.sender)?;
     let mut message = [visibility.message(&step.rows, Some(&op.device), key, row)?];
     let member = step.get(&MemberKey { thread: key.thread, user: op.sender.clone() })?;
-    if member.is_some_and(|member| member.present()) {
+    if message[0].is_system() || member.is_some_and(|member| member.present()) {
         query::receipts::count_own(&step.rows, &op.sender, &mut message)?;
     } else {
         // What others did since is told to those who are in the thread.
@@ -275,11 +302,16 @@ pub(crate) fn sent(step: &Step<'_>, op: &SendMessage, key: MessageKey) -> Result
     Ok(message)
 }
 
-fn validate(step: &Step<'_>, op: &SendMessage, head: &HeadRow, sender: &MemberRow) -> Result<(), Stop> {
+/// Validates a new message. `sender` is `None` for a system message.
+fn validate(step: &Step<'_>, op: &SendMessage, head: &HeadRow, sender: Option<&MemberRow>) -> Result<(), Stop> {
     super::channels::check_open(&step.rows, op.thread, head)?;
-    crate::threads::thread_policy::permits_message(step, op.thread, sender, op.envelopes.as_ref())?;
-    if head.deserted {
-        return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
+    if let Some(sender) = sender {
+        crate::threads::thread_policy::permits_message(step, op.thread, sender, op.envelopes.as_ref())?;
+        if head.deserted {
+            return refuse(ErrorCode::UserDeleted, "the other user's account was deleted");
+        }
+    } else {
+        system_messages::validate(step, op, head)?;
     }
     streams::validate(step, op)?;
     // A stream may begin without text, like a message with attachments.
@@ -309,10 +341,12 @@ fn validate(step: &Step<'_>, op: &SendMessage, head: &HeadRow, sender: &MemberRo
 fn visible(
     step: &Step<'_>,
     (thread, viewer): (ThreadId, &UserId),
-    member: &MemberRow,
+    member: Option<&MemberRow>,
     id: MessageId,
 ) -> Result<bool, Stop> {
     let place = step.get(&MessageIdKey { id })?;
-    let Some(place) = place.filter(|place| place.thread == thread && member.sees(place.seq)) else { return Ok(false) };
-    Ok(!Visibility::of(&step.rows, thread, &step.head(thread)?, viewer)?.hides_at(&step.rows, place.seq)?)
+    let Some(place) = place.filter(|place| place.thread == thread) else { return Ok(false) };
+    let Some(member) = member else { return Ok(true) };
+    Ok(member.sees(place.seq)
+        && !Visibility::of(&step.rows, thread, &step.head(thread)?, viewer)?.hides_at(&step.rows, place.seq)?)
 }

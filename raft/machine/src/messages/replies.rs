@@ -32,7 +32,7 @@ use messenger_proto::command::{Command, SendMessage};
 use messenger_proto::event::Event;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Seq, ThreadId, UserId};
-use messenger_proto::model::ThreadKind;
+use messenger_proto::model::{ContentType, ThreadKind};
 use messenger_proto::replies::{Audience, MENTIONS_MAX, ReplySummary, ReplyThreadChanged, UpdateReplyThread};
 use messenger_proto::user_groups::MENTIONED_PARTICIPANTS_MAX;
 use std::collections::BTreeSet;
@@ -40,8 +40,8 @@ use std::collections::BTreeSet;
 /// The maximum number of a deleted user's reply threads that one command erases.
 const ERASED_MAX: usize = 256;
 
-/// Validates the extras of a new message.
-pub(crate) fn validate(step: &Step<'_>, op: &SendMessage, sender: &MemberRow) -> Result<(), Stop> {
+/// Validates the extras of a new message. `sender` is `None` for a system message.
+pub(crate) fn validate(step: &Step<'_>, op: &SendMessage, sender: Option<&MemberRow>) -> Result<(), Stop> {
     let Some(extras) = &op.extras else { return Ok(()) };
     step.require(Feature::Replies)?;
     if extras.forwarded && !op.readable {
@@ -60,14 +60,15 @@ pub(crate) fn validate(step: &Step<'_>, op: &SendMessage, sender: &MemberRow) ->
         step.require(Feature::UserGroups)?;
     }
     let is_control = envelopes::are_control(step, op.envelopes.as_ref());
-    check_audience(&step.rows, op.thread, (&op.sender, sender), &extras.audience, is_control)
+    check_audience(&step.rows, op.thread, sender.map(|member| (&op.sender, member)), &extras.audience, is_control)
 }
 
-/// Validates the mentions and the root of a new message.
+/// Validates the mentions and the root of a new message. A system message, which has no `sender`, can mention everyone and reply
+/// to any root.
 pub(crate) fn check_audience(
     tables: &dyn Tables,
     thread: ThreadId,
-    (sender, member): (&UserId, &MemberRow),
+    sender: Option<(&UserId, &MemberRow)>,
     audience: &Audience,
     is_control: bool,
 ) -> Result<(), Stop> {
@@ -77,7 +78,7 @@ pub(crate) fn check_audience(
     if audience.group_members.len() > MENTIONED_PARTICIPANTS_MAX {
         return refuse_field("group_mentions", "must reach at most 250 participants; mention everyone instead");
     }
-    if audience.everyone {
+    if let Some((_, member)) = sender.filter(|_| audience.everyone) {
         thread_policy::check(tables, thread, member, Action::MentionAll)?;
     }
     let Some(root) = audience.root else { return Ok(()) };
@@ -85,7 +86,9 @@ pub(crate) fn check_audience(
         return refuse_field("root_id", "must be omitted in a control message");
     }
     let place = rows::get(tables, &MessageIdKey { id: root })?.filter(|place| place.thread == thread);
-    let seq = match (place, View::find(tables, thread, sender)?) {
+    let view = sender.map(|(user, _)| View::find(tables, thread, user)).transpose()?.flatten();
+    let seq = match (place, view) {
+        (Some(place), _) if sender.is_none() => place.seq,
         (Some(place), Some(view)) if view.sees(place.seq)? => place.seq,
         _ => return refuse_field("root_id", "must be a message in the thread that is visible to the sender"),
     };
@@ -185,14 +188,17 @@ fn add_reply(
     let (row, before) = link(step, MessageKey { thread, seq: root }, reply)?;
     let count = next_number(before.as_ref());
 
-    let mut authors = vec![row.meta.sender];
+    let mut authors: Vec<UserId> = row.meta.author.is_none().then_some(row.meta.sender).into_iter().collect();
     if !head.channel && rows::expect(&step.rows, &ThreadKey { thread })?.kind == ThreadKind::OneToOne {
         authors = membership::members(&step.rows, thread)?.into_iter().map(|(user, _)| user).collect();
     }
-    let blockers = blocks::keeping_away(&step.rows, head, thread, &op.sender)?;
+    let writer = (op.content_type != ContentType::System).then_some(&op.sender);
+    let blockers =
+        writer.map(|user| blocks::keeping_away(&step.rows, head, thread, user)).transpose()?.unwrap_or_default();
     let previous = before.map(|row| LastMessage { id: row.replies.last, seq: row.last_seq });
     let mentions: BTreeSet<&UserId> = audience.users().collect();
-    for user in authors.iter().chain(audience.users()).filter(|user| **user != op.sender && !blockers.contains(user)) {
+    for user in authors.iter().chain(audience.users()).filter(|user| Some(*user) != writer && !blockers.contains(user))
+    {
         let key = FollowedRootKey { thread, user: user.clone(), root };
         // A mention overrides an unfollow, and authorship does not.
         let stays = step.get(&key)?.is_some_and(|state| state.following || !mentions.contains(user));
@@ -201,8 +207,10 @@ fn add_reply(
             store(step, key, &FollowedRootRow { following: true, read: previous.clone() });
         }
     }
-    let own = FollowedRootRow { following: true, read: Some(reply.clone()) };
-    store(step, FollowedRootKey { thread, user: op.sender.clone(), root }, &own);
+    if let Some(user) = writer.cloned() {
+        let own = FollowedRootRow { following: true, read: Some(reply.clone()) };
+        store(step, FollowedRootKey { thread, user, root }, &own);
+    }
     Ok(count)
 }
 
@@ -240,7 +248,7 @@ impl Rule for UpdateReplyThread {
         // A read alone creates the row only to clear a mention, and never for the root's author, for whom the row records an unfollow.
         let may_clear_mention = step.has(Feature::UnfollowedReads)
             && self.read_up_to.is_some()
-            && row.meta.sender != self.user
+            && !row.meta.is_written_by(&self.user)
             && head.activity.and_then(|latest| latest.everyone) >= Some(self.id.created_at());
         if before.as_ref() == Some(&state) || (before.is_none() && self.following.is_none() && !may_clear_mention) {
             return Ok(Outcome::done(None));

@@ -135,6 +135,7 @@ mod tests {
             notify: None,
             audience: None,
             streamed: false,
+            author: None,
         };
         MessageRow {
             meta,

@@ -129,17 +129,17 @@ pub(crate) fn keep(
     store(step, vacant, &version)
 }
 
-/// In a held thread, preserves streamed text that the thread's next event replaces without an edit.
+/// In a held thread, preserves a message whose streamed text or metadata the thread's next event replaces without an edit.
 pub(crate) fn keep_superseded(step: &mut Step<'_>, key: MessageKey, row: &MessageRow, text: Bytes) -> Result<(), Stop> {
     if !preserves(step, key.thread)? {
         return Ok(());
     }
-    // The position of the original stays vacant for the final text.
+    // The position of the current version stays vacant for its final state.
     let position = VersionPosition { message: key.seq, written: step.head(key.thread)?.seq.next() };
     let version = PreservedVersion {
         message: Message { ciphertext: Some(text), ..row.clone().into_message(key) },
-        number: 0,
-        edit_reason: None,
+        number: edit_history::current_number(row),
+        edit_reason: row.last_edit.as_ref().and_then(|edit| edit.reason.clone()),
         removed_at: step.now,
         deletion: None,
         envelopes: Vec::new(),

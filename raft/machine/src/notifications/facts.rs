@@ -97,8 +97,8 @@ impl<'a> Recipient<'a> {
     /// see it. A deleted message has facts too, so that its notification can be withdrawn.
     pub(crate) fn facts(&self, seq: Seq, meta: &MessageMeta, texts: &mut Texts) -> Result<Option<Facts>, TableError> {
         let (view, user) = (&self.view, self.view.visibility.viewer());
-        if meta.control || (seq <= self.read && meta.root().is_none()) || meta.sender == *user || !view.member.sees(seq)
-        {
+        let is_read = seq <= self.read && meta.root().is_none();
+        if meta.control || is_read || meta.is_written_by(user) || !view.member.sees(seq) {
             return Ok(None);
         }
         if view.visibility.hides(view.tables, &meta.sender, seq)? {

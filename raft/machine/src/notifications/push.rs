@@ -15,10 +15,10 @@ use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::moderation::suspension;
 use crate::threads::member_snapshot::{self, Change};
-use messenger_proto::changed::{Changed, Collection};
+use crate::users::revisions;
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::event::Event;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::message_filter::UpdatePushPreferences;
@@ -119,7 +119,7 @@ impl Rule for SetPushPreferences {
         check_version(step)?;
         let before = preferences(&step.rows, &self.user)?;
         let (paused_until, filter) = (before.paused_until, before.filter.clone());
-        store(step, &self.user, &before, &PushPreferences { paused_until, filter, ..self.preferences.clone() });
+        store(step, &self.user, &before, &PushPreferences { paused_until, filter, ..self.preferences.clone() })?;
         Ok(Outcome::done(None))
     }
 }
@@ -133,7 +133,7 @@ impl Rule for UpdatePushPreferences {
         step.require(Feature::NotificationLevels)?;
         let before = preferences(&step.rows, &self.user)?;
         let after = self.change.applied_to(&before);
-        store(step, &self.user, &before, &after);
+        store(step, &self.user, &before, &after)?;
         let barrier = if after.filter == before.filter {
             member_snapshot::outstanding(step, &self.user)?
         } else {
@@ -144,7 +144,7 @@ impl Rule for UpdatePushPreferences {
 }
 
 /// Replaces a user's preferences, and notifies the user's devices of a change.
-fn store(step: &mut Step<'_>, user: &UserId, before: &PushPreferences, after: &PushPreferences) {
+fn store(step: &mut Step<'_>, user: &UserId, before: &PushPreferences, after: &PushPreferences) -> Result<(), Stop> {
     let key = PushPreferencesKey { user: user.clone() };
     if *after != PushPreferences::default() {
         step.put(&key, after);
@@ -152,8 +152,9 @@ fn store(step: &mut Step<'_>, user: &UserId, before: &PushPreferences, after: &P
         step.delete(&key);
     }
     if before != after && step.has(Feature::NotificationLevels) {
-        step.emit_event(Event::Changed(Changed { user: user.clone(), what: Collection::NotificationPreferences }));
+        revisions::collection_changed(step, user, Collection::NotificationPreferences)?;
     }
+    Ok(())
 }
 
 impl Lookup for PushQuery {

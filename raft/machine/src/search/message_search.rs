@@ -20,8 +20,8 @@ use crate::messages::query::receipts;
 use crate::messages::rows::event::EventKey;
 use crate::messages::rows::message::{self, MessageKey, MessageRow};
 use crate::search::rows::readable_thread::ReadableThreadKey;
-use crate::threads::list;
 use crate::threads::membership;
+use crate::threads::recent;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
@@ -47,8 +47,9 @@ const PUBLIC_CHANNELS_MAX: usize = 10_000;
 
 impl Lookup for ReadableThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ReadableThreads, Stop> {
-        let readable = list::index(tables, &self.user)?.into_iter().filter(|(_, row)| row.readable);
-        Ok(ReadableThreads { threads: readable.map(|(key, _)| key.thread).collect() })
+        let (entries, is_partial) = recent::working_set(tables, &self.user, false)?;
+        let readable = entries.into_iter().filter(|(_, row)| row.readable);
+        Ok(ReadableThreads { threads: readable.map(|(thread, _)| thread).collect(), is_partial })
     }
 }
 

@@ -13,6 +13,7 @@
 
 use super::begun;
 use super::member_snapshot;
+use super::recent;
 use super::rows::departure::{DepartureKey, DepartureRow};
 use super::rows::former_thread::{FormerThreadKey, FormerThreadRow};
 use super::rows::user_thread::{UserThreadKey, UserThreadRow};
@@ -56,6 +57,10 @@ impl Known {
 
 impl Rule for IndexMembership {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
+        if let Some(at) = self.active_at {
+            recent::record(step, self, at)?;
+            return Ok(Outcome::done(None));
+        }
         if deletion::is_deleted(&step.rows, &self.user)? {
             deletion::index_membership(step, self, command.id)?;
             return answer(step, self);
@@ -68,26 +73,32 @@ impl Rule for IndexMembership {
 fn index_membership(step: &mut Step<'_>, op: &IndexMembership, command: CommandId) -> Result<Outcome, Stop> {
     let IndexMembership { user, thread, source_seq, .. } = op.clone();
     let (there, former) = (UserThreadKey { user: user.clone(), thread }, FormerThreadKey { user, thread });
-    let known = match (step.get(&there)?, step.get(&former)?) {
-        (Some(UserThreadRow { source_seq, .. }), _) => Known::There(source_seq),
+    let old = step.get(&there)?;
+    let known = match (&old, step.get(&former)?) {
+        (Some(row), _) => Known::There(row.source_seq),
         (None, Some(row)) => Known::Left(row),
         (None, None) => Known::Nothing,
     };
     if known.source_seq().is_some_and(|known| known >= source_seq) {
         return answer(step, op);
     }
-    count(step, op, &known)?;
+    let is_tracked = count(step, op, &known)?.is_tracked;
     begun::ended(step, &op.user, op.thread)?;
     match (&known, op.present) {
         (Known::There(_), false) => step.delete(&there),
         (Known::Left(_), true) => step.delete(&former),
         _ => {}
     }
-    if op.present {
-        step.put(
-            &there,
-            &UserThreadRow { source_seq, requested: op.requested, readable: op.readable, channel: op.channel },
-        );
+    let new = op.present.then(|| UserThreadRow {
+        source_seq,
+        requested: op.requested,
+        readable: op.readable,
+        channel: op.channel,
+        active_at: old.as_ref().and_then(|old| old.active_at).or(is_tracked.then_some(Millis(0))),
+    });
+    recent::reorder(step, &there, old.as_ref(), new.as_ref())?;
+    if let Some(new) = &new {
+        step.put(&there, new);
     } else {
         step.put(&former, &FormerThreadRow { source_seq, left_at: step.now });
         withdrawal::member_left(step, &op.user, op.thread, command)?;
@@ -113,8 +124,8 @@ fn answer(step: &Step<'_>, op: &IndexMembership) -> Result<Outcome, Stop> {
     Ok(Outcome { reply, reference: None })
 }
 
-/// Keeps the user's counts and departures in step with a change of an entry.
-fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<(), Stop> {
+/// Updates the user's counts and departures for a change of an entry, and returns the counts.
+fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<UserRow, Stop> {
     let key = UserKey { user: op.user.clone() };
     let stored = step.get(&key)?.unwrap_or_default();
     let mut row = stored.clone();
@@ -137,7 +148,7 @@ fn count(step: &mut Step<'_>, op: &IndexMembership, known: &Known) -> Result<(),
     if row != stored {
         step.put(&key, &row);
     }
-    Ok(())
+    Ok(row)
 }
 
 /// Drops the oldest departures as far as they are too many or too old.

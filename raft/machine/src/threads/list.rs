@@ -5,6 +5,7 @@
 //! Invariants: activity as of an instant is the same however often and whenever it is asked for later.
 
 use super::memo::Listing;
+use super::recent;
 use super::view::View;
 use crate::cold::Outlines;
 use crate::engine::memo::{self, ThreadReads};
@@ -29,7 +30,7 @@ use crate::users::rows::user::UserKey;
 use bytes::Bytes;
 use messenger_proto::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::inbox::Contacts;
-use messenger_proto::limits::{DEPARTURES_MAX, UNREAD_MAX, USER_THREADS_MAX, USER_THREADS_MAX_FOR_PAIRS};
+use messenger_proto::limits::{DEPARTURES_MAX, UNREAD_MAX, USER_THREADS_MAX};
 use messenger_proto::model::{Message, ThreadSummary};
 use messenger_proto::query::{
     ActivityAnswer, ActivityQuery, SummariesAnswer, SummariesQuery, ThreadActivity, ThreadCapacityAnswer,
@@ -46,7 +47,7 @@ pub(crate) const UNREAD_SCAN: u32 = 10_000;
 const MENTION_SCAN: u32 = 1_000;
 
 /// Threads that a user's list shows: more than the bound by as much as invitations at the same time might go over it.
-const LIST_MAX: usize = 2 * USER_THREADS_MAX;
+pub(super) const LIST_MAX: usize = 2 * USER_THREADS_MAX;
 
 /// A larger row of the list is not kept in the thread's memo.
 const REMEMBERED_SUMMARY_BYTES: usize = 4_096;
@@ -57,28 +58,32 @@ impl Lookup for UserThreadsQuery {
     }
 }
 
-/// Every thread the user is in, and those it left of late.
+/// The user's threads, up to the limit of [`recent::working_set`], and those that the user has recently left.
 pub(crate) fn user_threads(tables: &dyn Tables, query: &UserThreadsQuery) -> Result<UserThreadsAnswer, Stop> {
-    let mut rows = index(tables, &query.user)?;
-    rows.retain(|(_, row)| !(query.accepted && (row.requested || row.channel)));
-    let threads = rows.into_iter().map(|(key, row)| UserThread { thread: key.thread, source_seq: row.source_seq });
+    let (entries, is_partial) = recent::working_set(tables, &query.user, query.accepted)?;
+    let threads = entries.into_iter().map(|(thread, row)| UserThread { thread, source_seq: row.source_seq });
     let threads = threads.collect();
     let left = query.left_since.map_or_else(|| Ok(Vec::new()), |since| departures(tables, &query.user, since))?;
-    Ok(UserThreadsAnswer { threads, left })
+    Ok(UserThreadsAnswer { threads, left, is_partial })
 }
 
-/// The user's index, in order of thread.
+/// The user's index, in order of thread. A service account can exceed [`LIST_MAX`], so the caller must check the user's count first.
 pub(crate) fn index(tables: &dyn Tables, user: &UserId) -> Result<Vec<(UserThreadKey, UserThreadRow)>, TableError> {
     let range = KeyWriter::of::<UserThreadKey>().slotted_user(user).range();
     rows::collect::<UserThreadKey>(tables, &range, Direction::Forward, LIST_MAX)
 }
 
-/// The threads that a user's index names.
+/// Every thread in a user's index, even for a service account.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn threads_of(tables: &dyn Tables, user: &UserId) -> Result<Vec<ThreadId>, TableError> {
-    Ok(index(tables, user)?.into_iter().map(|(key, _)| key.thread).collect())
+    let (range, mut threads) = (KeyWriter::of::<UserThreadKey>().slotted_user(user).range(), Vec::new());
+    rows::scan::<UserThreadKey>(tables, &range, Direction::Forward, |key, _| {
+        threads.push(key.thread);
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(threads)
 }
 
 fn departures(tables: &dyn Tables, user: &UserId, since: Millis) -> Result<Vec<UserThread>, TableError> {
@@ -97,14 +102,13 @@ impl Lookup for ThreadCapacityQuery {
 pub(crate) fn thread_capacity(tables: &dyn Tables, query: &ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Stop> {
     let mut answer =
         ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
-    let most = if query.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
     for user in &query.users {
         if deletion::is_deleted(tables, user)? {
             answer.deleted.push(user.clone());
             continue;
         }
         let counted = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default();
-        let (is_full, contacts) = ((counted.threads as usize) >= most, contacts::of(tables, user)?);
+        let (is_full, contacts) = (counted.is_full(query.pair), contacts::of(tables, user)?);
         if !is_full && contacts == Contacts::Everyone {
             continue;
         }
@@ -263,9 +267,9 @@ pub(crate) struct UnreadCount {
     pub(crate) rows: u32,
 }
 
-/// Whether a message is from another user and has content that the viewer sees.
+/// Whether a message is from another author and has content that the viewer sees.
 pub(crate) fn is_incoming(view: &View<'_>, viewer: &UserId, seq: Seq, meta: &MessageMeta) -> Result<bool, TableError> {
-    let is_news = meta.sender != *viewer && !meta.deleted && !meta.control;
+    let is_news = !meta.is_written_by(viewer) && !meta.deleted && !meta.control;
     Ok(is_news && !view.visibility.hides(view.tables, &meta.sender, seq)?)
 }
 

@@ -10,7 +10,7 @@
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow};
 use super::rows::member_snapshot_due::{MemberSnapshotDueKey, MemberSnapshotDueRow};
-use super::{begun, succession};
+use super::{activity_reports, begun, succession};
 use crate::devices::access;
 use crate::devices::keys;
 use crate::devices::rows::member_devices::{MemberDevicesKey, MemberDevicesRow, MemberStatus};
@@ -58,6 +58,8 @@ pub(crate) enum Change {
     Commands,
     /// The default notification levels or the keywords.
     Filter,
+    /// Whether the user's threads report their activity.
+    Tracking,
 }
 
 /// Counts a change, and has the user's threads told; the answer waits for what is returned.
@@ -69,8 +71,13 @@ pub(crate) fn changed(step: &mut Step<'_>, user: &UserId, change: Change) -> Res
     match change {
         Change::Devices => row.devices_version = version,
         Change::Profile => row.profile_version = version,
-        Change::Blocks | Change::Access | Change::Pushes | Change::ReadReceipts | Change::Commands | Change::Filter => {
-        }
+        Change::Blocks
+        | Change::Access
+        | Change::Pushes
+        | Change::ReadReceipts
+        | Change::Commands
+        | Change::Filter
+        | Change::Tracking => {}
     }
     step.put(&key, &row);
     if row.threads == 0 && !begun::any(&step.rows, user)? {
@@ -119,6 +126,7 @@ pub fn member_snapshot_of(tables: &dyn Tables, user: &UserId) -> Result<MemberSn
         hides_reads: privacy::of(tables, user)?.hides_reads,
         has_commands: rows::get(tables, &rows::bot_commands::BotCommandsKey { user: user.clone() })?.is_some(),
         filter: push::preferences(tables, user)?.filter,
+        is_tracked: row.is_tracked,
     })
 }
 
@@ -240,6 +248,7 @@ pub(crate) fn enter(step: &mut Step<'_>, new: &NewMember, command: CommandId) ->
 
 /// Deletes the snapshot of a member who has left. The caller stores `head`.
 pub(crate) fn leave(step: &mut Step<'_>, thread: ThreadId, head: &mut HeadRow, user: &UserId) -> Result<(), Stop> {
+    head.tracked.retain(|tracked| tracked != user);
     let devices = MemberDevicesKey { thread, user: user.clone() };
     if let Some(known) = step.get(&devices)? {
         step.delete(&devices);
@@ -301,8 +310,12 @@ fn take(
     }
     let others = head.passive.saturating_sub(known.as_ref().is_some_and(MemberDevicesRow::is_passive).into());
     let passive = others + u32::from(row.is_passive() && !head.channel);
+    let was_tracked = head.tracked.contains(user);
     if (can_be_woken && !head.pushes) || passive != head.passive {
         step.put(&HeadKey { thread }, &HeadRow { pushes: head.pushes || can_be_woken, passive, ..head });
+    }
+    if snapshot.is_tracked != was_tracked {
+        activity_reports::set_tracked(step, (thread, user), snapshot.is_tracked)?;
     }
     subscribers::reindex(step, thread, user, known.as_ref().map_or(&[][..], |row| &row.keywords))?;
     access::learn(step, user, snapshot)?;

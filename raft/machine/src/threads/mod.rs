@@ -5,6 +5,7 @@
 //! Invariants: one id has one thread; a thread has at most [`THREAD_MEMBERS_MAX`] members; its first event is its
 //! creation. A change that changes nothing is no event.
 
+pub(crate) mod activity_reports;
 pub(crate) mod arrival;
 pub(crate) mod backfill;
 pub(crate) mod bans;
@@ -18,6 +19,7 @@ pub(crate) mod member_snapshot;
 pub(crate) mod membership;
 pub(crate) mod membership_log;
 pub(crate) mod memo;
+pub(crate) mod recent;
 pub(crate) mod rows;
 pub(crate) mod succession;
 #[cfg(test)]
@@ -126,7 +128,7 @@ fn create(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
         outbox::post(step, op.thread, seq, user, word);
     }
     step.put(&ThreadKey { thread: op.thread }, &row);
-    crate::threads::thread_policy::created(step, op, &mut head)?;
+    crate::threads::thread_policy::created(step, (op.thread, &mut head), &op.creator, op.metadata.as_ref())?;
     if let Some(entry) = &op.membership {
         membership_log::append(step, op.thread, entry, Role::Admin)?;
     }
@@ -183,7 +185,13 @@ fn made(step: &Step<'_>, op: &CreateThread) -> Result<bool, Stop> {
 
 impl Rule for UpdateThread {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        update(step, self)
+        let Some(if_match) = &self.if_match else { return update(step, self) };
+        step.require(Feature::MetadataUpdates)?;
+        let before = View::open(&step.rows, self.thread, &self.actor)?.thread()?;
+        // Every other error takes precedence. A refusal discards the update.
+        let outcome = update(step, self)?;
+        if_match.check(&[messenger_proto::precondition::of_thread(&before)])?;
+        Ok(outcome)
     }
 
     fn replay(&self, step: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {

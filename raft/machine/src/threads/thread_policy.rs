@@ -18,7 +18,7 @@ use crate::messages::rows::event::{EventKey, EventRow};
 use crate::moderation::rows::legal_hold::LegalHoldKey;
 use crate::threads::view::View;
 use crate::users::blocks;
-use messenger_proto::command::{CreateThread, EditMessage};
+use messenger_proto::command::EditMessage;
 use messenger_proto::envelope::Envelopes;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Event, ThreadEvent, ThreadEventBody};
@@ -211,15 +211,17 @@ pub(crate) fn check_metadata(step: &Step<'_>, metadata: &Metadata) -> Result<(),
 }
 
 /// Stores the metadata of a thread that is being created. The caller stores `head`.
-pub(crate) fn created(step: &mut Step<'_>, op: &CreateThread, head: &mut HeadRow) -> Result<(), Stop> {
-    let Some(metadata) = op.metadata.as_ref().and_then(Metadata::stored) else { return Ok(()) };
+pub(crate) fn created(
+    step: &mut Step<'_>,
+    (thread, head): (ThreadId, &mut HeadRow),
+    creator: &UserId,
+    metadata: Option<&Metadata>,
+) -> Result<(), Stop> {
+    let Some(metadata) = metadata.and_then(Metadata::stored) else { return Ok(()) };
     check_metadata(step, &metadata)?;
     let policy = Some(ThreadPolicy { metadata: Some(metadata), ..ThreadPolicy::default() });
-    let written = Some(SetBy { by: op.creator.clone(), at: head.seq });
-    step.put(
-        &ThreadPolicyKey { thread: op.thread },
-        &ThreadPolicyRow { policy, written, ..ThreadPolicyRow::default() },
-    );
+    let written = Some(SetBy { by: creator.clone(), at: head.seq });
+    step.put(&ThreadPolicyKey { thread }, &ThreadPolicyRow { policy, written, ..ThreadPolicyRow::default() });
     head.has_policy = true;
     Ok(())
 }

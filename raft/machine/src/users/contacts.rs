@@ -69,8 +69,12 @@ fn knows(tables: &dyn Tables, user: &UserId, threads: &BTreeSet<ThreadId>) -> Re
     // Anyone can join a public channel, which must not circumvent the user's setting.
     let is_open = of(tables, user)? == Contacts::Everyone;
     let counts = |row: &UserThreadRow| !row.requested && (is_open || !row.channel);
-    let count = rows::get(tables, &UserKey { user: user.clone() })?.map_or(0, |row| row.threads as usize);
-    if count < threads.len() {
+    let counted = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default();
+    // A service account exists to be written to, so it receives no message requests.
+    if counted.is_service && is_open {
+        return Ok(true);
+    }
+    if (counted.threads as usize) < threads.len() {
         let index = list::index(tables, user)?;
         return Ok(index.iter().any(|(key, row)| counts(row) && threads.contains(&key.thread)));
     }

@@ -183,7 +183,13 @@ pub(crate) fn index_membership(step: &mut Step<'_>, op: &IndexMembership, comman
     }
     step.put(
         &key,
-        &UserThreadRow { source_seq: op.source_seq, requested: false, readable: op.readable, channel: op.channel },
+        &UserThreadRow {
+            source_seq: op.source_seq,
+            requested: false,
+            readable: op.readable,
+            channel: op.channel,
+            active_at: None,
+        },
     );
     count(step, &op.user, |threads| threads.saturating_add(1))?;
     match leave_work(step, &op.user, command) {

@@ -11,7 +11,9 @@ pub(crate) mod mutual_contacts;
 pub(crate) mod presence_members;
 pub(crate) mod privacy;
 pub(crate) mod profiles;
+pub(crate) mod revisions;
 pub(crate) mod rows;
+pub(crate) mod service_accounts;
 pub(crate) mod sidebar;
 #[cfg(test)]
 pub(crate) mod tests;

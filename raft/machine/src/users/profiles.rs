@@ -9,8 +9,10 @@
 
 use super::blocks;
 use super::privacy;
+use super::rows::imported_metadata::ImportedMetadataKey;
 use super::rows::profile::ProfileKey;
 use super::rows::user::UserKey;
+use super::service_accounts;
 use crate::engine::apply::Outcome;
 use crate::engine::rows::dedupe::Reference;
 use crate::engine::rows::{self, Nothing};
@@ -52,7 +54,15 @@ pub(crate) fn put(step: &mut Step<'_>, user: &UserId, profile: Profile) -> Resul
     let former = step.get(&key)?;
     let updated_at = former.as_ref().map_or(Millis(0), |former| former.updated_at);
     let is_guest = !profile.deleted && guests::is_guest(&step.rows, user)?;
-    let mut profile = Profile { updated_at, is_guest, ..profile };
+    let is_service = service_accounts::is_service(&step.rows, user)?;
+    let mut profile = Profile { updated_at, is_guest, is_service, ..profile };
+    if former.is_none() && step.has(Feature::ImportedMetadata) {
+        let waiting = ImportedMetadataKey { user: user.clone() };
+        if let Some(metadata) = step.get(&waiting)? {
+            step.delete(&waiting);
+            profile.metadata = profile.metadata.or(Some(metadata).filter(|_| !profile.deleted));
+        }
+    }
     profile.expire_status(step.now);
     if profile.status_message.is_none() && profile.status_emoji.is_none() {
         profile.clear_status();
@@ -153,6 +163,10 @@ impl Rule for UpdateProfile {
         // A new status must not inherit the parts of an expired one.
         profile.expire_status(step.now);
         check_managed(&step.rows, self, &profile)?;
+        if let Some(if_match) = &self.if_match {
+            step.require(Feature::MetadataUpdates)?;
+            if_match.check(&[messenger_proto::precondition::of_profile(&self.user, &profile)])?;
+        }
         rename(&mut profile.display_name, self.display_name.as_ref());
         rename(&mut profile.first_name, self.first_name.as_ref());
         rename(&mut profile.last_name, self.last_name.as_ref());

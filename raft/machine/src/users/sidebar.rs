@@ -4,16 +4,16 @@
 //! Must not know: which threads the user is in.
 //! Invariants: a write succeeds only if it is based on the stored version, so no device overwrites a change that it has not read.
 
+use super::revisions;
 use super::rows::sidebar::SidebarKey;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::Tables;
-use messenger_proto::changed::{Changed, Collection};
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::event::Event;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::sidebar::{
@@ -49,7 +49,7 @@ impl Rule for SetSidebar {
             return refuse(ErrorCode::Conflict, "the sidebar has changed; retrieve it and apply your change again");
         }
         step.put(&key, &Sidebar { version: self.based_on.saturating_add(1), sections: self.sections.clone() });
-        step.emit_event(Event::Changed(Changed { user: key.user, what: Collection::Sidebar }));
+        revisions::collection_changed(step, &self.user, Collection::Sidebar)?;
         Ok(Outcome::done(None))
     }
 }

@@ -5,9 +5,10 @@
 //! [`super::backoff`]).
 //! Invariants: the member snapshot is read before the threads it is told to, so that whatever joins meanwhile was
 //! answered with that one or a newer; what is noted is the version that was told, so a change meanwhile stays due; a
-//! version goes to each shard once, but for those that fail, and they keep no user waiting that has no thread there.
+//! shard that fails continues at the chunk that failed, and delays no user who has no thread there.
 
 use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
+use super::block_updates::DueAccounts;
 use super::{CrossShard, NotArrived, Outbox, Recorded, record};
 use crate::blocking;
 use crate::group::proposer::Proposer;
@@ -15,6 +16,7 @@ use crate::group::proposer::Proposer;
 use futures_util::stream::{self, FuturesUnordered, StreamExt};
 use messenger_machine::tables::TableError;
 use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::limits::MEMBER_SNAPSHOT_THREADS_MAX;
 use messenger_proto::member_snapshot::{MemberSnapshot, MemberSnapshotDelivered};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::pin::pin;
@@ -31,7 +33,10 @@ const PROBES: usize = 8;
 /// The maximum number of shards that receive one user's snapshot concurrently.
 const CALLS: usize = 64;
 
-/// Some threads of a user, all of one shard.
+/// For each shard, the thread up to which it has received a snapshot.
+type Reached = BTreeMap<Target, ThreadId>;
+
+/// Some threads of a user, all of one shard and in order of id.
 struct Part {
     target: Target,
     /// Whether it is the only one that tries a shard which did not answer.
@@ -44,7 +49,7 @@ struct Update {
     user: UserId,
     snapshot: MemberSnapshot,
     parts: Vec<Part>,
-    /// Shards that are backing off, and are told later.
+    /// Shards that receive all or the rest of their threads later, because they are backing off.
     backing_off: BTreeSet<Target>,
 }
 
@@ -54,6 +59,7 @@ struct Told {
     version: u64,
     /// What each shard said, and whether it was tried alone.
     answers: Vec<(Target, bool, Result<(), NotArrived>)>,
+    reached: Reached,
     backing_off: BTreeSet<Target>,
     /// Whether it is in the log that all threads have it; `None` if some don't.
     noted: Option<bool>,
@@ -64,8 +70,8 @@ struct Told {
 struct Missing {
     version: u64,
     shards: BTreeSet<Target>,
-    /// The shards that have it. Only these are skipped, because the threads of the others may move to a new shard.
-    reached: BTreeSet<Target>,
+    /// Only these threads are skipped, because the others may move to a new shard.
+    reached: Reached,
     /// The number of the last pass in which the user was due.
     pass: u64,
 }
@@ -87,6 +93,7 @@ pub(super) struct MemberUpdates<'a> {
     outbox: &'a Outbox,
     proposer: &'a Proposer,
     cross: &'a dyn CrossShard,
+    accounts: &'a DueAccounts,
     backoffs: Backoffs,
     pass: Option<Pass>,
     /// There may be somebody whom the pass under way, or the last one, has not seen.
@@ -107,11 +114,17 @@ pub(super) struct MemberUpdates<'a> {
 }
 
 impl<'a> MemberUpdates<'a> {
-    pub(super) fn new(outbox: &'a Outbox, proposer: &'a Proposer, cross: &'a dyn CrossShard) -> Self {
+    pub(super) fn new(
+        outbox: &'a Outbox,
+        proposer: &'a Proposer,
+        cross: &'a dyn CrossShard,
+        accounts: &'a DueAccounts,
+    ) -> Self {
         Self {
             outbox,
             proposer,
             cross,
+            accounts,
             backoffs: Backoffs::default(),
             pass: None,
             again: true,
@@ -203,15 +216,15 @@ impl<'a> MemberUpdates<'a> {
                 return Some(update);
             }
             let Update { user, snapshot, backing_off, .. } = update;
-            self.note_missing(user, snapshot.version, backing_off, BTreeSet::new());
+            self.note_missing(user, snapshot.version, backing_off, Reached::new());
         }
     }
 
-    /// Records the shards that lack a version of a user's member snapshot, and adds to those that have it.
-    fn note_missing(&mut self, user: UserId, version: u64, shards: BTreeSet<Target>, mut reached: BTreeSet<Target>) {
-        if let Some(earlier) = self.missing.remove(&user).filter(|earlier| earlier.version == version) {
-            reached.extend(earlier.reached);
-        }
+    /// Records the shards that lack a version of a user's member snapshot, and how far each has come.
+    fn note_missing(&mut self, user: UserId, version: u64, shards: BTreeSet<Target>, progress: Reached) {
+        let earlier = self.missing.remove(&user).filter(|earlier| earlier.version == version);
+        let mut reached = earlier.map(|earlier| earlier.reached).unwrap_or_default();
+        reached.extend(progress);
         self.missing.insert(user, Missing { version, shards, reached, pass: self.passes });
     }
 
@@ -247,12 +260,19 @@ impl<'a> MemberUpdates<'a> {
         (self.pass, self.again, self.not_before) = (None, true, Instant::now() + PAUSE_MAX);
     }
 
-    /// What to tell, and the threads. On a thread for blocking work: there may be thousands.
+    /// Reads the snapshot, and the threads in order of id. That blocks, because there may be a million.
     async fn read(&self, user: UserId) -> Result<(MemberSnapshot, Vec<ThreadId>), TableError> {
-        let reader = self.outbox.reader.clone();
+        let (reader, accounts) = (self.outbox.reader.clone(), self.accounts.clone());
         let read = move || {
             let view = reader.view();
-            Ok((messenger_machine::member_snapshot_of(&view, &user)?, messenger_machine::threads_told(&view, &user)?))
+            let snapshot = messenger_machine::member_snapshot_of(&view, &user)?;
+            // This comes first, so that a block does not wait for the threads to be read.
+            if snapshot.is_tracked {
+                accounts.send_if_modified(|users| users.insert(user.clone()));
+            }
+            let mut threads = messenger_machine::threads_told(&view, &user)?;
+            threads.sort_unstable();
+            Ok((snapshot, threads))
         };
         blocking::run(read).await.unwrap_or_else(|error| Err(TableError(error.to_string())))
     }
@@ -261,10 +281,14 @@ impl<'a> MemberUpdates<'a> {
     fn update(&mut self, user: UserId, snapshot: MemberSnapshot, threads: &[ThreadId], now: Instant) -> Update {
         let mut shards = by_shard(self.cross, threads);
         if let Some(missing) = self.missing.get(&user).filter(|missing| missing.version == snapshot.version) {
-            shards.retain(|target, _| !missing.reached.contains(target));
+            shards.retain(|target, threads| {
+                let reached = missing.reached.get(target);
+                threads.retain(|thread| Some(thread) > reached);
+                !threads.is_empty()
+            });
         }
         let (mut parts, mut backing_off) = (Vec::new(), BTreeSet::new());
-        for (target, threads) in shards {
+        for (target, mut threads) in shards {
             let turn = turn(&self.backoffs, self.probes, target, now);
             if turn == Turn::Wait {
                 backing_off.insert(target);
@@ -274,19 +298,22 @@ impl<'a> MemberUpdates<'a> {
             if probe {
                 self.backoffs.probing(target);
             }
+            // Other users wait for a probe, so it is a single call.
+            if probe && threads.len() > MEMBER_SNAPSHOT_THREADS_MAX {
+                threads.truncate(MEMBER_SNAPSHOT_THREADS_MAX);
+                backing_off.insert(target);
+            }
             parts.push(Part { target, probe, threads });
         }
         Update { user, snapshot, parts, backing_off }
     }
 
     fn note(&mut self, told: Told) {
-        let Told { user, version, answers, backing_off: mut shards, noted } = told;
+        let Told { user, version, answers, reached, backing_off: mut shards, noted } = told;
         self.probes -= usize::from(answers.iter().any(|(_, probe, _)| *probe));
-        let mut reached = BTreeSet::new();
         for (target, probe, answer) in answers {
             let Err(error) = answer else {
                 self.backoffs.arrived(target);
-                reached.insert(target);
                 continue;
             };
             if error.is_strange() {
@@ -322,7 +349,7 @@ impl<'a> MemberUpdates<'a> {
 
 /// Groups threads by one slot table. If the table changed partway, a child's threads would be in two groups, and reaching the
 /// child with one of them would skip the other. Each repetition needs another change of the table.
-fn by_shard(cross: &dyn CrossShard, threads: &[ThreadId]) -> BTreeMap<Target, Vec<ThreadId>> {
+pub(super) fn by_shard(cross: &dyn CrossShard, threads: &[ThreadId]) -> BTreeMap<Target, Vec<ThreadId>> {
     loop {
         let mut shards: BTreeMap<Target, Vec<ThreadId>> = BTreeMap::new();
         for &thread in threads {
@@ -362,14 +389,36 @@ async fn tell(cross: &dyn CrossShard, proposer: &Proposer, update: Update) -> To
     let Update { user, snapshot, parts, backing_off } = update;
     let (version, of) = (snapshot.version, (&user, &snapshot));
     let tell = |Part { target, probe, threads }: Part| async move {
-        (target, probe, cross.tell(of.0.clone(), of.1.clone(), threads).await)
+        (target, probe, tell_in_chunks(cross, of.0, of.1, threads).await)
     };
     // All are told, whichever of them can't be.
-    let answers: Vec<_> = stream::iter(parts).map(tell).buffer_unordered(CALLS).collect().await;
+    let outcomes: Vec<_> = stream::iter(parts).map(tell).buffer_unordered(CALLS).collect().await;
+    let (mut answers, mut reached) = (Vec::new(), Reached::new());
+    for (target, probe, (last, answer)) in outcomes {
+        reached.extend(last.map(|thread| (target, thread)));
+        answers.push((target, probe, answer));
+    }
     if !backing_off.is_empty() || answers.iter().any(|(_, _, answer)| answer.is_err()) {
-        return Told { user, version, answers, backing_off, noted: None };
+        return Told { user, version, answers, reached, backing_off, noted: None };
     }
     // A user who has moved to a child shard is no longer due here.
     let noted = record(proposer, MemberSnapshotDelivered { user: user.clone(), version }).await != Recorded::No;
-    Told { user, version, answers, backing_off, noted: Some(noted) }
+    Told { user, version, answers, reached, backing_off, noted: Some(noted) }
+}
+
+/// Sends a snapshot to threads of one shard, until a call fails. Also returns the last thread that received it.
+pub(super) async fn tell_in_chunks(
+    cross: &dyn CrossShard,
+    user: &UserId,
+    snapshot: &MemberSnapshot,
+    threads: Vec<ThreadId>,
+) -> (Option<ThreadId>, Result<(), NotArrived>) {
+    let mut last = None;
+    for chunk in threads.chunks(MEMBER_SNAPSHOT_THREADS_MAX) {
+        if let Err(error) = cross.tell(user.clone(), snapshot.clone(), chunk.to_vec()).await {
+            return (last, Err(error));
+        }
+        last = chunk.last().copied();
+    }
+    (last, Ok(()))
 }

@@ -5,12 +5,11 @@
 //! Invariants: the union holds the topics of up to one subscriber directly, and counts a topic once for each other subscriber that
 //! has it.
 
+use crate::thread_table::{ThreadSet, ThreadTable};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::rpc::InterestChange;
-use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
-use std::hash::Hash;
 
 /// A departing subscriber withdraws this many topics at once, so that publishing is not delayed for long.
 const WITHDRAWN_AT_ONCE: usize = 4_096;
@@ -43,7 +42,7 @@ pub(super) struct Wanted {
     /// The topics of one subscriber. Most tails have no other, and so store each topic once.
     primary: Option<Topics>,
     /// The number of other subscribers of each topic.
-    threads: HashMap<ThreadId, u32>,
+    threads: ThreadTable<u32>,
     users: HashMap<UserId, u32>,
 }
 
@@ -51,54 +50,52 @@ impl Wanted {
     pub(super) fn includes(&self, event: &Event) -> bool {
         self.primary.as_ref().is_some_and(|topics| topics.includes(event))
             || topic_of(event).is_some_and(|topic| match topic {
-                Topic::Thread(thread) => self.threads.contains_key(thread),
+                Topic::Thread(thread) => self.threads.contains(*thread),
                 Topic::User(user) => self.users.contains_key(user),
             })
     }
-}
 
-fn release<K: Hash + Eq>(counts: &mut HashMap<K, u32>, key: K) {
-    if let Entry::Occupied(mut count) = counts.entry(key) {
-        *count.get_mut() -= 1;
-        if *count.get() == 0 {
-            count.remove();
+    fn release_thread(&mut self, thread: ThreadId) {
+        if self.threads.get_mut(thread).is_some_and(decrement) {
+            self.threads.remove(thread);
+        }
+    }
+
+    fn release_user(&mut self, user: &UserId) {
+        if self.users.get_mut(user).is_some_and(decrement) {
+            self.users.remove(user);
         }
     }
 }
 
-fn change<K: Hash + Eq + Clone>(own: &mut HashSet<K>, counts: &mut HashMap<K, u32>, remove: Vec<K>, add: Vec<K>) {
-    for key in remove {
-        if own.remove(&key) {
-            release(counts, key);
-        }
-    }
-    for key in add {
-        if own.insert(key.clone()) {
-            *counts.entry(key).or_default() += 1;
-        }
-    }
-}
-
-fn change_uncounted<K: Hash + Eq>(own: &mut HashSet<K>, remove: Vec<K>, add: Vec<K>) {
-    for key in remove {
-        own.remove(&key);
-    }
-    own.extend(add);
+/// Returns whether the count has reached zero.
+fn decrement(count: &mut u32) -> bool {
+    *count -= 1;
+    *count == 0
 }
 
 /// A set of topics.
 #[derive(Debug, Default)]
 struct Topics {
-    threads: HashSet<ThreadId>,
+    threads: ThreadSet,
     users: HashSet<UserId>,
 }
 
 impl Topics {
     fn includes(&self, event: &Event) -> bool {
         topic_of(event).is_some_and(|topic| match topic {
-            Topic::Thread(thread) => self.threads.contains(thread),
+            Topic::Thread(thread) => self.threads.contains(*thread),
             Topic::User(user) => self.users.contains(user),
         })
+    }
+
+    /// Applies a change, and returns the part of it that had an effect.
+    fn apply(&mut self, mut change: InterestChange) -> InterestChange {
+        change.remove_threads.retain(|thread| self.threads.remove(*thread).is_some());
+        change.remove_users.retain(|user| self.users.remove(user));
+        change.add_threads.retain(|thread| self.threads.insert(*thread));
+        change.add_users.retain(|user| self.users.insert(user.clone()));
+        change
     }
 }
 
@@ -117,13 +114,23 @@ impl Interest {
         Self { own }
     }
 
-    pub(super) fn change(&mut self, topics: InterestChange, wanted: &mut Wanted) {
-        if let Some(own) = &mut self.own {
-            change(&mut own.threads, &mut wanted.threads, topics.remove_threads, topics.add_threads);
-            change(&mut own.users, &mut wanted.users, topics.remove_users, topics.add_users);
-        } else if let Some(own) = &mut wanted.primary {
-            change_uncounted(&mut own.threads, topics.remove_threads, topics.add_threads);
-            change_uncounted(&mut own.users, topics.remove_users, topics.add_users);
+    pub(super) fn change(&mut self, change: InterestChange, wanted: &mut Wanted) {
+        let Some(own) = &mut self.own else {
+            wanted.primary.get_or_insert_default().apply(change);
+            return;
+        };
+        let change = own.apply(change);
+        for thread in change.remove_threads {
+            wanted.release_thread(thread);
+        }
+        for user in &change.remove_users {
+            wanted.release_user(user);
+        }
+        for thread in change.add_threads {
+            *wanted.threads.get_or_insert_with(thread, || 0) += 1;
+        }
+        for user in change.add_users {
+            *wanted.users.entry(user).or_default() += 1;
         }
     }
 
@@ -140,11 +147,11 @@ impl Interest {
             drop(primary);
             return;
         };
-        let (mut threads, mut users) = (own.threads.into_iter(), own.users.into_iter());
-        while threads.len() + users.len() > 0 {
+        let (mut threads, mut users) = (own.threads.keys(), own.users.iter());
+        for _ in 0..own.threads.len().max(own.users.len()).div_ceil(WITHDRAWN_AT_ONCE) {
             locked(&mut |wanted| {
-                threads.by_ref().take(WITHDRAWN_AT_ONCE).for_each(|thread| release(&mut wanted.threads, thread));
-                users.by_ref().take(WITHDRAWN_AT_ONCE).for_each(|user| release(&mut wanted.users, user));
+                threads.by_ref().take(WITHDRAWN_AT_ONCE).for_each(|thread| wanted.release_thread(thread));
+                users.by_ref().take(WITHDRAWN_AT_ONCE).for_each(|user| wanted.release_user(user));
             });
         }
     }

@@ -143,6 +143,22 @@ async fn a_command_that_meets_a_hand_over_is_sent_to_the_next_leader() {
     assert!(redirected);
 }
 
+/// Its confirmations would postpone the election that must follow, while it accepts no commands.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_confirms_no_read_during_a_transfer_to_a_stopped_node() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut nodes = three(directory.path()).await;
+    let all: Vec<&Node> = nodes.iter().collect();
+    assert!(matches!(call(&all, ShardCall::Command(create())).await, ShardOutcome::Reply(_)));
+    let leading = leader(&nodes).await;
+    let replica = leading.host.shard(SHARD).unwrap();
+    let target = leading.host.successors(true).into_iter().next().unwrap();
+    nodes.remove(target.0 as usize - 1).stop().await;
+    assert!(replica.is_current().await);
+    replica.transfer(target).await;
+    assert!(!replica.is_current().await);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_asks_all_the_time_who_leads_stops_nobody() {
     let directory = tempfile::tempdir().unwrap();

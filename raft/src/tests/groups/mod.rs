@@ -7,6 +7,7 @@ mod bundles;
 pub(crate) mod fixture;
 mod jobs;
 mod leadership;
+mod member_updates;
 mod moves;
 mod outbox;
 mod quiescence;

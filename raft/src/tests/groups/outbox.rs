@@ -261,6 +261,7 @@ async fn threads_are_told_of_a_users_devices_before_the_answer_and_as_often_as_i
         requested: false,
         readable: false,
         channel: false,
+        active_at: None,
     };
     run(node, 1, Op::IndexMembership(member)).await;
     for (version, name) in [(1, "phone"), (2, "tablet")] {
@@ -290,6 +291,7 @@ async fn threads_that_do_not_answer_keep_only_those_waiting_who_are_in_them() {
             requested: false,
             readable: false,
             channel: false,
+            active_at: None,
         })
     };
     let stuck: Vec<UserId> = (0..40).map(|number| user(&format!("u{number}"))).collect();
@@ -329,6 +331,7 @@ async fn threads_are_told_of_a_device_that_was_deleted_before_version_7_once_tha
         requested: false,
         readable: false,
         channel: false,
+        active_at: None,
     };
     run(node, 1, Op::IndexMembership(member)).await;
     let device = DeviceId::new("phone").unwrap();
@@ -543,6 +546,7 @@ async fn every_thread_is_told_whenever_the_slot_table_changes() {
             requested: false,
             readable: false,
             channel: false,
+            active_at: None,
         };
         run(node, id, Op::IndexMembership(member)).await;
     }

@@ -311,6 +311,7 @@ pub fn command(id: u8) -> Command {
             requested: false,
             readable: false,
             channel: false,
+            active_at: None,
         }),
     }
 }
@@ -322,7 +323,7 @@ pub fn query() -> Query {
 /// An answer that tells which shard gave it.
 pub fn shard_answer(shard: ShardId) -> Answer {
     let thread = messenger_proto::query::UserThread { thread: ThreadId([0; 16]), source_seq: Seq(u64::from(shard.0)) };
-    Answer::UserThreads(UserThreadsAnswer { threads: vec![thread], left: Vec::new() })
+    Answer::UserThreads(UserThreadsAnswer { threads: vec![thread], left: Vec::new(), is_partial: false })
 }
 
 pub fn event(seq: u64) -> Event {

@@ -63,7 +63,7 @@ export function Center({ onOpen }: NotificationCenterProps): ReactElement {
             <h2 className="grow">{words.reminder}</h2>
             <IconButton icon="close" label={words.dismiss} onClick={() => setDismissed(due.map(keyOf))} />
           </div>
-          <Excerpt user={reminder.message.sender} context={<bdi>{nameOfChat(reminder.message.thread)}</bdi>} onOpen={() => open(reminder)}>
+          <Excerpt by={reminder.message} context={<bdi>{nameOfChat(reminder.message.thread)}</bdi>} onOpen={() => open(reminder)}>
             <p className="clip" dir="auto">
               {preview(ui, reminder.message)}
             </p>

@@ -49,7 +49,7 @@ export function InboxView({ onOpen, onBack }: ViewProps): ReactElement {
         {({ id, kind, message, by, emoji, at, unread }) => (
           <li key={id} className={unread || marked.has(id) ? "fresh" : ""}>
             <Excerpt
-              user={by}
+              by={kind === "reaction" ? { sender: by } : message}
               at={at}
               onOpen={() => onOpen(destinationOf(message))}
               context={

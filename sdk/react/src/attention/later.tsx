@@ -17,12 +17,7 @@ type Opens = Pick<ViewProps, "onOpen">;
 function MessageExcerpt({ message, onOpen }: Opens & { message: Message }): ReactElement {
   const nameOfChat = useChatNames();
   return (
-    <Excerpt
-      user={message.sender}
-      context={<bdi>{nameOfChat(message.thread)}</bdi>}
-      at={message.at}
-      onOpen={() => onOpen(destinationOf(message))}
-    >
+    <Excerpt by={message} context={<bdi>{nameOfChat(message.thread)}</bdi>} at={message.at} onOpen={() => onOpen(destinationOf(message))}>
       <Content message={message} />
     </Excerpt>
   );
@@ -78,7 +73,7 @@ function ScheduledCard({ scheduled, onOpen }: Opens & { scheduled: ScheduledMess
   const cancel = (): void => report(ui, later.cancelScheduled(id));
   return (
     <li>
-      <Excerpt user={me ?? ""} context={<bdi>{nameOfChat(thread)}</bdi>} onOpen={() => onOpen({ thread })}>
+      <Excerpt by={{ sender: me ?? "" }} context={<bdi>{nameOfChat(thread)}</bdi>} onOpen={() => onOpen({ thread })}>
         <MessageText text={text} isReadable />
       </Excerpt>
       <div className="card-actions">

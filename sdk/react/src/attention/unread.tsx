@@ -31,7 +31,7 @@ export function UnreadView({ onOpen, onBack }: ViewProps): ReactElement {
               <ActionButton label={t.markRead} onClick={() => void attempt("markUnread", { thread, on: false })} />
             </div>
             {messages.map((message) => (
-              <Excerpt key={message.id} user={message.sender} at={message.at} onOpen={() => onOpen(destinationOf(message))}>
+              <Excerpt key={message.id} by={message} at={message.at} onOpen={() => onOpen(destinationOf(message))}>
                 <Content message={message} />
               </Excerpt>
             ))}

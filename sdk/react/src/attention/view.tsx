@@ -137,7 +137,8 @@ export function Content({ message }: { message: Message }): ReactElement {
 }
 
 interface ExcerptProps {
-  user: string;
+  /** The message whose author it names, or the user who reacted. */
+  by: Pick<Message, "sender" | "system" | "webhook">;
   /** Where or why it appears. */
   context?: ReactNode;
   at?: Millis;
@@ -146,14 +147,14 @@ interface ExcerptProps {
 }
 
 /** A message outside its conversation. The heading is a button whose click area covers the excerpt, except for the links in it. */
-export function Excerpt({ user, context, at, onOpen, children }: ExcerptProps): ReactElement {
-  const { nameOf, when } = useUi();
+export function Excerpt({ by, context, at, onOpen, children }: ExcerptProps): ReactElement {
+  const { authorOf, when } = useUi();
   return (
     <div className="card-message">
-      <Avatar id={user} name={nameOf(user)} size="s" />
+      <Avatar id={by.webhook?.id ?? by.sender} name={authorOf(by)} size="s" />
       <div className="lines">
         <button type="button" className="card-open" onClick={onOpen}>
-          <bdi className="name">{nameOf(user)}</bdi> {context && <span className="quiet small">{context}</span>}{" "}
+          <bdi className="name">{authorOf(by)}</bdi> {context && <span className="quiet small">{context}</span>}{" "}
           {at !== undefined && <time className="quiet small">{when(at)}</time>}
         </button>
         <div className="card-text content">{children}</div>

@@ -1,9 +1,9 @@
-// The assistant threads of a Slack app: starting one, its context, its status and its suggested prompts.
+// The assistant threads of a Slack app: starting one, its context and its status; and the prompts that an app suggests.
 //
 // Invariant: an app receives a conversation as its context only after the user has chosen it.
 
 import { signal } from "@preact/signals-core";
-import type { InstalledApp, NewAppEvent } from "messenger-sdk";
+import type { InstalledApp, NewAppEvent, SuggestedPrompt } from "messenger-sdk";
 import type { AssistantThread, Message } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useEffect, useState, type ReactElement } from "react";
@@ -53,7 +53,58 @@ function ContextButton({ context, onChange }: { context: string | null; onChange
   );
 }
 
-export function NewAssistantThread({ thread, onRoot }: ThreadProps & { onRoot(root: string): void }): ReactElement {
+interface PromptsProps extends ThreadProps {
+  title: string | null;
+  items: readonly SuggestedPrompt[];
+  /** The reply thread in which a prompt is sent. */
+  root?: string;
+}
+
+function Prompts({ thread, title, items, root }: PromptsProps): ReactElement {
+  const { chat, t, fail } = useUi();
+  const heading = printable(title ?? stringsOf(t, cards).prompts);
+  const send = (text: string): void => {
+    const pane = paneOf(chat, thread.id, root);
+    chat.send(thread.id, text, root ? { rootId: root } : {}).then(() => pane.list?.toEnd(), fail);
+    if (hasMouse()) focusWriting(pane);
+  };
+  return (
+    <div className="bot-blocks" role="group" aria-label={heading}>
+      <bdi className="name small">{heading}</bdi>
+      {items.map(({ title, message }, index) => (
+        <button key={index} type="button" className="button" title={printable(message)} onClick={() => send(message)}>
+          <bdi>{printable(title)}</bdi>
+        </button>
+      ))}
+    </div>
+  );
+}
+
+/** The prompts of a direct conversation itself. They are offered until the user writes. */
+export function AppPrompts({ thread, app }: ThreadProps & { app: InstalledApp }): ReactElement | null {
+  const { chat } = useUi();
+  const [offer, setOffer] = useState<Pick<PromptsProps, "title" | "items">>({ title: null, items: app.is_agent ? app.prompts : [] });
+  useEffect(
+    () =>
+      chat.onChanges((changes) => {
+        for (const change of changes) {
+          if (change.t === "app_prompts" && change.thread === thread.id) setOffer({ title: change.title, items: change.items });
+          else if (change.t === "message" && change.message.thread === thread.id && change.message.outgoing !== null)
+            setOffer({ title: null, items: [] });
+        }
+      }),
+    [thread.id],
+  );
+  if (offer.items.length === 0) return null;
+  return (
+    <div className="assistant">
+      {app.description && <bdi className="quiet small">{printable(app.description)}</bdi>}
+      <Prompts thread={thread} {...offer} />
+    </div>
+  );
+}
+
+export function NewAssistantThread({ thread, app, onRoot }: ThreadProps & { app: InstalledApp; onRoot(root: string): void }): ReactElement {
   const ui = useUi();
   const { chat, t } = ui;
   const [isBusy, setBusy] = useState(false);
@@ -61,13 +112,18 @@ export function NewAssistantThread({ thread, onRoot }: ThreadProps & { onRoot(ro
   const handlers = useHandlers({ onRoot });
   // An effect does not run if the user has left the conversation meanwhile.
   useEffect(() => void (started && handlers.onRoot(started)), [started]);
-  // The app responds to a direct message in its reply thread.
+  // An assistant responds to a direct message in its reply thread. An agent may not, so its first status or reply opens that.
+  const [sent, setSent] = useState<string>();
+  const [answered, setAnswered] = useState<string>();
+  const isAnswered = useStore(chat.assistants).some(({ root }) => root === sent) || answered === sent || !app.is_agent;
+  useEffect(() => void (sent && isAnswered && setStarted(sent)), [sent, isAnswered]);
   useEffect(() => {
     const sending = new Set<string>();
     return chat.onMessages((messages) => {
-      for (const { key, id, outgoing } of messages.filter((message) => message.thread === thread.id && !message.rootId)) {
-        if (outgoing !== null) sending.add(key);
-        else if (sending.delete(key)) setStarted(id);
+      for (const { key, id, outgoing, rootId } of messages.filter((message) => message.thread === thread.id)) {
+        if (rootId) setAnswered(rootId);
+        else if (outgoing !== null) sending.add(key);
+        else if (sending.delete(key)) setSent(id);
       }
     });
   }, []);
@@ -121,32 +177,17 @@ interface AssistantControlsProps extends ThreadProps {
 
 export function AssistantControls({ thread, app, state, root, replies }: AssistantControlsProps): ReactElement {
   const ui = useUi();
-  const { chat, t, me, fail } = ui;
+  const { chat, me } = ui;
   const context = useStore(contextsOf(chat))[root.id] ?? null;
   const hasWritten = (user: string | undefined, since: number): boolean =>
     [root, ...replies].some(({ sender, at, outgoing }) => sender === user && (at > since || outgoing !== null));
   const { title, items, at } = state?.prompts ?? { title: null, items: app?.prompts ?? [], at: 0 };
-  const heading = printable(title ?? stringsOf(t, cards).prompts);
-  const send = (text: string): void => {
-    const pane = paneOf(chat, thread.id, root.id);
-    chat.send(thread.id, text, { rootId: root.id }).then(() => pane.list?.toEnd(), fail);
-    if (hasMouse()) focusWriting(pane);
-  };
   const setContext = (id: string | null): void =>
     void report(ui, thread.id, { type: "context_changed", root_id: root.id, context_thread_id: id });
   return (
     <div className="assistant">
       {app?.description && !hasWritten(me, 0) && <bdi className="quiet small">{printable(app.description)}</bdi>}
-      {app && items.length > 0 && !hasWritten(me, at) && (
-        <div className="bot-blocks" role="group" aria-label={heading}>
-          <bdi className="name small">{heading}</bdi>
-          {items.map(({ title, message }, index) => (
-            <button key={index} type="button" className="button" title={printable(message)} onClick={() => send(message)}>
-              <bdi>{printable(title)}</bdi>
-            </button>
-          ))}
-        </div>
-      )}
+      {app && items.length > 0 && !hasWritten(me, at) && <Prompts thread={thread} title={title} items={items} root={root.id} />}
       <div role="status">
         {state?.status?.text && !hasWritten(state.bot, state.status.at) && <Status bot={state.bot} status={state.status} />}
       </div>

@@ -51,7 +51,7 @@ function delimiterOf(event: React.KeyboardEvent): string | undefined {
 
 export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function ComposerForm({ thread, root, hidden, autoFocus }) {
   const ui = useUi();
-  const { chat, t, fullPage, me, nameOf, titleOf, explain, fail, notify, duration } = ui;
+  const { chat, t, fullPage, me, authorOf, titleOf, explain, fail, notify, duration } = ui;
   const [pane] = useState(() => paneOf(chat, thread.id, root));
   const [mode, onMode] = useComposerMode(thread.id, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
@@ -298,7 +298,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
         <div className="mode">
           <Icon name={mode.kind === "edit" ? "edit" : "reply"} size={18} />
           <span className="lines">
-            <span className="clip name">{mode.kind === "edit" ? t.editing : t.replyingTo(nameOf(mode.message.sender))}</span>
+            <span className="clip name">{mode.kind === "edit" ? t.editing : t.replyingTo(authorOf(mode.message))}</span>
             <span className="clip quiet small" dir="auto">
               {preview(ui, mode.message)}
             </span>

@@ -1,6 +1,6 @@
 // The messages of a conversation: paging, jumps and the read marker.
 
-import { isPending, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
+import { isPending, isWrittenBy, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { membershipChunk, menusChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
@@ -148,7 +148,7 @@ export const Messages = /* @__PURE__ */ replaceable(
             (message) =>
               message.thread === id &&
               message.id > opened.read &&
-              message.sender !== me &&
+              !isWrittenBy(message, me) &&
               message.content !== "absent" &&
               !isPending(message.id) &&
               message.rootId === undefined &&

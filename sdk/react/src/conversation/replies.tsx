@@ -3,7 +3,7 @@
 // Owns: marking replies as read, and the follow button.
 // Must not know: how unread replies are counted.
 
-import { isPending, isSaid, place, withPrivate, type Row } from "messenger-sdk/chat";
+import { isPending, isSaid, isWrittenBy, place, withPrivate, type Row } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { cardsChunk } from "../chunks.js";
@@ -93,7 +93,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
         void chat.call("replyThread", { root, readUpTo: upTo }).catch(() => undefined);
     }, [upTo, followed?.unread, isOnline, view]);
 
-    const firstUnread = rows.find(({ message }) => opened.current !== null && message.id > opened.current && message.sender !== me);
+    const firstUnread = rows.find(({ message }) => opened.current !== null && message.id > opened.current && !isWrittenBy(message, me));
     const reading = useReading({ thread, root, timeline, rows: allRows, read: opened.current === "" ? root : opened.current, firstUnread });
     const count = replies.filter(isSaid).length;
     return (

@@ -1,6 +1,6 @@
 // Behaviour that the lists of a conversation and of a reply thread have in common.
 
-import type { Message, PrivateMessage, Timeline } from "messenger-sdk/chat";
+import { isWrittenBy, type Message, type PrivateMessage, type Timeline } from "messenger-sdk/chat";
 import { summary } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
@@ -60,14 +60,15 @@ export function useAnnouncement({ messages, ready }: Timeline, privateMessages: 
   const describe = (message: Message): string => {
     const { sender, stream } = message;
     if (stream === "open") return t.typingWho([nameOf(sender)]);
-    return `${nameOf(sender)}: ${spoken(ui, message)}${stream === "stopped" || stream === "timed_out" ? ` (${words.ends[stream]})` : ""}`;
+    return `${ui.authorOf(message)}: ${spoken(ui, message)}${stream === "stopped" || stream === "timed_out" ? ` (${words.ends[stream]})` : ""}`;
   };
   const last = messages.at(-1);
   const announced = useRef<string | null>(null);
   const [news, setNews] = useState("");
   useEffect(() => {
     if (!ready) return;
-    if (last && announced.current !== null && last.key !== announced.current && last.sender !== me && !last.hidden) setNews(describe(last));
+    if (last && announced.current !== null && last.key !== announced.current && !isWrittenBy(last, me) && !last.hidden)
+      setNews(describe(last));
     announced.current = last?.key ?? "";
   }, [last?.key, ready]);
 

@@ -1,6 +1,6 @@
 // Photos and videos of a conversation at full size, one after the other.
 
-import { isSaid, type Attachment, type Message } from "messenger-sdk/chat";
+import { isSaid, isWrittenBy, type Attachment, type Message } from "messenger-sdk/chat";
 import { printable, toTyped } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useLayoutEffect, useRef, useState, type ReactElement } from "react";
@@ -51,12 +51,12 @@ function sizeOf({ width, height }: Attachment): { aspectRatio?: string; width?: 
 }
 
 function Photo({ message, file }: Shown): ReactElement {
-  const { chat, t, me, nameOf, when } = useUi();
+  const { chat, t, me, authorOf, when } = useUi();
   const words = wordsOf(t);
   const whole = useFile(message, file, false);
   const small = useFile(message, file, true, file.hasThumbnail);
   const url = whole.url ?? small.url ?? file.preview;
-  const alt = words.photoBy(message.sender === me ? t.you : nameOf(message.sender), when(message.at));
+  const alt = words.photoBy(isWrittenBy(message, me) ? t.you : authorOf(message), when(message.at));
   return (
     <>
       {url !== null && (
@@ -135,7 +135,7 @@ export interface ViewerProps {
 
 export const Viewer = /* @__PURE__ */ replaceable("Viewer", function Viewer({ thread, start, among, onClose }) {
   const ui = useUi();
-  const { chat, t, me, nameOf, when } = ui;
+  const { chat, t, me, authorOf, when } = ui;
   const words = wordsOf(t);
   const shownAs = useShownAs();
   const element = useRef<HTMLDialogElement>(null);
@@ -200,7 +200,7 @@ export const Viewer = /* @__PURE__ */ replaceable("Viewer", function Viewer({ th
     >
       <header>
         <span className="lines" aria-live="polite">
-          <bdi className="clip name">{message.sender === me ? t.you : nameOf(message.sender)}</bdi>
+          <bdi className="clip name">{isWrittenBy(message, me) ? t.you : authorOf(message)}</bdi>
           <span className="small">{when(message.at)}</span>
         </span>
         {isPhoto && <IconButton icon="minus" label={words.zoomOut} className="wide" onClick={() => zoom(1 / STEP)} />}

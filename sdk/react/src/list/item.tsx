@@ -1,6 +1,6 @@
 // One conversation in the list.
 
-import { isQuiet, isSaid, isUnread, type Thread } from "messenger-sdk/chat";
+import { isQuiet, isSaid, isUnread, isWrittenBy, type Thread } from "messenger-sdk/chat";
 import { summary } from "messenger-sdk/text";
 import { useEffect, type ReactElement } from "react";
 import { menusChunk } from "../chunks.js";
@@ -50,16 +50,17 @@ function Preview({ thread }: { thread: Thread }): ReactElement {
   const last = thread.last;
   // Texts come last of all when the page opens.
   if (last === null) return <span className="clip">{isReady && !isLocked && thread.unread === 0 ? t.noMessages : ""}</span>;
-  const isOwn = last.sender === me;
+  const isOwn = isWrittenBy(last, me);
+  const hasAuthor = thread.group || !!(last.system ?? last.webhook);
   const said = isSaid(last);
   return (
     <>
       {isOwn && said && <Receipt thread={thread} message={last} />}
-      {said && (isOwn || !thread.group) && last.files[0] !== undefined && <Icon name={ICONS[kindOf(last.files[0])]} size={15} />}
+      {said && (isOwn || !hasAuthor) && last.files[0] !== undefined && <Icon name={ICONS[kindOf(last.files[0])]} size={15} />}
       <span className={`clip ${said ? "" : "gone"}`} dir="auto">
-        {thread.group && !isOwn && said && (
+        {hasAuthor && !isOwn && said && (
           <>
-            <bdi>{nameOf(last.sender)}</bdi>:{" "}
+            <bdi>{ui.authorOf(last)}</bdi>:{" "}
           </>
         )}
         {preview(ui, last)}

@@ -2,7 +2,7 @@
 //
 // Only the rows near the viewport are rendered. Each kind of row is a fixed number of units high, and the unit is measured.
 
-import { isQuiet, isUnread, onChanged, type Section, type Thread } from "messenger-sdk/chat";
+import { isQuiet, isUnread, keepLoaded, type Section, type Thread } from "messenger-sdk/chat";
 import type * as React from "react";
 import { memo, useEffect, useMemo, useRef, useState, type ReactElement } from "react";
 import { workspaceChunk } from "../chunks.js";
@@ -154,13 +154,8 @@ function Rows({ threads = [], selected, onSelect, hrefOf, children, ...props }: 
 /** Lists the favourites, the user's own sections, the channels and the direct messages. */
 export function Sidebar(props: SidebarProps): ReactElement {
   const chat = useChat();
-  const isReady = useStore(chat.ready);
-  useEffect(() => {
-    // If this fails, the sections that the device has stored remain. A server without the feature has only the built-in ones.
-    const load = (): void => void chat.call("loadSections", {}).catch(() => undefined);
-    if (isReady && chat.connection.peek() === "online") load();
-    return onChanged(chat, "sidebar", load);
-  }, [chat, isReady]);
+  // If this fails, the sections that the device has stored remain. A server without the feature has only the built-in ones.
+  useEffect(() => keepLoaded(chat, "sidebar", () => chat.call("loadSections", {})), [chat]);
 
   return <ListFrame {...props} render={(threads) => <Rows {...props} threads={threads} />} />;
 }

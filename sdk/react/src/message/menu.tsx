@@ -32,6 +32,7 @@ export function askDeleteForMe(ui: Ui, thread: string, messages: readonly Messag
 /** Whether this user can delete a message for everyone. */
 export function canDelete(ui: Ui, thread: Thread, message: Message): boolean {
   const { me } = ui;
+  if (message.system) return false;
   return mayChange(thread, message, me, "delete") || (thread.group && thread.members.some((member) => member.admin && member.id === me));
 }
 

@@ -1,6 +1,17 @@
 // One message of a conversation, with what belongs to it.
 
-import { isMentioned, isPending, isSaid, mayChange, type Message, type PrivateRow, type Row, type Thread } from "messenger-sdk/chat";
+import {
+  isMentioned,
+  isPending,
+  isSaid,
+  isWrittenBy,
+  mayChange,
+  type Message,
+  type PrivateRow,
+  type Row,
+  type Thread,
+} from "messenger-sdk/chat";
+import { printable } from "messenger-sdk/text";
 import type * as React from "react";
 import { memo, useEffect, useRef, useState, type ReactElement } from "react";
 import { cardsChunk, extrasChunk, filesChunk } from "../chunks.js";
@@ -74,13 +85,13 @@ export function ReplyCount({
 /** What a message answers; from the timeline, the store or the cluster. */
 const Quote = /* @__PURE__ */ replaceable("Quote", function Quote({ thread, id, jump }): ReactElement {
   const ui = useUi();
-  const { t, nameOf } = ui;
+  const { t } = ui;
   const message = useReferenced(thread, id);
   if (message == null) return <span className="quote gone">{message === null ? t.unavailable : t.loading}</span>;
   return (
     <button type="button" className={`quote ${hueOf(message.sender)}`} onClick={() => jump(id)}>
       {message.files.length > 0 && <Attachments message={message} small />}
-      <bdi className="clip name">{nameOf(message.sender)}</bdi>
+      <bdi className="clip name">{ui.authorOf(message)}</bdi>
       <span className="clip" dir="auto">
         {preview(ui, message)}
       </span>
@@ -249,9 +260,10 @@ const MessageBubble = /* @__PURE__ */ replaceable(
   function MessageBubble({ thread, message, first, last, isFirstUnread, highlighted, replies = 0, selected, actions }): ReactElement {
     const ui = useUi();
     const { chat, t, me, nameOf, when } = ui;
-    const isCompact = useIsCompact(thread);
-    const isOwn = message.sender === me;
-    const name = nameOf(message.sender);
+    const { system, webhook, persona, broadcast, rootId } = message;
+    const isCompact = useIsCompact(thread) && !system;
+    const isOwn = isWrittenBy(message, me);
+    const name = ui.authorOf(message);
     // Former members and imported bots are not in the member list, from which profiles are loaded.
     useEffect(
       () => void (chat.people.peek().has(message.sender) || chat.call("wantPeople", { users: [message.sender] }).catch(() => undefined)),
@@ -268,9 +280,8 @@ const MessageBubble = /* @__PURE__ */ replaceable(
     };
     const said = isSaid(message);
     const isFirst = first || isFirstUnread;
-    const { persona, broadcast, rootId } = message;
     const cards = useLazy(cardsChunk, !!(persona ?? broadcast));
-    const hasAuthor = isCompact || ((thread.group || !!persona) && !isOwn);
+    const hasAuthor = isCompact || ((thread.group || !!(persona ?? webhook)) && !isOwn && !system);
     // A screen reader repeats the label of the focused message whenever it changes.
     const label = `${isOwn ? t.you : name}${persona?.name ? ` (${persona.name})` : ""}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}`;
     const isSent = !isPending(message.id);
@@ -297,7 +308,7 @@ const MessageBubble = /* @__PURE__ */ replaceable(
     };
     return (
       <div
-        className={`message ${isCompact ? "compact" : isOwn ? "own" : ""} ${isFirst ? "first" : ""} ${last ? "last" : ""} ${highlighted ? "lit" : ""} ${said && isMentioned(message, me) ? "mentioned" : ""}`}
+        className={`message ${isCompact ? "compact" : isOwn ? "own" : system ? "system" : ""} ${isFirst ? "first" : ""} ${last ? "last" : ""} ${highlighted ? "lit" : ""} ${said && isMentioned(message, me) ? "mentioned" : ""}`}
         tabIndex={-1}
         role="group"
         aria-label={label}
@@ -336,13 +347,17 @@ const MessageBubble = /* @__PURE__ */ replaceable(
         {hasAuthor && (
           <span className="who">
             {(isCompact ? isFirst : last) ? (
-              <ProfileTrigger user={message.sender} isRedundant>
-                {persona && cards ? (
-                  <cards.PersonaAvatar thread={thread} message={message} />
-                ) : (
-                  <Avatar id={message.sender} name={name} size="s" />
-                )}
-              </ProfileTrigger>
+              webhook ? (
+                <Avatar id={webhook.id} name={webhook.name ?? name} size="s" />
+              ) : (
+                <ProfileTrigger user={message.sender} isRedundant>
+                  {persona && cards ? (
+                    <cards.PersonaAvatar thread={thread} message={message} />
+                  ) : (
+                    <Avatar id={message.sender} name={name} size="s" />
+                  )}
+                </ProfileTrigger>
+              )
             ) : (
               isCompact && <Time message={message} />
             )}
@@ -350,9 +365,18 @@ const MessageBubble = /* @__PURE__ */ replaceable(
         )}
         <div className="column">
           <div className={`bubble ${said ? "" : "quietly"}`}>
-            {hasAuthor && isFirst && (
-              <span className={`sender ${hueOf(message.sender)}`}>
-                {persona && cards ? <cards.PersonaName message={message} /> : <AuthorName user={message.sender} />}
+            {(hasAuthor || system) && isFirst && (
+              <span className={`sender ${hueOf(webhook?.id ?? message.sender)}`}>
+                {webhook?.name && <bdi className="clip">{printable(webhook.name)}</bdi>}
+                {(system ?? webhook) ? (
+                  <span className="bot" title={nameOf(message.sender)}>
+                    {system ? t.system : t.webhook}
+                  </span>
+                ) : persona && cards ? (
+                  <cards.PersonaName message={message} />
+                ) : (
+                  <AuthorName user={message.sender} />
+                )}
                 {isCompact && <Time message={message} />}
               </span>
             )}

@@ -1,6 +1,6 @@
 // The time of a message, and the marks that follow its text.
 
-import { isSaid, type Message } from "messenger-sdk/chat";
+import { isSaid, isWrittenBy, type Message } from "messenger-sdk/chat";
 import type { ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
@@ -26,7 +26,7 @@ export function Meta({
 }: ThreadMessageProps & { actions: MessageActions; isCompact: boolean }): ReactElement {
   const { t, me, when } = useUi();
   const said = isSaid(message);
-  const receipt = said && message.sender === me && (
+  const receipt = said && isWrittenBy(message, me) && (
     <Receipt thread={message.rootId === undefined ? thread : { ...thread, marks: {} }} message={message} />
   );
   // A channel has no read receipts, so every sent message would have the same tick.

@@ -37,7 +37,7 @@ export function AccountLabels({ user }: { user: string }): ReactElement {
   const person = chat.people.peek().get(user);
   return (
     <>
-      {(["bot", "guest", "deactivated"] as const).map(
+      {(["service", "bot", "guest", "deactivated"] as const).map(
         (label) =>
           person?.[label] && (
             <span key={label} className="bot">

@@ -7,7 +7,7 @@ import { failureOf, partnerOf, type Args, type CallName, type Chat, type Result,
 import { createContext, useContext } from "react";
 import { datesIn } from "../strings/format.js";
 import type { Strings } from "../strings/index.js";
-import { groupTitle } from "../text/brief.js";
+import { authorOf, groupTitle } from "../text/brief.js";
 import type { Overlays } from "./overlays.js";
 
 export type Ui = ReturnType<typeof createUi>;
@@ -34,6 +34,7 @@ export function createUi(chat: Chat, t: Strings, locale: string, overlays: Overl
     me,
     partner,
     nameOf,
+    authorOf: (message: Parameters<typeof authorOf>[0]): string => authorOf(message, nameOf, t),
     sentence,
     explain,
     fail,

@@ -26,6 +26,16 @@ export function named(files: Message["files"], strings: Brief): string {
   return kind === "video" ? strings.video : printable(first.name ?? "").trim() || strings.files(1);
 }
 
+/** The name of a message's author. The name of a webhook is always labelled, so that it cannot pass for a person's. */
+export function authorOf(
+  { sender, system, webhook }: Pick<Message, "sender" | "system" | "webhook">,
+  nameOf: (user: string) => string,
+  strings: Brief,
+): string {
+  if (webhook) return webhook.name ? `${printable(webhook.name)} (${strings.webhook})` : strings.webhook;
+  return system ? strings.system : nameOf(sender);
+}
+
 /** `user` is who reads it. */
 export function groupTitle(
   { title, members }: Pick<Thread, "title" | "members">,

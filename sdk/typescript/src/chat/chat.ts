@@ -148,6 +148,8 @@ export class Chat {
 
   /** No frame announces a link request, and the engine polls only after a sign-in. The user may have come here to approve a later one. */
   readonly #findLinkRequests = (): void => {
+    // Without a connection, the next one finds the requests.
+    if (this.connection.peek() !== "online") return;
     if ([...this.threads.peek().values()].some(({ readable }) => !readable)) this.call("asking", {}).catch(() => undefined);
   };
 

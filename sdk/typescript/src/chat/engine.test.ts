@@ -127,6 +127,28 @@ test("keys that only memory has are published with each start, and once in it", 
   }
 });
 
+test("a reconnect checks the keys and the link requests only if their revisions have changed", async () => {
+  const { engine, keep } = place();
+  const askingDevices = vi.fn(() => Promise.resolve([]));
+  Object.assign(engine.encryption!, { askingDevices, take: () => Promise.resolve({ messages: [], removed: [], recover: false }) });
+  // The engine imports this module on demand.
+  (await import("./devices/backup.js")).backupOf(engine);
+  const requestsOfWake = async (account: string, private_data: string): Promise<number[]> => {
+    for (const mock of [keep.publishIfGone, askingDevices]) mock.mockClear();
+    goOnline(engine);
+    await vi.advanceTimersByTimeAsync(0);
+    await engine.take({ t: "caught_up", frame_seq: 2, revisions: { resume_id: "1", collections: "0", account, private_data } });
+    await vi.advanceTimersByTimeAsync(0);
+    return [keep.publishIfGone.mock.calls.length, askingDevices.mock.calls.length];
+  };
+  // The first connection publishes the keys before it knows the revisions.
+  await requestsOfWake("0", "0");
+  expect(await requestsOfWake("0", "0")).toEqual([1, 1]);
+  expect(await requestsOfWake("0", "0")).toEqual([0, 0]);
+  expect(await requestsOfWake("0", "1")).toEqual([0, 1]);
+  expect(await requestsOfWake("1", "1")).toEqual([1, 1]);
+});
+
 test("a warning of changed keys is there until it is dismissed, whatever restarts", async () => {
   const values = inMemory();
   const shown = async (): Promise<[Engine, string[]]> => {

@@ -5,6 +5,7 @@
 
 import { Core, type Access } from "../core.js";
 import { EncryptionError, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
+import type { CaughtUpFrame } from "../generated/schema.js";
 import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
 import { successorOf } from "../messages/ids.js";
@@ -22,6 +23,7 @@ import { Pending } from "./messages/pending.js";
 import type { Reactions } from "./messages/reactions.js";
 import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type OwnSection, type Snapshot, type Thread } from "./model.js";
 import { Retry } from "./retry.js";
+import { RevisionTracker } from "./revisions.js";
 import { PAGE, PUBLISHED, REACTIONS, type Database, type Known, type StoredThread } from "./storage/database.js";
 import { ReadableCache } from "./storage/readable-cache.js";
 import { CallError } from "./tabs/calls.js";
@@ -75,6 +77,12 @@ export class Engine {
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
   readonly lists = new ListSync(this);
+  readonly revisions = new RevisionTracker(this);
+  /** The revision at which the published keys were last found to be current, and that of the check in progress. */
+  checkedKeys: string | undefined;
+  private checkingKeys: string | undefined;
+  /** Whether this connection checks the keys after `caught_up`, and only if the account has changed. */
+  private defersKeyCheck = false;
   blocks: string[] = [];
   /** Why the key store could not be opened. The engine then runs without encryption. */
   keyStoreError: string | null = null;
@@ -146,8 +154,8 @@ export class Engine {
       deliver: (message) => this.pending.deliver(message),
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
-      // Every device with keys receives this frame after the cluster is restored from a backup.
-      onArrival: ({ t }) => void (t === "prekeys_low" && this.lists.doubtAll().catch(() => undefined)),
+      resumeId: () => this.revisions.resumeId ?? "new",
+      defersKeyCheck: () => (this.defersKeyCheck = this.isPublished && this.revisions.isSupported),
       onWake: () => {
         this.runFiles();
         this.reactions?.wake();
@@ -160,6 +168,7 @@ export class Engine {
       onPublished: () => this.published(),
       onState: (state) => {
         this.lists.disconnected();
+        this.revisions.disconnected();
         if (state.state === "online") this.connected();
         else if (state.state === "ended" && (state.reason === "replaced" || state.reason === "refused")) this.setConnection(state.reason);
         else if (state.state !== "connecting") this.setConnection("offline");
@@ -251,6 +260,7 @@ export class Engine {
       this.ownDevices?.load(),
       this.keys.load(),
       this.lists.load(),
+      this.revisions.load(),
     ]);
     // The next connection tries again.
     if (await database.value(REACTIONS)) await this.loadReactions().catch(() => undefined);
@@ -341,7 +351,10 @@ export class Engine {
     if (this.connection === state) return;
     this.connection = state;
     this.push({ t: "connection", state });
-    if (state === "online") return this.pending.run();
+    if (state === "online") {
+      this.people.connected();
+      return this.pending.run();
+    }
     this.people.disconnected();
     // The other client acknowledges this device's frames.
     if (state === "replaced") this.lists.doubtAll().catch(() => undefined);
@@ -495,8 +508,27 @@ export class Engine {
     this.core.upkeep?.recover();
   }
 
+  private async caughtUp(frame: CaughtUpFrame): Promise<void> {
+    await this.took(await this.contents.take(frame));
+    this.notifies.clear();
+    // Pages receive these changes together with the connection's state, and so reload once.
+    for (const what of await this.revisions.take(frame.revisions)) this.push({ t: "changed", what });
+    this.setConnection("online");
+    this.lists.start();
+    if (this.defersKeyCheck) this.checkKeys();
+    await this.recount();
+  }
+
+  private checkKeys(): void {
+    const revision = this.revisions.of("account");
+    if (revision && revision === this.checkedKeys) return this.restoring.start();
+    [this.checkedKeys, this.checkingKeys] = [undefined, revision];
+    this.core.upkeep?.connected();
+  }
+
   private async published(): Promise<void> {
     this.isPublished = true;
+    [this.checkedKeys, this.checkingKeys] = [this.checkingKeys, undefined];
     this.ownDevices?.check();
     if ((await this.database.value(PUBLISHED)) === undefined) await (await this.loadBackup())?.arrived();
     await this.database.setValue(PUBLISHED, this.encryption?.isPersistent);
@@ -570,11 +602,13 @@ export class Engine {
         if (frame.notify) this.notifies.set(frame.id, frame.notify);
         return this.took(await this.contents.take(frame), true);
       case "gap":
+        this.lists.outdate(frame.thread_id);
         return this.readGap(frame);
       case "edit":
       case "del":
       case "reaction":
       case "poll":
+      case "metadata":
       case "link_previews": {
         await this.pin(frame.thread_id);
         // The message may have been counted as unread, or as a mention.
@@ -588,6 +622,7 @@ export class Engine {
       case "private_message":
       case "form":
       case "app_home":
+      case "app_prompts":
       case "assistant":
         // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
         return this.loadBots().then((bots) => bots.take(frame), () => undefined);
@@ -597,12 +632,9 @@ export class Engine {
         if (frame.user_id === this.user && this.isPublished) this.ownDevices?.check();
         return;
       case "caught_up":
-        await this.took(await this.contents.take(frame));
-        this.notifies.clear();
-        this.setConnection("online");
-        this.lists.start();
-        return this.recount();
+        return this.caughtUp(frame);
       case "thread": {
+        if (!frame.op.startsWith("participant") || frame.participant?.user_id === this.user) this.lists.outdate(frame.thread_id);
         await this.threadChanged(frame);
         // Messages that wait for slow mode may be allowed now.
         if (frame.op === "updated") this.core.outbox.wake();
@@ -626,6 +658,7 @@ export class Engine {
         return;
       case "presence":
         this.people.seen(frame);
+        this.people.announced.add(frame.user_id);
         return;
       case "user":
         await this.people.keep([personOf(frame)]);

@@ -21,7 +21,7 @@ export * from "./model.js";
 export { notificationOf } from "./notifications/decision.js";
 export { changePreferences, kindOfThread, levelsOf, preferencesStore, setThreadLevel } from "./notifications/preferences.js";
 export type { Levels, Preferences, PreferencesChange } from "./notifications/preferences.js";
-export { collectionStore, onChanged, type CollectionStore, type Loaded } from "./stores/collection.js";
+export { collectionStore, keepLoaded, onChanged, type CollectionStore, type Loaded } from "./stores/collection.js";
 export { historyStore, lineageOf } from "./stores/history.js";
 export { mediaStore, repliesStore } from "./stores/paged.js";
 export { place, replyCounts, rowOf, rowsOf, withPrivate, type Place, type PrivateRow, type Row } from "./stores/rows.js";

@@ -1,6 +1,6 @@
 // The values of the stores. They are plain data, because they are sent between tabs and stored on the device.
 
-import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, NotificationPreferences, StreamState, SuggestedPrompt } from "../index.js";
+import type { Card, CardPicture, Form, LinkPreview, Persona, Poll, PostingWebhook, NotificationPreferences, StreamState, SuggestedPrompt } from "../index.js";
 
 /** Milliseconds since 1970. */
 export type Millis = number;
@@ -19,6 +19,8 @@ export interface Person {
   deleted?: boolean;
   /** Whether the account belongs to a program. */
   bot?: boolean;
+  /** Whether an admin has designated the account for support or notices. */
+  service?: boolean;
   /** Whether the user can see only the threads that they were added to. */
   guest?: boolean;
   /** Whether the account was deactivated. Its history remains, and it can be reactivated. */
@@ -138,6 +140,10 @@ export interface Message extends Extras {
   /** The thread's event number; 0 while it is to be sent. */
   seq: number;
   sender: string;
+  /** Set if the application's back end posted it. `sender` then owns the API key, and need not be a member. */
+  system?: boolean | undefined;
+  /** The incoming webhook that wrote it. `sender` created the webhook and chose its name, so label the name as a webhook's. */
+  webhook?: PostingWebhook | undefined;
   /** The same before and after it was sent. */
   key: string;
   at: Millis;
@@ -163,6 +169,8 @@ export interface Message extends Extras {
   /** The poll whose question is `text`. */
   poll?: Poll | undefined;
   linkPreviews?: readonly LinkPreview[] | undefined;
+  /** The application's own data, which the sender can change. Readable threads only. */
+  metadata?: Readonly<Record<string, unknown>> | undefined;
   /** Structured content to display in place of `text`, or below it if the message has `stream`. */
   card?: Card | undefined;
   /** The server's copies of the pictures that `card` names by URL. */
@@ -431,8 +439,8 @@ export interface KeyNews {
   at: Millis;
 }
 
-/** A per-user list on the server whose changes are announced by a `changed` frame. */
-export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox";
+/** Per-user data on the server whose changes are announced. A change of the `account` is announced only by the next connection. */
+export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "account";
 
 export type Change =
   /** What was known when this device was last open, for as long as the engine starts. */
@@ -449,6 +457,8 @@ export type Change =
   | { t: "assistants"; assistants: readonly AssistantThread[] }
   /** An app has published a new Home tab. */
   | { t: "app_home"; bot: string }
+  /** An app suggests these messages in its direct conversation, outside any reply thread. */
+  | { t: "app_prompts"; thread: string; title: string | null; items: SuggestedPrompt[] }
   | { t: "person"; person: Person }
   | { t: "presence"; user: string; presence: Presence }
   | { t: "typing"; thread: string; user: string; until: Millis }
@@ -506,8 +516,14 @@ export function unreadReplies(thread: Thread | undefined): number {
   return Object.values(thread?.followed ?? {}).reduce((sum, { unread }) => sum + unread, 0);
 }
 
-export function isMentioned({ sender, mentions, groupMentions = [], mentionAll }: Message, user: string | undefined): boolean {
-  return sender !== user && (mentionAll === true || groupMentions.some(({ own }) => own) || mentions?.includes(user ?? "") === true);
+/** Whether a user wrote a message. A system message and the post of an incoming webhook are incoming even for their sender. */
+export function isWrittenBy({ sender, system, webhook }: Pick<Message, "sender" | "system" | "webhook">, user: string | undefined): boolean {
+  return sender === user && !system && !webhook;
+}
+
+export function isMentioned(message: Message, user: string | undefined): boolean {
+  const { mentions, groupMentions = [], mentionAll } = message;
+  return !isWrittenBy(message, user) && (mentionAll === true || groupMentions.some(({ own }) => own) || mentions?.includes(user ?? "") === true);
 }
 
 /** The other user of a direct conversation. */

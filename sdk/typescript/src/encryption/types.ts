@@ -4,7 +4,7 @@
  * Arguments and results are plain data, so the implementation can run in a worker. Changes are on disk when a method resolves: a message
  * can be acknowledged after {@link Encryption.take}, and cannot be lost after {@link Encryption.queue}.
  */
-import type { Card, CardPicture, LinkPreview, Persona, Poll, Stream } from "../generated/schema.js";
+import type { Card, CardPicture, LinkPreview, Persona, Poll, PostingWebhook, Stream } from "../generated/schema.js";
 
 /** An HTTP request that the encryption layer needs to send. */
 export interface ClusterCall {
@@ -111,6 +111,10 @@ export interface KeptMessage extends MessageExtras {
   readonly seq: number;
   readonly senderId: string;
   readonly senderDeviceId: string;
+  /** Set if the application's back end posted it. No participant can write or change a system message. */
+  readonly system?: boolean;
+  /** The incoming webhook that wrote it. `senderId` is then the webhook's creator. */
+  readonly webhook?: PostingWebhook;
   /** The sequence number assigned by the sending device. */
   readonly clientSeq: number;
   /** RFC 3339. */

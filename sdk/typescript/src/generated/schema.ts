@@ -690,13 +690,13 @@ export interface paths {
         get?: never;
         /**
          * Mark a report as resolved
-         * @description For admins and moderators. `user_id` is the reporter.
+         * @description For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.
          */
         put: operations["resolveReport"];
         post?: never;
         /**
          * Reopen a report
-         * @description For admins and moderators. `user_id` is the reporter.
+         * @description For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.
          */
         delete: operations["reopenReport"];
         options?: never;
@@ -1300,6 +1300,30 @@ export interface paths {
         put: operations["setAccountRole"];
         post?: never;
         delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/users/{user_id}/service-account": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Make a user a service account
+         * @description The new threads of a service account are not message requests, and it can be in 1,000,000 threads. Users can still mute or block it. The user can be a person or a bot, but not a guest.
+         */
+        put: operations["designateServiceAccount"];
+        post?: never;
+        /**
+         * Make a service account an ordinary user
+         * @description The user keeps all threads, and the ordinary limits apply to new ones.
+         */
+        delete: operations["undesignateServiceAccount"];
         options?: never;
         head?: never;
         patch?: never;
@@ -1968,7 +1992,7 @@ export interface paths {
         put?: never;
         /**
          * Import a Slack or Mattermost export
-         * @description Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into channels and other server-readable threads, with their authors, times, replies, mentions, pins, reactions and files. Imported messages are not sent to devices, notifications or webhooks, and importing the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that names the file and the line.
+         * @description Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into channels and other server-readable threads, with their authors, times, replies, mentions, pins, reactions and files, and keeps custom properties as metadata. Imported messages are not sent to devices, notifications or webhooks, and importing the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that names the file and the line.
          */
         post: operations["beginImport"];
         delete?: never;
@@ -2215,14 +2239,14 @@ export interface paths {
         post?: never;
         /**
          * Delete a message
-         * @description The sender can delete a message within the thread's `delete_seconds` (15 minutes by default), and group admins can delete the messages of others at any time. The content is removed, but the message keeps its position in the thread and its recipients. Deleting it again returns 204.
+         * @description The sender can delete a message within the thread's `delete_seconds` (15 minutes by default), and group admins can delete the messages of others at any time. The content is removed, but the message keeps its position in the thread and its recipients. Deleting it again returns 204. A system message can be deleted at any time, but only by a key of its sender with the `system` scope.
          */
         delete: operations["deleteMessage"];
         options?: never;
         head?: never;
         /**
-         * Edit a message
-         * @description Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The previous version stays in the edit history. An edit without `card` removes the message's card.
+         * Edit a message or its metadata
+         * @description Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The previous version stays in the edit history. An edit without `card` removes the message's card. A request with only `metadata` has no time limit, and does not mark the message as edited. A system message can be edited at any time, but only by a key of its sender with the `system` scope.
          */
         patch: operations["editMessage"];
         trace?: never;
@@ -2417,7 +2441,7 @@ export interface paths {
         post?: never;
         /**
          * Delete a message as a moderator
-         * @description Removes the content of a message in any thread. The message keeps its position, and devices receive a `del` frame with the reason `moderator`. Deleting it again returns 204.
+         * @description Removes the content of a message in any thread. The message keeps its position, and devices receive a `del` frame with the reason `moderator`. Deleting it again returns 204. For admins, moderators and API keys with the `moderation` scope.
          */
         delete: operations["moderateMessage"];
         options?: never;
@@ -2432,7 +2456,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List reports */
+        /**
+         * List reports
+         * @description For admins, moderators and API keys with the `moderation` scope.
+         */
         get: operations["listReports"];
         put?: never;
         post?: never;
@@ -2800,13 +2827,13 @@ export interface paths {
         };
         /**
          * List your threads
-         * @description Threads are sorted by latest activity, newest first, as of the request for the first page.
+         * @description Threads are sorted by latest activity, newest first, as of the request for the first page. For a service account in more than 1,000 threads, a thread that becomes active moves to the first page even while you are paging, and a page can be short or empty without being the last.
          */
         get: operations["listThreads"];
         put?: never;
         /**
          * Create a thread
-         * @description The creator is always a participant, whether listed or not. Two users have only one one-to-one thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. A `CHANNEL` is always server-readable, requires a title, and can start without other participants.
+         * @description The creator is always a participant, whether listed or not. Two users have only one one-to-one thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. Only a new thread counts toward the `threads` rate limit, from which service accounts are exempt. A `CHANNEL` is always server-readable, requires a title, and can start without other participants.
          */
         post: operations["createThread"];
         delete?: never;
@@ -3023,7 +3050,7 @@ export interface paths {
         put?: never;
         /**
          * Create an incoming webhook
-         * @description Creates a secret that posts messages as you into this server-readable thread. It is valid until you revoke it, leave the thread or change your password. If you create it with an API key, it ends with that key instead of the password. Returns 409 `conflict` in an end-to-end encrypted thread.
+         * @description Creates a secret that posts into this server-readable thread under its own name. It is valid until you revoke it, leave the thread or change your password. If you create it with an API key, it ends with that key instead of the password. Returns 409 `conflict` in an end-to-end encrypted thread.
          */
         post: operations["createIncomingWebhook"];
         delete?: never;
@@ -3236,7 +3263,7 @@ export interface paths {
         put?: never;
         /**
          * Send a message
-         * @description Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. `client_seq` is the device's own sequence number for the message in the thread. Reusing it with a different `Idempotency-Key` returns 409 `duplicate_client_seq`, and the error includes the fields of the existing message. The exception is a message that FAILED for a recipient less than 24 hours ago: the same body with a new key resends it to those recipients and returns 202 with the same message, `id` and `seq`. Recipients get the resent message through `changed_since` and on reconnect, but not through `since`. With `envelopes`, each device receives only its own envelope. If the envelopes do not match the participants' devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be reused with a different body. With `device_list_version`, every device without an envelope receives `ciphertext`, and the request returns 409 `device_mismatch` if the thread's device list has changed. If the cluster has a send hook, it can change `content`, or reject the message with 403 `forbidden`.
+         * @description Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. `client_seq` is the device's own sequence number for the message in the thread, and a stateless sender can omit it. Reusing it with a different `Idempotency-Key` returns 409 `duplicate_client_seq`, and the error includes the fields of the existing message. The exception is a message that FAILED for a recipient less than 24 hours ago: the same body with a new key resends it to those recipients and returns 202 with the same message, `id` and `seq`. Recipients get the resent message through `changed_since` and on reconnect, but not through `since`. With `envelopes`, each device receives only its own envelope. If the envelopes do not match the participants' devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be reused with a different body. With `device_list_version`, every device without an envelope receives `ciphertext`, and the request returns 409 `device_mismatch` if the thread's device list has changed. If the cluster has a send hook, it can change `content` and poll options, or reject the message with 403 `forbidden`. An API key with the `system` scope can post `content_type: "system"` into any server-readable thread.
          */
         post: operations["sendMessage"];
         delete?: never;
@@ -4594,7 +4621,7 @@ export interface paths {
         post?: never;
         /**
          * Delete a webhook
-         * @description Also deletes its waiting deliveries, its delivery log and its dead letters.
+         * @description Also deletes its waiting deliveries, its missed events, its delivery log and its dead letters.
          */
         delete: operations["deleteWebhook"];
         options?: never;
@@ -4691,6 +4718,26 @@ export interface paths {
          * @description Queues the event again as a new delivery, which replaces the old one unless that succeeded. Fails with `conflict` if the webhook is disabled or its backlog is full.
          */
         post: operations["resendWebhookDelivery"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/webhooks/{webhook_id}/replay": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Replay missed events
+         * @description Delivers the events that occurred while the webhook was disabled, which are kept for 30 days. They are queued in the background, until `status.is_replaying` is false. A later request replaces a replay in progress, and disabling the webhook ends it. Fails with `conflict` if the webhook is disabled.
+         */
+        post: operations["replayWebhookEvents"];
         delete?: never;
         options?: never;
         head?: never;
@@ -5019,6 +5066,20 @@ export interface components {
             /** @enum {string} */
             t: "app_home";
         };
+        /** @description An app suggests messages for your 1:1 with it, outside any reply thread. They replace its earlier ones. This frame is not replayed. */
+        AppPromptsFrame: {
+            bot_id: components["schemas"]["UserId"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            prompts: components["schemas"]["SuggestedPrompt"][];
+            /** @enum {string} */
+            t: "app_prompts";
+            thread_id: components["schemas"]["ThreadId"];
+            title: string | null;
+        };
         /** @description The apps that you have authorized. */
         Apps: {
             apps: components["schemas"]["App"][];
@@ -5186,14 +5247,16 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            /** @description The device's own number for the message in the thread. If it is omitted, the server derives one from the idempotency key. */
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
+            /** @description `system` requires an API key with the `system` scope, whose owner need not be a participant. */
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
             forwarded?: boolean | null;
             group_mentions?: components["schemas"]["GroupId"][] | null;
-            idempotency_key: string;
+            idempotency_key?: string;
             mention_all?: boolean | null;
             mentions?: components["schemas"]["UserId"][] | null;
             metadata?: {
@@ -5501,10 +5564,12 @@ export interface components {
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            /** @description Present if you connected with `resume_id`, from cluster version 11. */
+            revisions?: components["schemas"]["Revisions"];
             /** @enum {string} */
             t: "caught_up";
         };
-        /** @description One of your collections changed, possibly on another device. It is not replayed, so also reload the collections that you display after a reconnect. */
+        /** @description One of your collections changed, possibly on another device. It is not replayed, so also reload the collections that you display after a reconnect, unless the `revisions` of `caught_up` are unchanged. */
         ChangedFrame: {
             /**
              * Format: int64
@@ -5734,7 +5799,7 @@ export interface components {
             /** @description The user groups that the message mentions. Absent if there are none. */
             group_mentions?: components["schemas"]["GroupMention"][];
             id?: components["schemas"]["MessageId"];
-            /** @description Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits. */
+            /** @description Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is then the webhook's creator, who wrote only its edits. */
             incoming_webhook?: components["schemas"]["PostingWebhook"];
             /** @description The request path. In a frame, the path of the connection. */
             instance: string;
@@ -5774,6 +5839,7 @@ export interface components {
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
             root_id?: components["schemas"]["MessageId"];
             sender_device_id?: components["schemas"]["DeviceId"];
+            /** @description In a system message, the owner of the API key, who need not be a participant. */
             sender_id?: components["schemas"]["UserId"];
             /**
              * Format: int64
@@ -5801,7 +5867,7 @@ export interface components {
             from: "everyone" | "known" | "nobody";
         };
         /** @enum {string} */
-        ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref";
+        ContentType: "text" | "image_ref" | "video_ref" | "audio_ref" | "file_ref" | "system";
         /** @description A new API key. */
         CreatedApiKey: {
             device_id: components["schemas"]["DeviceId"];
@@ -5822,7 +5888,7 @@ export interface components {
             id: components["schemas"]["DeviceId"];
             name: string;
             secret: string;
-            /** @description The user who created it, and as whom it posts. */
+            /** @description The user who created it, and with whose rights it posts. */
             sender_id: components["schemas"]["UserId"];
             thread_id: components["schemas"]["ThreadId"];
             /** @description The path that contains the secret. Prefix it with the server's address. */
@@ -6120,7 +6186,7 @@ export interface components {
             /** @description The user groups that the message mentions. Absent if there are none. */
             group_mentions?: components["schemas"]["GroupMention"][];
             id?: components["schemas"]["MessageId"];
-            /** @description Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits. */
+            /** @description Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is then the webhook's creator, who wrote only its edits. */
             incoming_webhook?: components["schemas"]["PostingWebhook"];
             /** @description The request path. In a frame, the path of the connection. */
             instance: string;
@@ -6161,6 +6227,7 @@ export interface components {
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
             root_id?: components["schemas"]["MessageId"];
             sender_device_id?: components["schemas"]["DeviceId"];
+            /** @description In a system message, the owner of the API key, who need not be a participant. */
             sender_id?: components["schemas"]["UserId"];
             /**
              * Format: int64
@@ -6279,6 +6346,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
@@ -6422,7 +6491,6 @@ export interface components {
         ImportedUser: {
             /** @description The Slack id, the username or the email address in the export. */
             name: string;
-            /** @description Whether the import fails, before it imports anything, if the name matches no user of the export. Requires version 11. */
             required?: boolean | null;
             user_id: components["schemas"]["UserId"];
         };
@@ -6464,7 +6532,7 @@ export interface components {
             /** @description Also the device id of the messages that it posts. */
             id: components["schemas"]["DeviceId"];
             name: string;
-            /** @description The user who created it, and as whom it posts. */
+            /** @description The user who created it, and with whose rights it posts. */
             sender_id: components["schemas"]["UserId"];
             thread_id: components["schemas"]["ThreadId"];
         };
@@ -6477,10 +6545,12 @@ export interface components {
             bot_id: components["schemas"]["UserId"];
             description: string | null;
             has_home: boolean;
-            /** @description Whether the app responds to each direct message in a reply thread. */
+            /** @description Whether the app is an agent, which offers its prompts in the 1:1 itself, and chooses where it responds. */
+            is_agent: boolean;
+            /** @description Whether the app has assistant threads. Unless it is an agent, it responds to each direct message in a reply thread. */
             is_assistant: boolean;
             name: string;
-            /** @description The prompts of a new assistant thread, until an `assistant` frame has others. */
+            /** @description The suggested prompts, until an `assistant` or `app_prompts` frame has others. */
             prompts: components["schemas"]["SuggestedPrompt"][];
             shortcuts: components["schemas"]["AppShortcut"][];
         };
@@ -6919,6 +6989,8 @@ export interface components {
             /** @description Whether the account is a bot's, so that admins can create API keys for it. */
             is_bot: boolean;
             is_guest: boolean;
+            /** @description Whether the user is a service account. */
+            is_service: boolean;
             /** @enum {string} */
             role: "user" | "moderator" | "admin";
             /** @description The means by which the user can sign in: `password`, `provider` and `two_factor`. */
@@ -7039,7 +7111,7 @@ export interface components {
             /** @description The user groups that the message mentions. Absent if there are none. */
             group_mentions?: components["schemas"]["GroupMention"][];
             id: components["schemas"]["MessageId"];
-            /** @description Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits. */
+            /** @description Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is then the webhook's creator, who wrote only its edits. */
             incoming_webhook?: components["schemas"]["PostingWebhook"];
             /** @description Previews of up to three of the message's links. They are added after the message is sent. Absent if there are none. */
             link_previews?: components["schemas"]["LinkPreview"][];
@@ -7070,6 +7142,7 @@ export interface components {
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
             root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
+            /** @description In a system message, the owner of the API key, who need not be a participant. */
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
@@ -7084,7 +7157,7 @@ export interface components {
             atomic?: boolean | null;
             items: components["schemas"]["BatchMessage"][];
         };
-        /** @description The new content of a message. */
+        /** @description The new content of a message, its new metadata, or both. */
         MessageChange: {
             /** @description The new card, in a server-readable thread. If it is omitted, the message no longer has one. */
             card?: components["schemas"]["Card"] | null;
@@ -7093,6 +7166,9 @@ export interface components {
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             edit_reason?: string | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
         };
         /** @description A message id (a ULID). Ids increase within a thread. */
         MessageId: string;
@@ -7162,6 +7238,28 @@ export interface components {
              */
             version: number;
         };
+        /** @description The metadata of a message was replaced, and is empty if it was removed. The message does not count as edited. A replay contains only the latest of these frames for each message. */
+        MetadataFrame: {
+            at: components["schemas"]["Time"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            id: components["schemas"]["MessageId"];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: int64
+             * @description The sequence number of an event in its thread.
+             */
+            seq: number;
+            /** @enum {string} */
+            t: "metadata";
+            thread_id: components["schemas"]["ThreadId"];
+        };
         /** @description A conflict error. With the code `device_mismatch`, it lists how the envelopes differ from the participants' current devices. */
         MismatchProblem: {
             code: components["schemas"]["ErrorCode"];
@@ -7222,7 +7320,7 @@ export interface components {
             /** @description The user groups that the message mentions. Absent if there are none. */
             group_mentions?: components["schemas"]["GroupMention"][];
             id: components["schemas"]["MessageId"];
-            /** @description Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits. */
+            /** @description Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is then the webhook's creator, who wrote only its edits. */
             incoming_webhook?: components["schemas"]["PostingWebhook"];
             /** @description Previews of up to three of the message's links. They are added after the message is sent. Absent if there are none. */
             link_previews?: components["schemas"]["LinkPreview"][];
@@ -7253,6 +7351,7 @@ export interface components {
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
             root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
+            /** @description In a system message, the owner of the API key, who need not be a participant. */
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
@@ -7279,7 +7378,7 @@ export interface components {
             expires_in_seconds?: number | null;
             name?: string | null;
             /** @description `scim` cannot be combined with another scope. */
-            scopes: ("chat.read" | "chat.write" | "webhooks" | "scim")[];
+            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim")[];
             /** @description The owner. */
             user_id: components["schemas"]["UserId"];
         };
@@ -7369,12 +7468,14 @@ export interface components {
             callback_url?: string | null;
             download_files?: boolean | null;
             match_usernames?: boolean | null;
+            profile_properties?: boolean | null;
             source?: string | null;
+            user_map_asset_id?: string | null;
             users?: components["schemas"]["ImportedUser"][] | null;
         };
         /** @description The incoming webhook to create. */
         NewIncomingWebhook: {
-            /** @description The name under which its posts are exported. All participants can see it. */
+            /** @description The name under which its posts appear. */
             name: string;
         };
         /** @description An interaction with a form or a private message. */
@@ -7433,8 +7534,10 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            /** @description The device's own number for the message in the thread. If it is omitted, the server derives one from the idempotency key. */
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
+            /** @description `system` requires an API key with the `system` scope, whose owner need not be a participant. */
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
@@ -8511,6 +8614,19 @@ export interface components {
              */
             message_count: number;
         };
+        /** @description Opaque values that change with data that is not replayed. Data that you requested after an earlier `caught_up` is still current if its value and `resume_id` are unchanged. */
+        Revisions: {
+            /** @description Your account, profile, devices and blocks. */
+            account: string;
+            /** @description The collections that `changed` frames report. */
+            collections: string;
+            /** @description The cluster's limits, as of at most 10 seconds ago. Omitted if the node has not read them. */
+            limits?: string;
+            /** @description Your private data. */
+            private_data: string;
+            /** @description Pass it on your next connection. If it differs from the one that you passed, the replay may be incomplete, for example because the cluster was restored or another client has used the device. Reload everything then. */
+            resume_id: string;
+        };
         /** @description A signing certificate of an identity provider. */
         SamlCertificate: {
             expires_at: components["schemas"]["Time"];
@@ -8652,8 +8768,10 @@ export interface components {
             /** @description Structured content, in a server-readable thread. `content` is then the fallback for search, notifications and clients that do not display cards, and is derived from the card if it is omitted. */
             card?: components["schemas"]["Card"] | null;
             ciphertext?: components["schemas"]["Ciphertext"] | null;
-            client_seq: components["schemas"]["ClientSeq"];
+            /** @description The device's own number for the message in the thread. If it is omitted, the server derives one from the idempotency key. */
+            client_seq?: components["schemas"]["ClientSeq"] | null;
             content?: string | null;
+            /** @description `system` requires an API key with the `system` scope, whose owner need not be a participant. */
             content_type?: components["schemas"]["ContentType"] | null;
             device_list_version?: components["schemas"]["DeviceListVersion"] | null;
             envelopes?: components["schemas"]["Envelopes"] | null;
@@ -8710,7 +8828,7 @@ export interface components {
             /** @description The user groups that the message mentions. Absent if there are none. */
             group_mentions?: components["schemas"]["GroupMention"][];
             id: components["schemas"]["MessageId"];
-            /** @description Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits. */
+            /** @description Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is then the webhook's creator, who wrote only its edits. */
             incoming_webhook?: components["schemas"]["PostingWebhook"];
             /** @description Previews of up to three of the message's links. They are added after the message is sent. Absent if there are none. */
             link_previews?: components["schemas"]["LinkPreview"][];
@@ -8744,6 +8862,7 @@ export interface components {
             /** @description The root of the reply thread that the message belongs to. Absent unless the message is such a reply. */
             root_id?: components["schemas"]["MessageId"];
             sender_device_id: components["schemas"]["DeviceId"];
+            /** @description In a system message, the owner of the API key, who need not be a participant. */
             sender_id: components["schemas"]["UserId"];
             /**
              * Format: int64
@@ -8756,7 +8875,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -9511,6 +9630,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
@@ -9558,6 +9679,8 @@ export interface components {
             is_deactivated?: boolean;
             /** @description Present and true if the user is a guest. */
             is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
             last_name: string | null;
             /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
             metadata?: {
@@ -9715,7 +9838,7 @@ export interface components {
             /** @description Until when requests are also signed with the previous secret. */
             previous_secret_expires_at: components["schemas"]["Time"] | null;
             secret?: string | null;
-            /** @description Present when the webhook is retrieved or listed. */
+            /** @description Present when the webhook is retrieved or listed, and when a replay is started. */
             status?: components["schemas"]["WebhookQueueStatus"] | null;
             url: string | null;
         };
@@ -9752,7 +9875,7 @@ export interface components {
             request: components["schemas"]["WebhookLoggedRequest"];
             /** @description The response to the last attempt, if it had one. */
             response: components["schemas"]["WebhookLoggedResponse"] | null;
-            /** @description `pending`, `retrying`, `delivered` or `dead`. */
+            /** @description `pending`, `retrying`, `delivered`, `dead`, or `missed` if the event occurred while the webhook was disabled. */
             state: string;
             /** @description The event type. */
             type: string;
@@ -9791,13 +9914,23 @@ export interface components {
             dead_letters: number;
             /**
              * Format: int64
-             * @description The number of events and dead letters that were dropped because a queue was full.
+             * @description The number of events and dead letters that were dropped because a queue was full, and of missed events that expired. They cannot be replayed.
              */
             dropped: number;
             /** @description False if part of the cluster did not respond, in which case the numbers may be too low. */
             is_complete: boolean;
+            /** @description Whether a replay has events left to queue. */
+            is_replaying: boolean;
+            /** @description When a full queue last dropped one. */
             last_dropped_at: components["schemas"]["Time"] | null;
             last_success_at: components["schemas"]["Time"] | null;
+            /**
+             * Format: int64
+             * @description The number of events that occurred while the webhook was disabled, and can still be replayed.
+             */
+            missed: number;
+            /** @description When the oldest of them occurred. Each is kept for 30 days. */
+            oldest_missed_at: components["schemas"]["Time"] | null;
             /** @description When the oldest of them was queued. */
             oldest_queued_at: components["schemas"]["Time"] | null;
             /**
@@ -9811,6 +9944,11 @@ export interface components {
              */
             recent_failures: number;
         };
+        /** @description The events to replay. An empty object selects all missed events. */
+        WebhookReplay: {
+            dead_letters?: boolean | null;
+            since?: string | null;
+        };
     };
     responses: never;
     parameters: never;
@@ -9820,8 +9958,10 @@ export interface components {
         Allow: string;
         /** @description `private, no-cache` for user data, `private, max-age=…, immutable` for files, `no-store` for responses that contain keys or tokens, and `public, max-age=…` for this document. */
         "Cache-Control": string;
-        /** @description Identifies the current version of the resource. Send it in `If-None-Match` to get 304 if the resource is unchanged. */
+        /** @description Identifies the current version of the resource. Send it in `If-None-Match` to get 304 if the resource is unchanged, or in the `If-Match` of an update that accepts it. */
         ETag: string;
+        /** @description The `If-Match` for your next update. Absent without the `chat.read` scope. */
+        "ETag-Updated": string;
         /** @description Present if this is the stored response to an earlier request with the same `Idempotency-Key`. */
         "Idempotent-Replayed": "true";
         /** @description The URL of the next page, with `rel="next"` (RFC 8288). Absent on the last page, and if it would exceed 3 KiB. */
@@ -9874,6 +10014,7 @@ export type AppendResult = components['schemas']['AppendResult'];
 export type AppEventResult = components['schemas']['AppEventResult'];
 export type AppHome = components['schemas']['AppHome'];
 export type AppHomeFrame = components['schemas']['AppHomeFrame'];
+export type AppPromptsFrame = components['schemas']['AppPromptsFrame'];
 export type Apps = components['schemas']['Apps'];
 export type AppShortcut = components['schemas']['AppShortcut'];
 export type Asset = components['schemas']['Asset'];
@@ -10067,6 +10208,7 @@ export type MessageResults = components['schemas']['MessageResults'];
 export type MessageSearchPage = components['schemas']['MessageSearchPage'];
 export type MessageSearchResult = components['schemas']['MessageSearchResult'];
 export type MessageVersion = components['schemas']['MessageVersion'];
+export type MetadataFrame = components['schemas']['MetadataFrame'];
 export type MismatchProblem = components['schemas']['MismatchProblem'];
 export type MsgFrame = components['schemas']['MsgFrame'];
 export type NewAccountInvite = components['schemas']['NewAccountInvite'];
@@ -10200,6 +10342,7 @@ export type Report = components['schemas']['Report'];
 export type ReportId = components['schemas']['ReportId'];
 export type Resetting = components['schemas']['Resetting'];
 export type RetentionPreview = components['schemas']['RetentionPreview'];
+export type Revisions = components['schemas']['Revisions'];
 export type SamlCertificate = components['schemas']['SamlCertificate'];
 export type SamlProvider = components['schemas']['SamlProvider'];
 export type SamlRejection = components['schemas']['SamlRejection'];
@@ -10303,9 +10446,11 @@ export type WebhookList = components['schemas']['WebhookList'];
 export type WebhookLoggedRequest = components['schemas']['WebhookLoggedRequest'];
 export type WebhookLoggedResponse = components['schemas']['WebhookLoggedResponse'];
 export type WebhookQueueStatus = components['schemas']['WebhookQueueStatus'];
+export type WebhookReplay = components['schemas']['WebhookReplay'];
 export type HeaderAllow = components['headers']['Allow'];
 export type HeaderCacheControl = components['headers']['Cache-Control'];
 export type HeaderETag = components['headers']['ETag'];
+export type HeaderETagUpdated = components['headers']['ETag-Updated'];
 export type HeaderIdempotentReplayed = components['headers']['Idempotent-Replayed'];
 export type HeaderLink = components['headers']['Link'];
 export type HeaderLocation = components['headers']['Location'];
@@ -12328,6 +12473,48 @@ export interface operations {
             };
         };
     };
+    designateServiceAccount: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    undesignateServiceAccount: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     resetTwoFactor: {
         parameters: {
             query?: never;
@@ -13714,7 +13901,10 @@ export interface operations {
                 /** @description Return the envelopes of your backup device instead of the calling device's. A cursor does not include this parameter. API keys and apps cannot use it. */
                 device_id?: "~backup-device";
             };
-            header?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
             path: {
                 /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
@@ -13761,7 +13951,10 @@ export interface operations {
                 /** @description Accept the envelopes even if they do not match the participants' current devices. Envelopes for unknown devices are dropped, and devices without an envelope receive no ciphertext. */
                 allow_mismatch?: boolean;
             };
-            header?: never;
+            header?: {
+                /** @description The `ETag` of the resource as you read it. If a field that this operation can change has changed since, the request fails with 412 and has no effect. */
+                "If-Match"?: string;
+            };
             path: {
                 /** @description The message id. */
                 message_id: components["schemas"]["MessageId"];
@@ -14500,6 +14693,8 @@ export interface operations {
                 encoding?: "text";
                 /** @description The id of a message that the device has stored. In each thread, the replay starts at this message's position or at the device's last acknowledgement, whichever is earlier. A device that lost data can use it to rewind; it never skips events. If omitted, the replay starts at the last acknowledgement. */
                 last_seen_id?: components["schemas"]["MessageId"];
+                /** @description Requests `revisions` in the `caught_up` frame. Pass the `resume_id` of the last such frame, or `new` if you have none. */
+                resume_id?: string;
             };
             header?: never;
             path?: never;
@@ -14804,7 +14999,10 @@ export interface operations {
     updateThread: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description The `ETag` of the resource as you read it. If a field that this operation can change has changed since, the request fails with 412 and has no effect. */
+                "If-Match"?: string;
+            };
             path: {
                 /** @description The thread id. */
                 thread_id: components["schemas"]["ThreadId"];
@@ -16727,7 +16925,10 @@ export interface operations {
     updateMe: {
         parameters: {
             query?: never;
-            header?: never;
+            header?: {
+                /** @description The `ETag` of the resource as you read it. If a field that this operation can change has changed since, the request fails with 412 and has no effect. */
+                "If-Match"?: string;
+            };
             path?: never;
             cookie?: never;
         };
@@ -18077,8 +18278,8 @@ export interface operations {
                 cursor?: string;
                 /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
                 page_size?: number;
-                /** @description Return only deliveries in this state. */
-                state?: "pending" | "retrying" | "delivered" | "dead";
+                /** @description Return only deliveries in this state. Missed events are returned only with `missed`. */
+                state?: "pending" | "retrying" | "delivered" | "dead" | "missed";
             };
             header?: never;
             path: {
@@ -18146,6 +18347,39 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["QueuedDelivery"];
+                };
+            };
+        };
+    };
+    replayWebhookEvents: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The webhook id. */
+                webhook_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "dead_letters": true,
+                 *       "since": "2026-12-26T14:00:00Z"
+                 *     }
+                 */
+                "application/json": components["schemas"]["WebhookReplay"];
+            };
+        };
+        responses: {
+            /** @description The replay has started. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
                 };
             };
         };

@@ -10,7 +10,7 @@ export class IncomingWebhooks {
     this.#api = api;
   }
 
-  /** Creates a webhook that posts as the user. Only this call returns its `secret` and its `url`, which is relative to the server. */
+  /** Creates a webhook that posts under `name`. Only this call returns its `secret` and its `url`, which is relative to the server. */
   create(threadId: string, name: string, options: CallOptions = {}): Promise<CreatedIncomingWebhook> {
     return this.#api.post("/v1/threads/{thread_id}/incoming-webhooks", { ...options, path: { thread_id: threadId }, body: { name } });
   }

@@ -3,6 +3,8 @@ export type { EventsOptions, StreamFrame } from "./event-stream.js";
 export type { IncomingWebhooks } from "./incoming-webhooks.js";
 export { Integrations } from "./integrations.js";
 export type { BatchMessageInput, BatchUserInput, ImportOptions, IntegrationsOptions } from "./integrations.js";
+export type { SystemMessageChange, SystemMessageInput, SystemMessages } from "./system-messages.js";
+export type { Metadata, MetadataUpdate } from "../messages/metadata.js";
 export type { Tasks, WaitOptions } from "./tasks.js";
 export { verifyWebhook, WebhookVerificationError } from "./verify.js";
 export type { VerifyOptions, WebhookRequest } from "./verify.js";

@@ -6,12 +6,14 @@
 import { Api, freshKey, type Answer, type CallOptions } from "../api.js";
 import { MessengerError } from "../errors.js";
 import { upload } from "../files/upload.js";
-import type { Task, ThreadCommand } from "../generated/schema.js";
+import type { Message, Task, Thread, ThreadCommand } from "../generated/schema.js";
+import { writeMetadata, type MetadataUpdate } from "../messages/metadata.js";
 import { problemOf } from "../problem.js";
 import { tokensOf } from "../token.js";
 import { streamEvents, type EventsOptions, type StreamFrame } from "./event-stream.js";
 import { IncomingWebhooks } from "./incoming-webhooks.js";
 import type { BodyOf } from "./request.js";
+import { SystemMessages } from "./system-messages.js";
 import { Tasks } from "./tasks.js";
 import { Webhooks } from "./webhooks.js";
 
@@ -37,6 +39,8 @@ export type ImportOptions = Omit<BodyOf<"post", "/v1/imports">, "asset_id"> &
   CallOptions & {
     /** Called with the number of bytes that have been uploaded. */
     readonly onUpload?: (sent: number) => void;
+    /** A text or CSV file of up to 100,000 lines, each with a name from the export and a user id. */
+    readonly userMap?: Blob;
   };
 
 type Commands = Answer<"get", "/v1/users/me/commands">["commands"];
@@ -56,6 +60,7 @@ export class Integrations {
   readonly api: Api;
   readonly webhooks: Webhooks;
   readonly incomingWebhooks: IncomingWebhooks;
+  readonly systemMessages: SystemMessages;
   readonly tasks: Tasks;
 
   /** Accepts credentials, or the `api` of a signed-in `Messenger`. */
@@ -68,6 +73,7 @@ export class Integrations {
     }
     this.webhooks = new Webhooks(this.api);
     this.incomingWebhooks = new IncomingWebhooks(this.api);
+    this.systemMessages = new SystemMessages(this.api);
     this.tasks = new Tasks(this.api);
   }
 
@@ -92,6 +98,21 @@ export class Integrations {
   /** Returns the slash commands of a thread's other members. */
   async threadCommands(threadId: string): Promise<ThreadCommand[]> {
     return (await this.api.get("/v1/threads/{thread_id}/commands", { path: { thread_id: threadId } })).commands;
+  }
+
+  /** Sends a message. It needs no `client_seq`. Set `key` if your program may send it again itself, such as after a restart. */
+  send(threadId: string, message: BodyOf<"post", "/v1/threads/{thread_id}/messages">, options: CallOptions = {}): Promise<Message> {
+    return this.api.post("/v1/threads/{thread_id}/messages", { ...options, path: { thread_id: threadId }, body: message });
+  }
+
+  /** Replaces the metadata of one of the user's own messages, at any time and without marking it as edited. */
+  setMessageMetadata(messageId: string, metadata: MetadataUpdate): Promise<Message> {
+    return writeMetadata(this.api, `/v1/messages/${encodeURIComponent(messageId)}`, metadata);
+  }
+
+  /** Replaces a thread's metadata. */
+  setThreadMetadata(threadId: string, metadata: MetadataUpdate): Promise<Thread> {
+    return writeMetadata(this.api, `/v1/threads/${encodeURIComponent(threadId)}`, metadata);
   }
 
   /** Sends up to 100 messages, and returns a result for each. With `atomic`, either all are sent or none is. */
@@ -119,9 +140,10 @@ export class Integrations {
   }
 
   /** Starts a task that imports a Slack or Mattermost export, given as a file or as the id of an uploaded one. Requires an admin. */
-  async importArchive(archive: Blob | string, { key = freshKey(), signal, onUpload, ...settings }: ImportOptions = {}): Promise<Task> {
+  async importArchive(archive: Blob | string, { key = freshKey(), signal, onUpload, userMap, ...settings }: ImportOptions = {}): Promise<Task> {
     const id = typeof archive === "string" ? archive : await this.#upload(archive, signal, onUpload);
-    return this.api.post("/v1/imports", { key, ...(signal ? { signal } : {}), body: { ...settings, asset_id: id } });
+    const map = userMap ? { user_map_asset_id: await this.#upload(userMap, signal, undefined) } : {};
+    return this.api.post("/v1/imports", { key, ...(signal ? { signal } : {}), body: { ...settings, ...map, asset_id: id } });
   }
 
   #upload(file: Blob, signal: AbortSignal | undefined, onProgress: ((sent: number) => void) | undefined): Promise<string> {

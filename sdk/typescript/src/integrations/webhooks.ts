@@ -46,7 +46,7 @@ export class Webhooks {
     return this.#api.post("/v1/webhooks/{webhook_id}/test", { path: { webhook_id: id } });
   }
 
-  /** Iterates over the delivery log, and fetches pages as needed. `{ state: "dead" }` selects the dead letters. */
+  /** Iterates over the delivery log, and fetches pages as needed. `{ state: "dead" }` selects the dead letters, and `"missed"` the missed events. */
   async *deliveries(id: string, query: DeliveriesQuery = {}): AsyncGenerator<WebhookDelivery, void, undefined> {
     for (let next = query; ; ) {
       const page = await this.#api.get("/v1/webhooks/{webhook_id}/deliveries", { path: { webhook_id: id }, query: next });
@@ -68,5 +68,13 @@ export class Webhooks {
   /** Queues up to 100 dead letters again, and returns a result for each. */
   replay(id: string, deliveryIds: readonly string[]): Promise<Answer<"post", "/v1/webhooks/{webhook_id}/dead-letters/replay">> {
     return this.#api.post("/v1/webhooks/{webhook_id}/dead-letters/replay", { path: { webhook_id: id }, body: { delivery_ids: [...deliveryIds] } });
+  }
+
+  /**
+   * Delivers the events that the webhook missed while it was disabled, and optionally its dead letters. Enable the webhook first.
+   * The replay continues in the background until `status.is_replaying` is false.
+   */
+  replayEvents(id: string, selection: BodyOf<"post", "/v1/webhooks/{webhook_id}/replay"> = {}): Promise<Webhook> {
+    return this.#api.post("/v1/webhooks/{webhook_id}/replay", { path: { webhook_id: id }, body: selection });
   }
 }

@@ -12,7 +12,7 @@ import type { LiveFrame } from "../realtime/live.js";
 import { fieldsOf } from "./marks.js";
 import type { Storage } from "../storage/types.js";
 
-export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | "link_previews" }> | PollChange;
+export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | "link_previews" | "metadata" }> | PollChange;
 /** A `poll` frame, or the part of a response that is newer than the frames. */
 type PollChange = Pick<PollFrame, "t" | "id" | "thread_id"> & { poll: Partial<Poll> };
 
@@ -298,20 +298,29 @@ export function apply(message: KeptMessage, frame: ChangeFrame): KeptMessage {
       const { card, stream, edited_at: editedAt } = frame;
       // The checkpoints and the end of a stream do not count as edits.
       const version = stream ? { stream } : { editedAt };
-      return isNewer(message, version) ? message : { ...without(message, ["card", "stream"]), ...read(frame), ...version, ...(card && { card }) };
+      return isNewer(message, version) ? message : { ...without(message, ["card", "stream", "webhook"]), ...read(frame), ...version, ...(card && { card }) };
     }
-    case "del":
-      return { ...without(message, CONTENT), kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+    case "del": {
+      const webhook = message.webhook && { webhook: { id: message.webhook.id, name: null } };
+      return { ...without(message, CONTENT), ...webhook, kind: frame.reason === "expired" ? "expired" : "deleted", text: "", files: [], reactions: [] };
+    }
     case "poll":
       return message.poll ? { ...message, poll: { ...message.poll, ...frame.poll } } : message;
     case "link_previews":
       return { ...message, linkPreviews: frame.link_previews, ...(frame.card_pictures && { cardPictures: frame.card_pictures }) };
+    case "metadata":
+      return withMetadata(message, frame.metadata);
     case "reaction": {
       const others = message.reactions.filter(({ emoji, by }) => emoji !== frame.emoji || by !== frame.by);
       if (frame.op !== "added") return { ...message, reactions: others };
       return others.length < message.reactions.length ? message : { ...message, reactions: [...others, { emoji: frame.emoji, by: frame.by }] };
     }
   }
+}
+
+/** Replaces a message's metadata. An empty object removes it. */
+export function withMetadata(message: KeptMessage, metadata: KeptMessage["metadata"] = {}): KeptMessage {
+  return Object.keys(metadata).length > 0 ? { ...message, metadata } : without(message, ["metadata"]);
 }
 
 /** The members that a deletion erases. */
@@ -337,6 +346,9 @@ export function textOf(message: Message): KeptMessage {
     seq: message.seq,
     senderId: message.sender_id,
     senderDeviceId: message.sender_device_id,
+    ...(message.content_type === "system" && { system: true }),
+    // A webhook cannot edit, so its creator wrote any later version.
+    ...(message.incoming_webhook && !message.edited_at && { webhook: message.incoming_webhook }),
     clientSeq: message.client_seq,
     createdAt: message.created_at,
     ...(message.edited_at === null || message.stream ? {} : { editedAt: message.edited_at }),

@@ -67,7 +67,7 @@ export class Contents {
       await this.#kinds.record(frame.thread_id, hasContent(frame) ? "server" : "e2e");
       return encryption && !hasContent(frame) ? encryption.take(frame) : this.#takePlain(frame);
     }
-    if (frame.t === "poll" || frame.t === "link_previews") return this.#takePlain(frame);
+    if (frame.t === "poll" || frame.t === "link_previews" || frame.t === "metadata") return this.#takePlain(frame);
     // Deletions and reactions have the same form in both kinds of thread.
     if ("thread_id" in frame && (await this.#isReadable(frame.thread_id))) return this.#takePlain(frame);
     return merged(encryption ? await encryption.take(frame) : NOTHING, await this.#takePlain(frame));
@@ -157,7 +157,7 @@ export class Contents {
   }
 
   async #takePlain(frame: LiveFrame): Promise<Taken> {
-    const isMessage = frame.t === "msg" || frame.t === "edit" || frame.t === "del" || frame.t === "reaction" || frame.t === "poll" || frame.t === "link_previews";
+    const isMessage = frame.t === "msg" || frame.t === "edit" || frame.t === "del" || frame.t === "reaction" || frame.t === "poll" || frame.t === "link_previews" || frame.t === "metadata";
     return isMessage && (await this.#kinds.admitsPlain(frame.thread_id)) ? this.plain.take(frame) : NOTHING;
   }
 }

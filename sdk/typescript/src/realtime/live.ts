@@ -63,6 +63,8 @@ export interface LiveOptions {
   readonly onState?: ((state: LiveState) => void) | undefined;
   /** Replays everything after this message. Use it when the device's storage has lost later messages. */
   readonly lastSeenId?: string | undefined;
+  /** @internal Returns the `resume_id` of the next connection. */
+  readonly resumeId?: (() => string) | undefined;
   /** Timeout for the server's `hello` frame, in milliseconds. Default: 5,000. */
   readonly handshake?: number | undefined;
   readonly pause?: Pause | undefined;
@@ -176,10 +178,12 @@ export class Live {
       return { code: isPassing ? BROKEN : UNAUTHENTICATED, reason: error instanceof Error ? error.message : String(error) };
     }
     if (this.#isClosed) return { code: BROKEN, reason: "closed" };
-    const { lastSeenId, handshake = 5_000 } = this.#options;
-    const query = lastSeenId === undefined ? "" : `?last_seen_id=${encodeURIComponent(lastSeenId)}`;
+    const { lastSeenId, resumeId, handshake = 5_000 } = this.#options;
+    const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.() })
+      .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
+      .join("&");
     const connection = new Connection({
-      url: `${server.replace("http", "ws")}/v1/realtime${query}`,
+      url: `${server.replace("http", "ws")}/v1/realtime${query && "?"}${query}`,
       open: openSocket,
       token,
       tokens: this.#options.tokens,

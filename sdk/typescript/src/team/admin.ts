@@ -3,7 +3,7 @@ import type { Api } from "../api.js";
 import { call, pageOf, route } from "./json-calls.js";
 
 export type ServerRole = "user" | "moderator" | "admin";
-export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "scim";
+export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim";
 /** A system that provisions accounts. */
 export type DirectorySource = "scim" | "ldap" | "saml";
 
@@ -35,6 +35,7 @@ export interface ManagedAccount {
   readonly deactivated_at?: string | null;
   readonly directories?: readonly DirectorySource[];
   readonly is_bot?: boolean;
+  readonly is_service?: boolean;
   readonly is_guest?: boolean;
   readonly guest_expires_at?: string | null;
 }
@@ -147,7 +148,7 @@ export function joinLink(origin: string, code: string): string {
   return `${new URL(origin).origin}/#join=${encodeURIComponent(code)}`;
 }
 
-/** Requires an admin's own session, unless a method states that moderators can call it. API keys and apps are rejected. */
+/** Requires an admin's own session, unless a method states that moderators or API keys can call it. */
 export class Administration {
   readonly #api: Api;
 
@@ -189,6 +190,11 @@ export class Administration {
     return call(this.#api, deactivated ? "PUT" : "DELETE", route`/v1/admin/users/${user}/deactivation`);
   }
 
+  /** The new threads of a service account are not message requests, and it can be in 1,000,000 threads. A guest cannot be one. */
+  setServiceAccount(user: string, isService: boolean): Promise<undefined> {
+    return call(this.#api, isService ? "PUT" : "DELETE", route`/v1/admin/users/${user}/service-account`);
+  }
+
   /** Makes a member a guest, or replaces a guest's expiry. `null` means that the account does not expire. */
   makeGuest(user: string, expiresAt: string | null = null): Promise<undefined> {
     return call(this.#api, "PUT", route`/v1/admin/users/${user}/guest`, { expires_at: expiresAt });
@@ -227,17 +233,17 @@ export class Administration {
     return call(this.#api, "DELETE", route`/v1/admin/invites/${created_by}/${id}`);
   }
 
-  /** Lists reports, oldest first. Moderators can call it. */
+  /** Lists reports, oldest first. Moderators and API keys with the `moderation` scope can call it. */
   reports(status?: "open" | "resolved", cursor: string | null = null): Promise<AdminPage<AbuseReport>> {
     return this.#page("/v1/moderation/reports", "reports", cursor, { status });
   }
 
-  /** Moderators can call it. */
+  /** Moderators and API keys with the `moderation` scope can call it. */
   setResolved({ reporter, report_id }: Pick<AbuseReport, "reporter" | "report_id">, resolved: boolean): Promise<undefined> {
     return call(this.#api, resolved ? "PUT" : "DELETE", route`/v1/admin/reports/${reporter}/${report_id}/resolution`);
   }
 
-  /** Deletes a message in any thread. Moderators can call it. */
+  /** Deletes a message in any thread. Moderators and API keys with the `moderation` scope can call it. */
   deleteMessage(message: string): Promise<undefined> {
     return call(this.#api, "DELETE", route`/v1/moderation/messages/${message}`);
   }

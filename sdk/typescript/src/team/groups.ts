@@ -1,6 +1,7 @@
 /** Roles, rules and bans of groups and channels, and metadata. */
 import type { Api } from "../api.js";
 import type { Ban, Thread, ThreadRules, ThreadSummary, User } from "../generated/schema.js";
+import { writeMetadata, type Metadata, type MetadataUpdate } from "../messages/metadata.js";
 import { call, items, route } from "./json-calls.js";
 
 export type ThreadRole = "admin" | "member";
@@ -9,10 +10,7 @@ export type Audience = "everyone" | "admins";
 /** Who may do what. Admins may always do everything. */
 export type Rules = Readonly<ThreadRules>;
 
-/** Data that an application defines: up to 32 keys and 4,096 bytes. It is not encrypted. */
-export type Metadata = Readonly<Record<string, unknown>>;
-
-export type { Ban };
+export type { Ban, Metadata, MetadataUpdate };
 
 export interface ThreadFilter {
   readonly type?: "1_TO_1" | "GROUP" | "CHANNEL";
@@ -64,14 +62,14 @@ export class Groups {
     return call(this.#api, "DELETE", route`/v1/threads/${threadId}/bans/${userId}`);
   }
 
-  /** Replaces a thread's metadata. `null` removes it. */
-  setMetadata(threadId: string, metadata: Metadata | null): Promise<Thread> {
-    return call(this.#api, "PATCH", route`/v1/threads/${threadId}`, { metadata });
+  /** Replaces a thread's metadata. */
+  setMetadata(threadId: string, metadata: MetadataUpdate): Promise<Thread> {
+    return writeMetadata(this.#api, route`/v1/threads/${threadId}`, metadata);
   }
 
-  /** Replaces the metadata of the user's profile, which other users can read. `null` removes it. */
-  setProfileMetadata(metadata: Metadata | null): Promise<User> {
-    return call(this.#api, "PATCH", "/v1/users/me", { metadata });
+  /** Replaces the metadata of the user's profile, which other users can read. */
+  setProfileMetadata(metadata: MetadataUpdate): Promise<User> {
+    return writeMetadata(this.#api, "/v1/users/me", metadata);
   }
 
   /** The user's threads that match the filter, by latest activity. `last_message` is not decrypted. */

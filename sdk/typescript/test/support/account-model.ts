@@ -181,6 +181,13 @@ export class AccountModel {
   readonly threads: ModelThread[] = [];
   readonly names = new Map<string, string>();
   blocks: string[] = [];
+  /** `null` stands for a server that sends no revisions. */
+  revisions: Record<"resume_id" | "collections" | "private_data" | "limits", string> | null = {
+    resume_id: "1",
+    collections: "0",
+    private_data: "0",
+    limits: "0",
+  };
   #now = Date.parse("2026-01-01T00:00:00Z");
 
   constructor(readonly me: string) {}
@@ -199,6 +206,10 @@ export class AccountModel {
   /** Returns the frames that the device has missed, and records them as acknowledged. */
   replay(): Json[] {
     return this.threads.flatMap((thread) => thread.missed.splice(0).map(({ frame }) => ({ thread_id: thread.id, ...frame() })));
+  }
+
+  caughtUp(): Json {
+    return { t: "caught_up", ...(this.revisions && { revisions: { ...this.revisions, account: this.blocks.join() } }) };
   }
 
   /** Responds to a GET request, or returns `undefined` if there is no such resource. */

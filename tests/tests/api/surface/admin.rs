@@ -64,6 +64,10 @@ async fn users(scene: &Scene, admin: &Device) {
     let reset = json!({"username": name, "code": reset["code"], "new_password": PASSWORD});
     let _ = auth(&scene.cluster, 2, "password/reset", &reset).await.expect(204);
     let _ = admin.delete(&format!("{one}/two-factor")).await.expect(204);
+    let _ = admin.put(&format!("{one}/service-account"), &json!({})).await.expect(204);
+    let _ = admin.delete(&format!("{one}/service-account")).await.expect(204);
+    admin.put(&format!("{nobody}/service-account"), &json!({})).await.expect_problem(404, "not_found");
+    admin.delete(&format!("{nobody}/service-account")).await.expect_problem(404, "not_found");
     let _ = admin.put(&format!("{one}/deactivation"), &json!({})).await.expect(200);
     let _ = admin.delete(&format!("{one}/deactivation")).await.expect(200);
     let _ = admin.delete(&format!("{one}?erase_messages=true")).await.expect(204);

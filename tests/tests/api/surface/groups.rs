@@ -1,6 +1,6 @@
 //! Roles, rules, invite links, bans, metadata and retention: their responses, frames and errors.
 
-use crate::api::surface::rows::get_with;
+use crate::api::surface::rows::{conditional, get_with};
 use crate::api::surface::scene::{Scene, ids_of, online, post};
 use http::Method;
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
@@ -185,6 +185,7 @@ async fn metadata(ann: &Device, bob: &Device, thread: &str, socket: &mut Socket)
     for path in [path.as_str(), "/v1/users/me"] {
         ann.patch(path, &json!({"metadata": {"k": "x".repeat(4_096)}})).await.expect_problem(400, "invalid_request");
         assert_eq!(ann.patch(path, &json!({"metadata": {"k": 1}})).await.expect(200)["metadata"], json!({"k": 1}));
+        conditional(ann, path).await;
         assert_eq!(ann.patch(path, &json!({"metadata": null})).await.expect(200).get("metadata"), None);
     }
 }

@@ -1,5 +1,6 @@
 //! Server-readable threads, search, edit history, unread counts and 1:1 history: their routes, frames and errors.
 
+use crate::api::surface::rows::{conditional, unchanged};
 use crate::api::surface::scene::{Scene, ids_of, online, post, saying};
 use messenger_tests::device::{base64, text, text_of};
 use messenger_tests::readable::results;
@@ -46,6 +47,10 @@ async fn messages_and_search(scene: &Scene) {
     in_thread(&scene.readable_group(&hers, &[&scene.user("carol")]).await).await.expect_problem(403, "not_a_member");
     his.search(&[("q", "text"), ("cursor", "x")]).await.expect_problem(400, "invalid_cursor");
     his.search(&[]).await.expect_problem(400, "invalid_request");
+
+    conditional(&hers, &message).await;
+    assert_eq!(bob.next_of("metadata").await["metadata"], json!({"step": 1}));
+    unchanged(&his, &message).await;
 
     let _deleted = hers.delete(&message).await.expect(204);
     assert_eq!(his.get(&message).await.expect(200).get("content"), Some(&Value::Null));

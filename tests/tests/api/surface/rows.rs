@@ -24,6 +24,18 @@ pub async fn unchanged(device: &Device, path: &str) {
     let _whole = get_with(device, path, ("if-none-match", "\"another\"")).await.expect(200);
 }
 
+/// Writes metadata twice with the same `If-Match`. The second write fails.
+pub async fn conditional(device: &Device, path: &str) {
+    let read = device.get(path).await;
+    let headers = [("content-type", "application/json"), ("if-match", read.header("etag").expect("an ETag"))];
+    let write = async |step: u8| {
+        let body = json!({"metadata": {"step": step}}).to_string();
+        device.try_call(Method::PATCH, path, &headers, body).await.expect("a response")
+    };
+    assert_eq!(write(1).await.expect(200)["metadata"], json!({"step": 1}), "{path}");
+    write(2).await.expect_problem(412, "precondition_failed");
+}
+
 /// What there is of threads, and of who is in them.
 pub async fn threads(scene: &Scene) {
     let (hers, his, pair) = scene.pair().await;

@@ -45,6 +45,10 @@ async fn deliveries(bot: &Device, path: &str) {
     let delivery = format!("{path}/deliveries/{}", text(&replayed["results"][0], "delivery_id"));
     assert_eq!(bot.get(&delivery).await.expect(200)["state"], "pending");
     let _ = post(bot, &format!("{delivery}/resend"), &json!({})).await.expect(202);
+    let replay = format!("{path}/replay");
+    assert_eq!(post(bot, &replay, &json!({ "dead_letters": true })).await.expect(202)["status"]["missed"], 0);
+    let _ = bot.patch(path, &json!({ "enabled": false })).await.expect(200);
+    post(bot, &replay, &json!({})).await.expect_problem(409, "conflict");
 }
 
 /// Checks that every route below a webhook fails in the same way.
@@ -52,11 +56,12 @@ async fn rejected(caller: &Device, path: &str, (status, code): (u16, &str)) {
     for read in ["", "/deliveries", &format!("/deliveries/{UNKNOWN}"), "/dead-letters", "/requests"] {
         caller.get(&format!("{path}{read}")).await.expect_problem(status, code);
     }
-    let writes: [(&str, Value); 5] = [
+    let writes: [(&str, Value); 6] = [
         ("rotate-secret", json!({})),
         ("test", json!({})),
         (&format!("deliveries/{UNKNOWN}/resend"), json!({})),
         ("dead-letters/replay", json!({ "delivery_ids": [UNKNOWN] })),
+        ("replay", json!({})),
         ("results", json!({ "results": [] })),
     ];
     for (write, body) in writes {

@@ -96,6 +96,8 @@ async fn a_tool_needs_its_scope_and_a_credential_that_has_not_ended() {
     check("a read-only key", &reader, target, "ok", "missing_scope").await;
     check("a write-only key", &writer, target, "missing_scope", "ok").await;
     check("a webhook key", &hooks, target, "missing_scope", "missing_scope").await;
+    let moderation = with_key(&cluster, &ann.user, "moderation");
+    check("a moderation key", &moderation, target, "missing_scope", "missing_scope").await;
     for name in ["get_me", "search_users", "list_threads", "search_threads", "list_mentions"] {
         assert_eq!(outcome(&writer, name, json!({})).await, "missing_scope", "{name}");
     }

@@ -58,6 +58,7 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
         plain_key,
         key("chat.read,chat.write,act"),
         key("scim"),
+        key("moderation"),
     ];
     for token in &others {
         for method in [
@@ -66,6 +67,9 @@ async fn rejects_other_credentials(cluster: &Cluster, ann: &Device, app: &App) {
             "usergroups.list",
             "usergroups.users.list",
             "views.publish",
+            "views.update",
+            "agents.sessions.rename",
+            "agents.sessions.setStatus",
             "assistant.threads.setTitle",
             "assistant.threads.setSuggestedPrompts",
         ] {
@@ -117,7 +121,9 @@ async fn hides_encrypted_and_foreign_threads(cluster: &Cluster, ann: &Device, ap
     let without_channel =
         ["conversations.create", "conversations.list", "chat.deleteScheduledMessage", "chat.scheduledMessages.list"];
     let has_channel = |method: &String| {
-        ["chat.", "conversations.", "reactions.", "pins.", "assistant."].iter().any(|start| method.starts_with(start))
+        ["chat.", "conversations.", "reactions.", "pins.", "assistant.", "agents."]
+            .iter()
+            .any(|start| method.starts_with(start))
             && !without_channel.contains(&method.as_str())
     };
     for thread in [&encrypted, &foreign, &private] {

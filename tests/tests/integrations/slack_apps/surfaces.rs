@@ -37,7 +37,11 @@ async fn interact(user: &Device, body: Value) -> Answer {
 }
 
 async fn connected(events: &[&str]) -> (Installed, AppSocket) {
-    let app = Installed::new(&full_manifest(events)).await;
+    connected_with(&full_manifest(events)).await
+}
+
+async fn connected_with(manifest: &Value) -> (Installed, AppSocket) {
+    let app = Installed::new(manifest).await;
     let mut socket = AppSocket::open(&app, &AppSocket::url(&app).await).await.expect("a connection");
     socket.next_of("hello").await;
     (app, socket)
@@ -164,6 +168,96 @@ async fn every_direct_message_to_an_assistant_is_in_a_thread() {
     let _ = ann.send_text(&thread, "Hello").await;
     let event = event_with(&mut socket, ("text", "Hello")).await;
     assert_eq!(event["thread_ts"], event["ts"]);
+    app.delete().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_agent_has_prompts_without_a_thread_a_context_and_sessions() {
+    let mut manifest = manifest(None, &["app_context_changed", "message.im"]);
+    manifest["oauth_config"]["scopes"]["bot"] = json!(["chat:write", "assistant:write", "im:history"]);
+    manifest["features"]["agent_view"] = json!({ "agent_description": "Plans trips" });
+    let (app, mut socket) = connected_with(&manifest).await;
+    let (ann, thread) = (&app.ann, direct(&app.ann, &app.bot).await);
+    let listed = eventually("the app is listed", async || {
+        let apps = ann.get("/v1/slack-apps").await.expect(200)["apps"].take();
+        apps.as_array()?.iter().find(|it| it["bot_id"] == app.bot).cloned()
+    })
+    .await;
+    assert_eq!(json!([listed["is_agent"], listed["description"]]), json!([true, "Plans trips"]));
+    let mut phone = ann.connect().await;
+    phone.catch_up().await;
+
+    let root = ann.send_text(&thread, "Hello").await;
+    let event = event_with(&mut socket, ("text", "Hello")).await;
+    assert_eq!(event.get("thread_ts"), None);
+    let prompts = json!([{ "title": "Help", "message": "What can you do?" }]);
+    let args = json!({ "channel_id": event["channel"], "title": "Try", "prompts": prompts });
+    assert_eq!(app.call("assistant.threads.setSuggestedPrompts", args).await, json!({ "ok": true }));
+    let frame = phone.next_of("app_prompts").await;
+    assert_eq!(json!([frame["thread_id"], frame["title"], frame["prompts"]]), json!([thread, "Try", prompts]));
+    let in_group = json!({ "channel_id": channel_id(&app.thread), "prompts": prompts });
+    let rejected = app.call("assistant.threads.setSuggestedPrompts", in_group).await;
+    assert_eq!(rejected["error"], "method_not_supported_for_channel_type");
+
+    for (method, member, value, shown) in [
+        ("setStatus", "status", "processing", "is working…"),
+        ("rename", "title", "Lisbon", "Lisbon"),
+        ("setStatus", "status", "active", ""),
+    ] {
+        let args = json!({ "channel_id": event["channel"], "thread_ts": event["ts"], member: value });
+        assert_eq!(app.call(&format!("agents.sessions.{method}"), args).await[member], value);
+        let frame = phone.next_of("assistant").await;
+        assert_eq!(json!([frame["root_id"], frame[member]]), json!([root["id"], shown]));
+    }
+    let context = json!({ "type": "context_changed", "root_id": root["id"], "context_thread_id": app.thread });
+    let (_, changed) = tokio::join!(
+        post(ann, &thread, "app-events", context),
+        event_with(&mut socket, ("type", "app_context_changed"))
+    );
+    assert_eq!(changed["context"]["entities"][0]["value"], channel_id(&app.thread));
+    app.delete().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_view_is_updated_by_its_external_id_unless_several_users_have_it() {
+    let (app, mut socket) = connected(&[]).await;
+    let (ann, thread) = (&app.ann, direct(&app.ann, &app.bot).await);
+    let mut phone = ann.connect().await;
+    phone.catch_up().await;
+    let modal = |name: &str, title: &str| json!({ "type": "modal", "external_id": name, "title": plain(title), "submit": plain("Next"), "blocks": [{ "type": "divider" }] });
+    let update = |name: &str, view: Value| app.call("views.update", json!({ "external_id": name, "view": view }));
+    let shortcut = json!({ "bot_id": app.bot, "callback_id": "new" });
+    let (_, payload) =
+        tokio::join!(post(ann, &thread, "shortcuts", shortcut.clone()), socket.handle("interactive", Value::Null));
+    let opened =
+        app.call("views.open", json!({ "trigger_id": payload["trigger_id"], "view": modal("a", "Wait") })).await;
+    phone.next_of("form").await;
+    assert_eq!(update("a", modal("a", "Ready")).await["view"]["id"], opened["view"]["id"]);
+    let form = phone.next_of("form").await;
+    assert_eq!(
+        json!([form["op"], form["id"], form["form"]["title"]]),
+        json!(["update", opened["view"]["id"], "Ready"])
+    );
+    assert_eq!(update("unknown", modal("a", "No")).await["error"], "not_found");
+
+    let push = json!({ "response_action": "push", "view": modal("b", "Second") });
+    let submit = interact(ann, json!({ "state": form["state"], "type": "submit" }));
+    let pushed = tokio::join!(submit, socket.handle("interactive", push)).0.expect(200);
+    assert_eq!(update("b", modal("b", "Third")).await["view"]["id"], text(&pushed["form"], "id"));
+
+    let home = |blocks: Value| json!({ "type": "home", "external_id": "home", "blocks": blocks });
+    let first = home(json!([{ "type": "header", "text": plain("Tickets") }]));
+    assert_eq!(app.call("views.publish", json!({ "user_id": payload["user"]["id"], "view": first })).await["ok"], true);
+    assert_eq!(update("home", home(json!([{ "type": "divider" }]))).await["ok"], true);
+    let shown = ann.get(&format!("/v1/threads/{thread}/app-home")).await.expect(200);
+    assert_eq!(shown["blocks"], json!([{ "type": "divider" }]));
+
+    let other = direct(&app.admin, &app.bot).await;
+    let (_, payload) =
+        tokio::join!(post(&app.admin, &other, "shortcuts", shortcut), socket.handle("interactive", Value::Null));
+    let args = json!({ "trigger_id": payload["trigger_id"], "view": modal("a", "Wait") });
+    assert_eq!(app.call("views.open", args).await["ok"], true);
+    assert_eq!(update("a", modal("a", "For Ann")).await["error"], "duplicate_external_id");
     app.delete().await;
 }
 

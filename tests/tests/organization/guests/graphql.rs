@@ -24,6 +24,7 @@ const MUTATIONS: &[&str] = &[
     r#"sendMessage(input: {conversationId: "{thread_id}", content: "text"})"#,
     r#"editMessage(id: "{message_id}", content: "edited")"#,
     r#"editEncryptedMessage(id: "{message_id}", input: {ciphertext: "YQ=="})"#,
+    r#"updateMessageMetadata(id: "{message_id}", metadata: {order: 7})"#,
     r#"addReaction(messageId: "{message_id}", emoji: "x")"#,
     r#"removeReaction(messageId: "{message_id}", emoji: "x")"#,
     r#"markRead(conversationId: "{thread_id}", messageId: "{message_id}")"#,

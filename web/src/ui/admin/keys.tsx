@@ -14,7 +14,7 @@ import { IconButton } from "#react/shared/icons";
 import { ListEnd, usePaged } from "../team/loading";
 import { act, admin, dateOf, DAY, loadNames, Secret, Select } from "./parts";
 
-const SCOPES: GrantedScope[] = ["chat.read", "chat.write", "webhooks"];
+const SCOPES: GrantedScope[] = ["chat.read", "chat.write", "webhooks", "moderation", "system"];
 /** 0 means that the key does not expire. */
 const LIFETIMES = [0, 30 * DAY, 90 * DAY, 365 * DAY];
 

@@ -29,6 +29,7 @@ function Badges({ account }: { account: ManagedAccount }): JSX.Element {
   return (
     <span class="badges">
       {account.user_id === me.value?.id && <span class="badge">{ta().you}</span>}
+      {account.is_service && <span class="badge">{ta().service}</span>}
       {account.is_bot && <span class="badge">{ta().bot}</span>}
       {account.role !== "user" && <span class="badge">{ta().roles[account.role]}</span>}
       {account.is_guest && <span class="badge">{to().guest}</span>}
@@ -104,6 +105,7 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
     setResetLink(`${location.origin}/#${new URLSearchParams({ code, for: login ?? "" }).toString()}`);
   };
   const suspend = (on: boolean) => (): void => act(admin.setSuspended(id, on), onChange);
+  const setService = (on: boolean) => (): void => act(admin.setServiceAccount(id, on), onChange);
   return (
     <>
       {isAdmin && !account.is_guest && <Select label={ta().role} value={account.role} options={roleOptions()} onChange={chooseRole} />}
@@ -115,6 +117,10 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
         )}
         {isAdmin && hasOrganization.value && <Entry icon="link" label={words().title} open={() => openDialog(<UserLinks user={id} />)} />}
         {isAdmin && hasOrganization.value && account.role === "user" && <GuestAccess account={account} onChange={onChange} />}
+        {isAdmin && account.is_service === false && !account.is_guest && (
+          <Entry icon="bell" label={ta().makeService} open={() => ask(ta().serviceAsk(name), ta().serviceHint, ta().makeService, setService(true))} />
+        )}
+        {isAdmin && account.is_service && <Entry icon="bell" label={ta().endService} open={setService(false)} />}
         {outranks && account.suspended && <Entry icon="check" label={ta().unsuspend} open={suspend(false)} />}
         {outranks && !account.suspended && <Entry icon="block" danger label={ta().suspend} open={() => ask(ta().suspendAsk(name), ta().suspendHint, ta().suspend, suspend(true))} />}
         {isAdmin && hasOrganization.value && <Deactivation account={account} onChange={onChange} />}

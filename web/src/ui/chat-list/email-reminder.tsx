@@ -1,10 +1,11 @@
 // Decides whether to remind the user to confirm their email address, without which they cannot reset a forgotten password.
 
 import { signal } from "@preact/signals";
+import { keepLoaded } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { preference } from "../../state/preferences";
-import { account, chat, connection, me } from "../../state/store";
+import { account, chat, me } from "../../state/store";
 import { useLoaded } from "../shared/loaded";
 
 /** The address that awaits its confirmation. */
@@ -14,11 +15,15 @@ export function EmailReminder(): JSX.Element | null {
   const id = `email.${account.value}`;
   // Only built-in accounts have a username.
   const isWanted = typeof me.value?.username === "string" && !preference.dismissed.value.includes(id);
-  const isOnline = connection.value === "online";
+  const current = chat.value;
   useEffect(() => void (unconfirmedEmail.value = null), [id]);
   useEffect(() => {
-    if (isWanted && isOnline) chat.peek().api.get("/v1/auth/email").then(({ email, verified, can_verify }) => (unconfirmedEmail.value = can_verify && !verified ? email : null), () => undefined);
-  }, [id, isWanted, isOnline]);
+    if (!isWanted) return undefined;
+    return keepLoaded(current, "account", async () => {
+      const { email, verified, can_verify } = await current.api.get("/v1/auth/email");
+      unconfirmedEmail.value = can_verify && !verified ? email : null;
+    });
+  }, [current, id, isWanted]);
   return isWanted && unconfirmedEmail.value !== null ? <Loaded address={unconfirmedEmail.value} id={id} /> : null;
 }
 

@@ -8,7 +8,7 @@ import { t, when } from "../../i18n";
 import { clock } from "#react/files/format";
 import { tm } from "../../i18n/messaging";
 import { mediaStore, type Attachment, type Message } from "messenger-sdk/chat";
-import { chat, explain, nameOf } from "../../state/store";
+import { authorOf, chat, explain } from "../../state/store";
 import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
 import { useFile } from "#react/files/blobs";
@@ -27,7 +27,7 @@ function Tile({ message, file, open }: { message: Message; file: Attachment; ope
     <button
       type="button"
       class="picture loaded"
-      aria-label={tm().openFrom(isVideo ? t().video : t().photos(1), nameOf(message.sender), when(message.at))}
+      aria-label={tm().openFrom(isVideo ? t().video : t().photos(1), authorOf(message), when(message.at))}
       onClick={open}
     >
       {(url ?? file.preview) !== null && <img class={url === null ? "blurred" : ""} src={url ?? file.preview ?? ""} alt="" />}
@@ -83,7 +83,7 @@ function Gallery({ thread }: { thread: string }): JSX.Element {
                 <>
                   <FileRow message={message} file={file} isSending={false} />
                   <p class="clip quiet small">
-                    <bdi>{nameOf(message.sender)}</bdi> · {when(message.at)}
+                    <bdi>{authorOf(message)}</bdi> · {when(message.at)}
                   </p>
                 </>
               )}

@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Message, ReactionInfo, RecipientInfo } from "messenger-sdk/chat";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import { call, explain, nameOf } from "../../state/store";
+import { authorOf, call, explain, nameOf } from "../../state/store";
 import { Avatar } from "#react/shared/avatar";
 import { Dialog } from "../shared/dialog";
 import { Emoji } from "#react/emoji/emoji";
@@ -40,7 +40,7 @@ export function MessageInfo({ message }: { message: Message }): JSX.Element {
   const groups: [RecipientInfo["state"], string][] = [["read", td().readBy], ["delivered", td().deliveredTo], ["sent", td().sentTo], ["failed", td().failedFor]];
   return (
     <Dialog title={td().messageInfo}>
-      <p class="quiet small">{nameOf(message.sender)} · {when(message.at)}{message.edited !== null && ` · ${t().edited} ${when(message.edited)}`}</p>
+      <p class="quiet small">{authorOf(message)}{(message.system ?? message.webhook) && ` · ${nameOf(message.sender)}`} · {when(message.at)}{message.edited !== null && ` · ${t().edited} ${when(message.edited)}`}</p>
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       {recipients === null && wrong === "" && <p class="quiet">{t().loading}</p>}
       {message.reactions.length > 0 && <Reactions message={message} />}

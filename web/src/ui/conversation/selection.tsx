@@ -7,7 +7,7 @@ import { tm } from "../../i18n/messaging";
 import { isSaid, type Message } from "messenger-sdk/chat";
 import { preview } from "#react/text/preview";
 import { menu, dialogs } from "../../state/route";
-import { attempt, chat, nameOf, threads, ui } from "../../state/store";
+import { attempt, authorOf, chat, threads, ui } from "../../state/store";
 import { toTyped } from "messenger-sdk/text";
 import { ask, openMenu, type MenuItem } from "../shared/dialog";
 import { IconButton } from "#react/shared/icons";
@@ -25,7 +25,7 @@ function askDeleteForAll(thread: string, messages: readonly Message[], onDone: (
 
 function transcript(messages: readonly Message[]): string {
   const textOf = (message: Message): string => toTyped(message.text) || preview(ui.value, message);
-  return messages.map((message) => (messages.length === 1 ? textOf(message) : `${nameOf(message.sender)}, ${when(message.at)}: ${textOf(message)}`)).join("\n");
+  return messages.map((message) => (messages.length === 1 ? textOf(message) : `${authorOf(message)}, ${when(message.at)}: ${textOf(message)}`)).join("\n");
 }
 
 export interface SelectionProps {

@@ -72,7 +72,7 @@ export function Webhooks({ thread }: { thread: string }): JSX.Element {
           <li key={webhook.id} class="person">
             <span class="lines">
               <bdi class="clip name">{webhook.name}</bdi>
-              <span class="clip quiet small">{webhook.ended_by_password_change || webhook.active === false ? td().webhookEnded : td().postsAs(nameOf(webhook.sender_id))} · {when(Date.parse(webhook.created_at))}</span>
+              <span class="clip quiet small">{webhook.ended_by_password_change || webhook.active === false ? td().webhookEnded : td().webhookCreator(nameOf(webhook.sender_id))} · {when(Date.parse(webhook.created_at))}</span>
             </span>
             <IconButton icon="trash" label={`${td().revoke}: ${webhook.name}`} onClick={() => ask(td().revokeAsk(webhook.name), td().revokeHint, td().revoke, () => void revoke(webhook))} />
           </li>

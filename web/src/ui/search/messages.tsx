@@ -2,13 +2,13 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { CallError, type Highlight, type Hit, type Message, type SearchFilter } from "messenger-sdk/chat";
+import { CallError, isWrittenBy, type Highlight, type Hit, type Message, type SearchFilter } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { preview } from "#react/text/preview";
 import { go } from "../../state/route";
 import { MessageSearch, type Results } from "../../state/search";
-import { call, chat, connection, me, nameOf, threads, titleOf, ui } from "../../state/store";
+import { authorOf, call, chat, connection, me, threads, titleOf, ui } from "../../state/store";
 import { excerptOf, highlightsOf, termsOf } from "messenger-sdk/text";
 import { Avatar } from "#react/shared/avatar";
 import { closeDialogs } from "../shared/dialog";
@@ -88,10 +88,10 @@ function HitRow({ hit, text, isInChat }: { hit: Hit; text: string; isInChat: boo
     closeDialogs();
     go({ page: "thread", thread: message.thread, message: message.id });
   };
-  const sender = message.sender === me.value?.id ? t().you : nameOf(message.sender);
+  const sender = isWrittenBy(message, me.value?.id) ? t().you : authorOf(message);
   return (
     <button type="button" class="thread" onClick={open}>
-      <Avatar id={message.sender} name={nameOf(message.sender)} size="m" />
+      <Avatar id={message.webhook?.id ?? message.sender} name={authorOf(message)} size="m" />
       <span class="lines">
         <span class="origin">
           <bdi class="name author">{sender}</bdi>

@@ -10,7 +10,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { moment, t } from "../../i18n";
 import { tt } from "../../i18n/team";
 import { go } from "../../state/route";
-import { isGuest, nameOf, threads } from "../../state/store";
+import { authorOf, isGuest, threads } from "../../state/store";
 import { MessageText } from "#react/message/rich-text";
 import { Avatar, Face } from "#react/shared/avatar";
 import { closeDialogs, Dialog, openDialog } from "../shared/dialog";
@@ -57,11 +57,12 @@ export function NewChannel(): JSX.Element {
 }
 
 export function PreviewedMessage({ message, isCurrent }: { message: Message; isCurrent?: boolean }): JSX.Element {
-  const name = nameOf(message.sender_id);
+  const webhook = message.edited_at ? undefined : message.incoming_webhook;
+  const name = authorOf({ sender: message.sender_id, system: message.content_type === "system", webhook });
   const files = message.attachments?.length ?? 0;
   return (
     <li aria-current={isCurrent}>
-      <Avatar id={message.sender_id} name={name} size="s" />
+      <Avatar id={webhook?.id ?? message.sender_id} name={name} size="s" />
       <div class="lines">
         <span class="row"><bdi class="clip name small">{name}</bdi><time class="quiet small">{moment(Date.parse(message.created_at))}</time></span>
         <div class="content" dir="auto"><MessageText text={message.content ?? ""} isReadable /></div>

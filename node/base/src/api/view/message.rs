@@ -132,9 +132,11 @@ pub struct MessageView<'a> {
     id: MessageId,
     thread_id: ThreadId,
     seq: Seq,
+    /// In a system message, the owner of the API key, who need not be a participant.
     sender_id: &'a UserId,
     sender_device_id: &'a DeviceId,
-    /// Present if an incoming webhook posted the message. `sender_id` is then the webhook's creator, who wrote only its edits.
+    /// Present if an incoming webhook posted the message. Display it as the author unless `edited_at` is set. `sender_id` is
+    /// then the webhook's creator, who wrote only its edits.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "PostingWebhookView")]
     incoming_webhook: Option<PostingWebhookView<'a>>,

@@ -38,6 +38,9 @@ pub struct ProfileView<'a> {
     /// Present and true if the user was created as a bot.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     bot: bool,
+    /// Present and true if an admin has designated the user as a service account.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_service: bool,
     /// Present and true while the user is deactivated, and so cannot sign in.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_deactivated: bool,
@@ -66,6 +69,7 @@ impl<'a> ProfileView<'a> {
             status_expires_at: profile.status_expires_at.filter(|_| has_status).map(Rfc3339),
             metadata: super::MetadataView::of(profile.metadata.as_ref()).filter(|_| has_status),
             bot: profile.is_bot,
+            is_service: profile.is_service,
             is_deactivated: profile.deactivated_at.is_some(),
             deleted: profile.deleted,
         }

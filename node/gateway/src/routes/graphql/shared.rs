@@ -3,10 +3,12 @@
 //! Owns: typed entry points to those handlers' validation and pagination.
 //! Must not know: the GraphQL schema. The caller has already checked the scope and the rate limit.
 
+use super::Client;
 use crate::GatewayState;
 use crate::parse::body::parse_with;
 use crate::parse::envelopes::MessageChange;
-use crate::parse::read::Members;
+use crate::parse::metadata::MetadataInput;
+use crate::parse::read::{FromJson, Members};
 use crate::routes::search::{message_search, people};
 use crate::routes::threads::{member_list, thread_list};
 use crate::routes::{channels, threads};
@@ -19,11 +21,13 @@ use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::message_search::Hit;
 use messenger_proto::model::{Message, Participant, ThreadSummary};
+use messenger_proto::precondition::{self, Precondition};
 use messenger_proto::request::Replied;
 use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::channels::{Listing, MemberFilter};
 use messenger_service::messages;
 use messenger_service::users::profiles::SeenUser;
+use serde_json::value::RawValue;
 use std::fmt::Write;
 
 /// One page of a list.
@@ -40,20 +44,21 @@ pub struct Page<T> {
 /// The query parameters of `GET /v1/search/messages`, by name. Those without a value are left out.
 pub type MessageFilter<'a> = &'a [(&'static str, Option<String>)];
 
-/// Creates a thread from the JSON body of `POST /v1/threads`.
+/// Creates a thread from the JSON body of `POST /v1/threads`, and charges a new one to the limit on threads.
 ///
 /// # Errors
 /// Those of that route.
 pub async fn create_thread(
     state: &GatewayState,
-    creator: &Identity,
+    client: &Client,
     key: Option<IdempotencyKey>,
     body: &[u8],
 ) -> Result<Replied<ThreadReply>, ApiError> {
-    threads::create_from(state, creator, Ok(key), body).await
+    threads::create_from(state, (&*client.identity, client.address), Ok(key), body, &mut None).await
 }
 
-/// Edits a message from the JSON body of `PATCH /v1/messages/{id}`.
+/// Updates a message from the JSON body of `PATCH /v1/messages/{id}`. With `expected`, the update applies only if the message's
+/// metadata equals that JSON object.
 ///
 /// # Errors
 /// Those of that route.
@@ -62,9 +67,19 @@ pub async fn edit_message(
     editor: &Identity,
     id: MessageId,
     body: &[u8],
+    expected: Option<&str>,
 ) -> Result<Message, ApiError> {
-    let (content, reason) = parse_with(body, |object| MessageChange::take(object).and_then(MessageChange::into_parts))?;
-    Ok(messages::edit(state.actor(editor), state.send_hook(), id, content.sealed(false), reason).await?)
+    let change = parse_with(body, MessageChange::take)?;
+    let if_match = expected.map(|json| expecting(id, json)).transpose()?;
+    Ok(messages::update(state.actor(editor), state.send_hook(), id, change.into_update(false, if_match)).await?)
+}
+
+/// The precondition that a message's metadata equals a JSON object.
+fn expecting(id: MessageId, json: &str) -> Result<Precondition, ApiError> {
+    let parsed = serde_json::from_str::<&RawValue>(json).ok().and_then(|json| MetadataInput::from_json(json).ok());
+    let MetadataInput(expected) =
+        parsed.ok_or_else(|| ApiError::field("expectedMetadata", "must be a metadata object"))?;
+    Ok(Precondition { digests: vec![precondition::of_message_metadata(id, Some(&expected))] })
 }
 
 /// Returns a page of `GET /v1/threads`.

@@ -16,8 +16,10 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::TaskView;
+use messenger_proto::asset::AssetId;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::UserId;
+use messenger_service::imports::user_map::ENTRIES_MAX;
 use messenger_service::imports::{self, ImportOptions, MappedUser};
 use serde_json::json;
 
@@ -30,7 +32,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     summary: "Import a Slack or Mattermost export",
     about: "Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its \
         conversations into channels and other server-readable threads, with their authors, times, replies, mentions, \
-        pins, reactions and files. Imported messages are not sent to devices, notifications or webhooks, and importing \
+        pins, reactions and files, and keeps custom properties as metadata. \
+        Imported messages are not sent to devices, notifications or webhooks, and importing \
         the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and \
         what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that \
         names the file and the line.",
@@ -49,12 +52,19 @@ request! {
         /// A name for the installation that wrote the export. Imports with different sources share no threads. Set it
         /// if you import from more than one Mattermost server.
         source: Option<Bounded<64>>,
-        /// Explicit assignments of the export's users, which take precedence over matching by email address.
-        users: Option<List<ImportedUser, 0, 1_000>>,
+        /// Explicit assignments of the export's users, which take precedence over matching by email address. If they
+        /// do not fit into the request, use `user_map_asset_id`.
+        users: Option<List<ImportedUser, 0, ENTRIES_MAX>>,
+        /// An uploaded text or CSV file with up to 100,000 more assignments, each a name and a user id on one line. Requires
+        /// version 11.
+        user_map_asset_id: Option<Bounded<64>>,
         /// Whether a user whose email address matches no account is assigned to the account with the same username.
         match_usernames: Option<bool>,
         /// Whether to download the files that a Slack export only links to.
         download_files: Option<bool>,
+        /// Whether the custom properties of users become the metadata of their profiles, which other users can read. The
+        /// default is true for Mattermost, and false for Slack, whose export does not show which fields are hidden.
+        profile_properties: Option<bool>,
         /// Receives a signed request when the task ends.
         callback_url: Option<CallbackUrl>,
     }
@@ -81,11 +91,14 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         return Err(ApiError::new(E::Forbidden, detail));
     }
     let users = new.users.into_iter().flat_map(|List(users)| users);
+    let user_map = new.user_map_asset_id.map(|Bounded(id)| id.parse::<AssetId>()).transpose();
     let options = ImportOptions {
+        user_map: user_map.map_err(|_| ApiError::field("user_map_asset_id", "must be a file id"))?,
         archive: new.asset_id.0.parse().map_err(|_| ApiError::field("asset_id", "must be a file id"))?,
         source: new.source.map(|Bounded(source)| source).unwrap_or_default(),
         match_usernames: new.match_usernames.unwrap_or_default(),
         download_files: new.download_files.unwrap_or_default(),
+        profile_properties: new.profile_properties,
         users: users.map(|it| MappedUser { name: it.name.0, user: it.user_id, required: it.required }).collect(),
     };
     let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;

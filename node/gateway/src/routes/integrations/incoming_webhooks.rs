@@ -94,7 +94,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "createIncomingWebhook",
         tag: "threads",
         summary: "Create an incoming webhook",
-        about: "Creates a secret that posts messages as you into this server-readable thread. It is valid until you \
+        about: "Creates a secret that posts into this server-readable thread under its own name. It is valid until you \
             revoke it, leave the thread or change your password. If you create it with an API key, it ends with that \
             key instead of the password. Returns 409 `conflict` in an end-to-end encrypted thread.",
         body: body::<NewIncomingWebhook>(|| json!({ "name": "Alerts" })),
@@ -175,7 +175,7 @@ impl JsonSchema for Name {
 request! {
     /// The incoming webhook to create.
     struct NewIncomingWebhook {
-        /// The name under which its posts are exported. All participants can see it.
+        /// The name under which its posts appear.
         name: Name,
     }
 }
@@ -187,7 +187,7 @@ struct WebhookView<'a> {
     /// Also the device id of the messages that it posts.
     id: &'a DeviceId,
     thread_id: ThreadId,
-    /// The user who created it, and as whom it posts.
+    /// The user who created it, and with whose rights it posts.
     sender_id: &'a UserId,
     name: &'a str,
     /// The API key that created it. The webhook stops working when that key is revoked or expires.

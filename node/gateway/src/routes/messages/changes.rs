@@ -9,8 +9,9 @@ use crate::parse::envelopes::{MAY_DIFFER, MessageChange, allow_mismatch};
 use crate::parse::extract::{Caller, MessagePath, ReactionPath, idempotency_key};
 use crate::parse::input::text;
 use crate::parse::read::{FromJson, Members, Wrong, request};
+use crate::routes::etag::{self, IF_MATCH};
 use crate::routes::operation::{A_CIPHERTEXT, DONE, Key, OF_MESSAGE, Operation, PROGRAM_WRITE, Verb, body, success};
-use crate::routes::respond::{json_done, no_content, replayed};
+use crate::routes::respond::{json_done, json_updated, no_content, replayed};
 use crate::routing::on;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
@@ -19,6 +20,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::view::MessageView;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::ErrorCode as E;
+use messenger_proto::precondition;
 use messenger_proto::request::Replied;
 use messenger_service::messages;
 use serde_json::json;
@@ -31,11 +33,14 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, edit),
         id: "editMessage",
         tag: "messages",
-        summary: "Edit a message",
+        summary: "Edit a message or its metadata",
         about: "Only the sender can edit a message, within the thread's `edit_seconds` (15 minutes by default). \
             Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. The \
-            previous version stays in the edit history. An edit without `card` removes the message's card.",
+            previous version stays in the edit history. An edit without `card` removes the message's card. \
+            A request with only `metadata` has no time limit, and does not mark the message as edited. \
+            A system message can be edited at any time, but only by a key of its sender with the `system` scope.",
         query: MAY_DIFFER,
+        headers: IF_MATCH,
         body: body::<MessageChange>(|| json!({ "ciphertext": A_CIPHERTEXT })),
         successes: &[success::<MessageView>(200, "The updated message.")],
         errors: &[
@@ -47,6 +52,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             E::Conflict,
             E::DeviceMismatch,
             E::CiphertextTooLarge,
+            E::PreconditionFailed,
         ],
         ..PROGRAM_WRITE
     },
@@ -59,7 +65,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Delete a message",
         about: "The sender can delete a message within the thread's `delete_seconds` (15 minutes by default), and \
             group admins can delete the messages of others at any time. The content is removed, but the message keeps \
-            its position in the thread and its recipients. Deleting it again returns 204.",
+            its position in the thread and its recipients. Deleting it again returns 204. A system message can be \
+            deleted at any time, but only by a key of its sender with the `system` scope.",
         successes: DONE,
         errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::ChangeWindowClosed],
         ..PROGRAM_WRITE
@@ -109,15 +116,15 @@ pub(crate) async fn edit(
     path: MessagePath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let allowed = allow_mismatch(request.uri());
-    let ((id, allowed), (content, reason)) = read_with(&state, request, |object| {
-        path.beside(object)
-            .zip(object.beside(allowed))
-            .zip(MessageChange::take(object).and_then(MessageChange::into_parts))
+    let (allowed, if_match) = (allow_mismatch(request.uri()), etag::if_match(request.headers()));
+    let ((id, allowed), change) = read_with(&state, request, |object| {
+        path.beside(object).zip(object.beside(allowed)).zip(MessageChange::take(object))
     })
     .await?;
-    let message = messages::edit(state.actor(&actor), state.send_hook(), id, content.sealed(allowed), reason).await?;
-    json_done(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
+    let update = change.into_update(allowed, if_match);
+    let message = messages::update(state.actor(&actor), state.send_hook(), id, update).await?;
+    let (view, size) = (MessageView::of(&message), MessageView::size_hint(&message));
+    json_updated(&state, &actor, precondition::of_message(&message), &view, size)
 }
 
 /// `DELETE /v1/messages/{id}`

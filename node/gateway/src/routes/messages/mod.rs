@@ -21,10 +21,10 @@ pub(crate) mod unread_messages;
 
 use super::devices::backup_device;
 use super::operation::{
-    A_CIPHERTEXT, A_MESSAGE, DONE, Key, OF_MESSAGE, Operation, PROGRAM_READ, PROGRAM_WRITE, Verb, body, located,
-    success,
+    A_CIPHERTEXT, A_MESSAGE, DONE, Key, OF_MESSAGE, Operation, PROGRAM_READ, PROGRAM_WRITE, UNCHANGED, Verb, body,
+    located, success,
 };
-use super::respond::{json, json_done, no_content, replayed};
+use super::respond::{json, json_done, json_editable, no_content, replayed};
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
 use crate::middleware::limited::Authorized;
@@ -36,12 +36,13 @@ use crate::parse::read::{Members, request};
 use crate::parse::send::{NewMessage, SendRequest};
 use crate::routing::on;
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::Response;
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::{MessageView, RecipientView};
 use messenger_proto::error::{ErrorCode, ErrorCode as E};
-use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::precondition;
 use messenger_proto::request::Replied;
 use messenger_service::access::rates::Class;
 use messenger_service::actor::idempotency::{IdempotencyKey, Origin, PostPath};
@@ -61,7 +62,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "messages",
         summary: "Send a message",
         about: "Send `content` in a server-readable thread, and `ciphertext` or `envelopes` in an encrypted one. \
-            `client_seq` is the device's own sequence number for the message in the thread. Reusing it with a \
+            `client_seq` is the device's own sequence number for the message in the thread, and a stateless \
+            sender can omit it. Reusing it with a \
             different `Idempotency-Key` returns 409 `duplicate_client_seq`, and the error includes the fields of the \
             existing message. The exception is a message that FAILED for a recipient less than 24 hours ago: the same \
             body with a new key resends it to those recipients and returns 202 with the same message, `id` and `seq`. \
@@ -70,7 +72,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             devices, the request returns 409 `device_mismatch` and has no effect; the key and `client_seq` can be \
             reused with a different body. With `device_list_version`, every device without an envelope receives \
             `ciphertext`, and the request returns 409 `device_mismatch` if the thread's device list has changed. If the \
-            cluster has a send hook, it can change `content`, or reject the message with 403 `forbidden`.",
+            cluster has a send hook, it can change `content` and poll options, or reject the message with 403 `forbidden`. \
+            An API key with the `system` scope can post `content_type: \"system\"` into any server-readable thread.",
         query: MAY_DIFFER,
         key: Key::Required,
         body: body::<NewMessage>(|| json!({ "client_seq": 1, "ciphertext": A_CIPHERTEXT, "ttl_seconds": 3600 })),
@@ -95,7 +98,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "messages",
         summary: "Retrieve a message",
         query: &[backup_device::PARAMETER],
-        successes: &[success::<MessageView>(200, "The message.")],
+        successes: &[success::<MessageView>(200, "The message."), UNCHANGED],
         errors: OF_MESSAGE,
         ..PROGRAM_READ
     },
@@ -146,7 +149,7 @@ pub(crate) async fn send(
     let allowed = allow_mismatch(request.uri());
     let gathered = request.extensions().get::<Gathered>().cloned();
     let body = json_body(&state, request).await?;
-    let (thread, key, draft) = parse_send(&body, path, allowed, (key, key_is_missing))?;
+    let (thread, key, draft) = parse_send(&body, (&sender.user, path), allowed, (key, key_is_missing))?;
     // The body is not needed while the shard works.
     drop(body);
     let (actor, hook) = (state.actor(&sender), state.send_hook());
@@ -174,7 +177,7 @@ fn location(id: MessageId) -> Option<HeaderValue> {
 /// Validates a send. One error reports everything that is invalid in its path, query, key and body.
 fn parse_send(
     body: &[u8],
-    path: ThreadPath,
+    (sender, path): (&UserId, ThreadPath),
     allowed: Result<bool, FieldError>,
     (key, key_is_missing): (Result<IdempotencyKey, FieldError>, bool),
 ) -> Result<(ThreadId, IdempotencyKey, Draft), ApiError> {
@@ -195,7 +198,8 @@ fn parse_send(
         (Err(errors), Err(error)) => return Err(errors.and_field(error)),
         (Err(errors), Ok(_)) => return Err(errors),
     };
-    Ok((thread, key, message.allowing_mismatch(allowed).into_draft()))
+    let draft = message.allowing_mismatch(allowed).numbered(sender, thread, Some(&key)).into_draft();
+    Ok((thread, key, draft))
 }
 
 /// `GET /v1/messages/{id}`
@@ -204,13 +208,19 @@ pub(crate) async fn one(
     Caller(viewer): Caller,
     path: MessagePath,
     uri: Uri,
+    headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let id = path.id()?;
     let mut params = Params::of(&uri)?;
     let viewer = backup_device::viewer(viewer, &mut params)?;
     params.finish()?;
-    let message = messages::one(state.actor(&viewer), id).await?;
-    json(&state, StatusCode::OK, &MessageView::of(&message), MessageView::size_hint(&message))
+    let actor = state.actor(&viewer);
+    let message = match messages::system_messages::own(actor, id).await? {
+        Some(message) => message,
+        None => messages::one(actor, id).await?,
+    };
+    let (view, size) = (MessageView::of(&message), MessageView::size_hint(&message));
+    json_editable(&state, &headers, precondition::of_message(&message), &view, size)
 }
 
 /// All recipients of a message.

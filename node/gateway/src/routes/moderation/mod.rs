@@ -3,6 +3,7 @@
 //! Owns: `/v1/moderation/…`.
 //! Must not know: how reports are kept, or what follows from a suspension.
 //! Invariants: the user's shard says who moderates, whatever a token says: a role that was taken away is worth nothing at once.
+//! An API key needs the `moderation` scope instead of a role, and cannot suspend users.
 
 pub(crate) mod admin;
 pub(crate) mod preserved;
@@ -10,9 +11,10 @@ pub(crate) mod reports;
 pub(crate) mod retention;
 pub(crate) mod retention_preview;
 
-use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, READ, Shape, Verb, WRITE, success};
+use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, Programs, READ, Shape, Verb, WRITE, success};
 use super::respond::{json, no_content};
 use crate::GatewayState;
+use crate::middleware::programs::is_moderation_key;
 use crate::parse::cursor::{CursorSeal, List, NextCursor};
 use crate::parse::extract::{Caller, MessagePath, Params, UserPath};
 use crate::routing::on;
@@ -34,9 +36,11 @@ pub(crate) const OPERATIONS: &[Operation] = &[
     Operation {
         path: "/v1/moderation/reports",
         handler: |method| on(method, list),
+        programs: Programs::ModerationKeys,
         id: "listReports",
         tag: "moderation",
         summary: "List reports",
+        about: "For admins, moderators and API keys with the `moderation` scope.",
         query: &[
             Parameter {
                 name: "status",
@@ -79,11 +83,13 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Delete,
         path: "/v1/moderation/messages/{message_id}",
         handler: |method| on(method, delete),
+        programs: Programs::ModerationKeys,
         id: "moderateMessage",
         tag: "moderation",
         summary: "Delete a message as a moderator",
         about: "Removes the content of a message in any thread. The message keeps its position, and devices receive a \
-            `del` frame with the reason `moderator`. Deleting it again returns 204.",
+            `del` frame with the reason `moderator`. Deleting it again returns 204. For admins, moderators and API keys \
+            with the `moderation` scope.",
         successes: DONE,
         errors: &[E::NotFound, E::Forbidden],
         ..WRITE
@@ -108,6 +114,11 @@ async fn role_of(state: &GatewayState, who: &Identity) -> Result<ServerRole, Api
     }
 }
 
+/// Rejects a caller who has neither a role nor an API key with the `moderation` scope.
+async fn check_moderator(state: &GatewayState, who: &Identity) -> Result<(), ApiError> {
+    if is_moderation_key(who) { Ok(()) } else { role_of(state, who).await.map(drop) }
+}
+
 /// `GET /v1/moderation/reports`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
@@ -118,7 +129,7 @@ async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) 
     let limit = params.page_size();
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
-    role_of(&state, &who).await?;
+    check_moderator(&state, &who).await?;
     let seal = CursorSeal::new(&state.secret()?, &who.user, List::Reports);
     let after = match cursor {
         None => ReportId::default(),
@@ -174,7 +185,7 @@ async fn delete(
     path: MessagePath,
 ) -> Result<Response, ApiError> {
     let id = path.id()?;
-    role_of(&state, &who).await?;
+    check_moderator(&state, &who).await?;
     messages::moderate(state.actor(&who), id).await?;
     Ok(no_content())
 }

@@ -105,7 +105,7 @@ const REFUSED: &[&str] = &[
     "listIncomingWebhooks", "createIncomingWebhook", "revokeIncomingWebhook", "setCommands",
     "createWebhook", "listWebhooks", "getWebhook", "updateWebhook", "deleteWebhook", "rotateWebhookSecret",
     "testWebhook", "listWebhookDeliveries", "getWebhookDelivery", "resendWebhookDelivery", "listWebhookDeadLetters",
-    "replayWebhookDeadLetters", "pollWebhookRequests", "reportWebhookResults",
+    "replayWebhookDeadLetters", "replayWebhookEvents", "pollWebhookRequests", "reportWebhookResults",
     "respondToInteraction", "updateForm", "sendPrivateMessage", "createCommandToken",
     "createUsers", "beginImport",
     "listUserGroups", "getUserGroup", "listUserGroupMembers",
@@ -115,9 +115,9 @@ const REFUSED: &[&str] = &[
 #[rustfmt::skip]
 const SCOPED_FIELDS: &[&str] = &[
     "me", "user", "conversations", "conversation", "channel", "message", "searchUsers", "searchMessages",
-    "sendMessage", "editMessage", "editEncryptedMessage", "deleteMessage", "addReaction", "removeReaction", "markRead",
-    "markUnread", "deleteMessagesForMe", "followReplyThread", "unfollowReplyThread", "createConversation",
-    "leaveConversation", "updatePresence", "setTyping",
+    "sendMessage", "editMessage", "editEncryptedMessage", "updateMessageMetadata", "deleteMessage", "addReaction",
+    "removeReaction", "markRead", "markUnread", "deleteMessagesForMe", "followReplyThread", "unfollowReplyThread",
+    "createConversation", "leaveConversation", "updatePresence", "setTyping",
     "messageAdded", "messageUpdated", "presenceChanged", "typingIndicator",
 ];
 

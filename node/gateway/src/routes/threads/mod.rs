@@ -15,11 +15,13 @@ pub(crate) mod thread_limits;
 pub(crate) mod thread_list;
 
 use super::channels::is_server_admin;
+use super::etag::{self, IF_MATCH};
 use super::operation::{
     Key, OF_THREAD, Operation, PROGRAM_READ, PROGRAM_WRITE, UNCHANGED, Verb, body, located, success,
 };
-use super::respond::{self, json_done, json_tagged, replayed};
+use super::respond::{self, json_done, json_editable, json_updated, replayed};
 use crate::GatewayState;
+use crate::middleware::limited::peer_of;
 use crate::parse::body::{parse_with, read_with};
 use crate::parse::extract::{Caller, ThreadPath, idempotency_key, json_body};
 use crate::parse::input::{Complaint, Object};
@@ -29,10 +31,11 @@ use crate::parse::values::{Blob, Bounded, Change, List, Picture};
 use crate::routing::on;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::api::view::ThreadView;
 use messenger_base::auth::Identity;
+use messenger_erased::boxed;
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::command::ThreadReply;
 use messenger_proto::error::ErrorCode as E;
@@ -40,11 +43,14 @@ use messenger_proto::ids::UserId;
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
 use messenger_proto::membership_log::LOG_ENTRY_MAX;
 use messenger_proto::model::{Encryption, Thread, ThreadKind};
+use messenger_proto::precondition;
 use messenger_proto::request::Replied;
-use messenger_service::access::rates::Class;
+use messenger_service::access::rates::{Charged, Class, Standing};
 use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::threads;
+use messenger_service::users::service_accounts;
 use serde_json::json;
+use std::net::IpAddr;
 
 /// Elements of a list of users at most: room for everyone, some twice.
 const USER_LIST_MAX: usize = 4 * THREAD_MEMBERS_MAX;
@@ -55,7 +61,6 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Post,
         path: "/v1/threads",
         handler: |method| on(method, create),
-        limit: Class::Threads,
         id: "createThread",
         tag: "threads",
         summary: "Create a thread",
@@ -63,6 +68,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             thread of each `encryption`: creating it again returns 200 with the existing thread. If message requests are enabled, the \
             thread is a request for each user who shares no thread with the creator. An `Idempotency-Key` that \
             created a group never expires: reusing it with a different body returns 422 `idempotency_key_reused`. \
+            Only a new thread counts toward the `threads` rate limit, from which service accounts are exempt. \
             A `CHANNEL` is always server-readable, requires a title, and can start without other participants.",
         key: Key::Honoured,
         body: body::<NewThread>(|| json!({ "type": "GROUP", "participants": ["bob", "carol"], "title": "Lunch" })),
@@ -101,9 +107,18 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         about: "By default, only admins can change the title, description, picture and metadata; see the thread's \
             `rules`. In a one-to-one thread, either participant can change the metadata and nothing else. Omitted fields are unchanged, and \
             null clears a field.",
+        headers: IF_MATCH,
         body: body::<ThreadChange>(|| json!({ "title": "Dinner", "description": null })),
         successes: &[success::<ThreadView>(200, "The updated thread.")],
-        errors: &[E::NotFound, E::NotAMember, E::Forbidden, E::NotAGroup, E::AssetProcessing, E::ChannelNameTaken],
+        errors: &[
+            E::NotFound,
+            E::NotAMember,
+            E::Forbidden,
+            E::NotAGroup,
+            E::AssetProcessing,
+            E::ChannelNameTaken,
+            E::PreconditionFailed,
+        ],
         ..PROGRAM_WRITE
     },
 ];
@@ -158,29 +173,76 @@ pub(crate) async fn create(
     request: Request,
 ) -> Result<Response, ApiError> {
     let key = idempotency_key(request.headers());
+    let address = state.rates().client_address(peer_of(&request), request.headers());
     let body = json_body(&state, request).await?;
-    let Replied { replayed: was_replayed, body: reply } = create_from(&state, &creator, key, &body).await?;
-    let status = if reply.created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = replayed(answer_done(&state, status, &reply.thread)?, was_replayed);
-    if reply.created {
-        response = respond::located(response, &format!("/v1/threads/{}", reply.thread.id));
+    let mut standing = None;
+    let created = create_from(&state, (&*creator, address), key, &body, &mut standing).await;
+    let mut response = created.and_then(|created| created_response(&state, &created)).into_response();
+    if let Some(standing) = standing {
+        response.extensions_mut().insert(standing);
     }
     Ok(response)
 }
 
-/// Validates a JSON request body and creates the thread.
+fn created_response(state: &GatewayState, created: &Replied<ThreadReply>) -> Result<Response, ApiError> {
+    let reply = &created.body;
+    let status = if reply.created { StatusCode::CREATED } else { StatusCode::OK };
+    let response = replayed(answer_done(state, status, &reply.thread)?, created.replayed);
+    Ok(if reply.created { respond::located(response, &format!("/v1/threads/{}", reply.thread.id)) } else { response })
+}
+
+/// Validates a JSON request body and creates the thread. The caller has charged the request as a write. If it also counts toward
+/// [`Class::Threads`], `standing` is set, even on failure.
 pub(crate) async fn create_from(
     state: &GatewayState,
-    creator: &Identity,
+    (creator, address): (&Identity, Option<IpAddr>),
     key: Result<Option<IdempotencyKey>, FieldError>,
     body: &[u8],
+    standing: &mut Option<Standing>,
 ) -> Result<Replied<ThreadReply>, ApiError> {
     let (asked, key) = parse_with(body, |object| take_new(object, &creator.user).zip(object.beside(key)))?;
     if asked.channel.is_some_and(|channel| channel.is_default) && !is_server_admin(state, creator).await? {
         return Err(ApiError::new(E::Forbidden, "Only a server admin can create a default channel."));
     }
+    let is_charged = charge_new_thread(state, (creator, address), &asked, standing).await?;
     let (asks, allowed) = (state.asks_consent(), state.allowed_threads());
-    Ok(threads::create(state.actor(creator), &state.secret()?, asks, allowed, key.as_ref(), asked).await?)
+    let created = threads::create(state.actor(creator), &state.secret()?, asks, allowed, key.as_ref(), asked).await?;
+    if is_charged && (created.replayed || !created.body.created) {
+        state.rates().refund(Class::Threads, creator, address);
+        *standing = None;
+    }
+    Ok(created)
+}
+
+/// Charges a creation, and returns false if it is exempt instead. That takes a query, so it is checked only when the quota runs low.
+async fn charge_new_thread(
+    state: &GatewayState,
+    (creator, address): (&Identity, Option<IpAddr>),
+    new: &threads::NewThread,
+    standing: &mut Option<Standing>,
+) -> Result<bool, ApiError> {
+    let rates = state.rates();
+    rates.pace(Class::Threads, Some(creator), address).await;
+    if rates.allows(Class::Threads, creator, address)
+        && let Charged { standing: remaining, outcome: Ok(()) } = rates.charge_frame(Class::Threads, creator, address)
+    {
+        // Adding participants uses the same quota, so a service account's new threads must not use it up.
+        if remaining.as_ref().is_some_and(Standing::is_mostly_used)
+            && boxed(service_accounts::is_service(state.router(), &creator.user, state.deadline())).await?
+        {
+            rates.refund(Class::Threads, creator, address);
+            return Ok(false);
+        }
+        *standing = remaining;
+        return Ok(true);
+    }
+    let secret = state.secret()?;
+    if boxed(threads::is_exempt_from_limit(state.actor(creator), &secret, new)).await? {
+        return Ok(false);
+    }
+    let charged = rates.charge_frame(Class::Threads, creator, address);
+    *standing = charged.standing;
+    charged.outcome.map(|()| true)
 }
 
 /// `GET /v1/threads/{id}`
@@ -192,7 +254,7 @@ pub(crate) async fn one(
 ) -> Result<Response, ApiError> {
     let thread = path.id()?;
     let thread = threads::one(state.actor(&viewer), thread).await?;
-    json_tagged(&state, &headers, &ThreadView::of(&thread), size_hint(&thread))
+    json_editable(&state, &headers, precondition::of_thread(&thread), &ThreadView::of(&thread), size_hint(&thread))
 }
 
 /// `PATCH /v1/threads/{id}`: members that are left out stay as they are, null takes them away.
@@ -202,6 +264,7 @@ pub(crate) async fn update(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
+    let if_match = etag::if_match(request.headers());
     let (thread, ThreadChange { title, description, picture, metadata }) =
         read_with(&state, request, |object| path.beside(object).zip(ThreadChange::take(object))).await?;
     let change = threads::ThreadChange {
@@ -209,9 +272,10 @@ pub(crate) async fn update(
         description: description.text(|Bounded(text)| text),
         picture: picture.text(|Picture(url)| url),
         metadata: metadata.metadata(),
+        if_match,
     };
     let thread = threads::update(state.actor(&actor), thread, change).await?;
-    answer_done(&state, StatusCode::OK, &thread)
+    json_updated(&state, &actor, precondition::of_thread(&thread), &ThreadView::of(&thread), size_hint(&thread))
 }
 
 /// Reads a thread to be made by this user.

@@ -25,8 +25,7 @@ use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::metadata::ThreadFilter;
 use messenger_proto::model::ThreadSummary;
-use messenger_service::threads;
-use messenger_service::threads::groups;
+use messenger_service::threads::{self, Listed, groups};
 use order::Place;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -40,7 +39,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     id: "listThreads",
     tag: "threads",
     summary: "List your threads",
-    about: "Threads are sorted by latest activity, newest first, as of the request for the first page.",
+    about: "Threads are sorted by latest activity, newest first, as of the request for the first page. For a \
+        service account in more than 1,000 threads, a thread that becomes active moves to the first page even while you \
+        are paging, and a page can be short or empty without being the last.",
     query: &[
         parameter::<ThreadList>("state", REQUESTED),
         filter::TYPE,
@@ -109,7 +110,13 @@ async fn filtered_page(
         None => None,
     };
     let actor = state.actor(viewer);
-    let threads = threads::of_user(actor, &viewer.user).await?;
+    let threads = match threads::listed(actor, selection, place.as_ref().map(Place::last), limit).await? {
+        Listed::All(threads) => threads,
+        Listed::Page { threads, end } => {
+            let rows = boxed(threads::summaries(actor, &threads)).await?;
+            return Ok((rows, end.map(|end| seal.seal(&Place::after(&end, NOW).bytes()))));
+        }
+    };
     // If the page can hold every thread, its rows are read together with their order.
     let shows_all = place.is_none() && threads.len() <= limit && matches!(selection, (ThreadList::Accepted, None));
     let as_of = place.as_ref().map_or(NOW, |place| place.as_of);

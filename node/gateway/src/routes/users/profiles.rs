@@ -10,13 +10,14 @@ use crate::parse::extract::{Caller, Params, UserPath};
 use crate::parse::metadata::MetadataInput;
 use crate::parse::read::request;
 use crate::parse::values::{Bounded, Change, Picture, Time};
+use crate::routes::etag::{self, IF_MATCH};
 use crate::routes::operation::{
     Operation, PROGRAM_READ, Parameter, Programs, Shape, UNCHANGED, Verb, WRITE, body, success,
 };
-use crate::routes::respond::{json_done, json_tagged_by};
+use crate::routes::respond::{json_tagged_by, json_updated};
 use crate::routing::on;
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::UserView;
@@ -25,6 +26,7 @@ use messenger_proto::ephemeral::PresenceStatus;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::{PROFILE_NAME_MAX, PROFILES_MAX, STATUS_MESSAGE_MAX};
+use messenger_proto::precondition;
 use messenger_proto::profile::StatusChange;
 use messenger_service::accounts::Username;
 use messenger_service::users::profiles;
@@ -72,11 +74,12 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Update your profile",
         about: "Omitted fields are unchanged, and null clears a field. Users who share a thread with you receive a \
             `user` frame. Users that you have blocked cannot see your status message.",
+        headers: IF_MATCH,
         body: body::<NewProfile>(
             || json!({ "display_name": "Ann Smith", "status_message": "On holiday until Monday" }),
         ),
         successes: &[success::<UserView>(200, "The updated profile.")],
-        errors: &[E::NotFound, E::Forbidden, E::UsernameTaken, E::AssetProcessing],
+        errors: &[E::NotFound, E::Forbidden, E::UsernameTaken, E::AssetProcessing, E::PreconditionFailed],
         ..WRITE
     },
     Operation {
@@ -139,9 +142,14 @@ fn tagged_view(seen: &SeenUser) -> UserView<'_> {
     UserView::of(&seen.user, &seen.profile, last_active_at)
 }
 
+/// The digest of the fields that an update can change.
+fn digest(seen: &SeenUser) -> u64 {
+    precondition::of_profile(&seen.user, &seen.profile)
+}
+
 fn respond(state: &GatewayState, headers: &HeaderMap, seen: &SeenUser) -> Result<Response, ApiError> {
     let view = view(seen);
-    json_tagged_by(state, headers, &tagged_view(seen), &view, view.size_hint())
+    json_tagged_by(state, headers, (&tagged_view(seen), Some(digest(seen))), &view, view.size_hint())
 }
 
 /// `GET /v1/users`
@@ -167,7 +175,7 @@ pub(crate) async fn several(
     let users: Vec<UserView> = seen.iter().map(view).collect();
     let size = 16 + users.iter().map(UserView::size_hint).sum::<usize>();
     let tagged: Vec<UserView> = seen.iter().map(tagged_view).collect();
-    json_tagged_by(&state, &headers, &tagged, &Users { users }, size)
+    json_tagged_by(&state, &headers, (&tagged, None), &Users { users }, size)
 }
 
 /// `GET /v1/users/me`
@@ -182,7 +190,7 @@ pub(crate) async fn own(
     {
         let includes_password = !context.may_set_password(&viewer.user).await?;
         let (view, tagged) = (view(&seen).managed(includes_password), tagged_view(&seen).managed(includes_password));
-        return json_tagged_by(&state, &headers, &tagged, &view, view.size_hint());
+        return json_tagged_by(&state, &headers, (&tagged, Some(digest(&seen))), &view, view.size_hint());
     }
     respond(&state, &headers, &seen)
 }
@@ -202,10 +210,13 @@ pub(crate) async fn one(
 async fn update(
     State(state): State<GatewayState>,
     Caller(actor): Caller,
+    headers: HeaderMap,
     JsonBody(asked): JsonBody<NewProfile>,
 ) -> Result<Response, ApiError> {
+    let if_match = etag::if_match(&headers);
     if let Some(username) = &asked.username {
         programs::check_person(&actor)?;
+        profiles::check_precondition(state.actor(&actor), if_match.as_ref(), state.now()).await?;
         state.accounts()?.rename(&actor, username).await?;
     }
     let mut status = StatusChange::default();
@@ -223,8 +234,9 @@ async fn update(
         status_message: asked.status_message.text(|Bounded(text)| text),
         metadata: asked.metadata.metadata(),
         status,
+        if_match,
     };
     let seen = profiles::update(state.actor(&actor), change, state.now()).await?;
     let view = view(&seen);
-    json_done(&state, StatusCode::OK, &view, view.size_hint())
+    json_updated(&state, &actor, digest(&seen), &view, view.size_hint())
 }

@@ -7,7 +7,10 @@ pub(crate) mod history;
 pub(crate) mod pins;
 pub(crate) mod replies;
 pub(crate) mod senders;
+mod system_messages;
 pub(crate) mod unread;
+mod upgrading;
+mod workers;
 
 use super::harness::{admission, serving, world, world_with};
 use crate::server::{ServeLimits, serve};

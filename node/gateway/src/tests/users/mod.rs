@@ -4,3 +4,4 @@ pub(crate) mod blocks;
 pub(crate) mod contacts;
 pub(crate) mod presence;
 pub(crate) mod profiles;
+mod service_accounts;

@@ -2,5 +2,6 @@
 
 mod cases;
 mod channels;
+mod idle;
 mod properties;
 mod world;

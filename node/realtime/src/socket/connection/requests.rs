@@ -122,7 +122,7 @@ impl Connection {
             return;
         }
         let (bytes, until) = (request.size(), self.until());
-        let draft = request.into_draft();
+        let draft = request.numbered(&self.identity.user, thread, key.as_ref()).into_draft();
         self.sends.enter(Send {
             thread,
             request_id,
@@ -170,7 +170,8 @@ impl Connection {
     pub(super) fn greet(&mut self, greeting: u32) {
         // Later lookups follow a change of blocks or privacy settings on a live connection.
         let priority = crate::turns::priority(greeting > 1);
-        let lookup = greeting::greet(self.node.clone(), self.identity.user.clone(), self.presence_threads(), priority);
+        let (user, prefetched) = (self.identity.user.clone(), self.hints.prefetch.end());
+        let lookup = greeting::greet(self.node.clone(), user, self.presence_threads(), prefetched, priority);
         self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
     }
 

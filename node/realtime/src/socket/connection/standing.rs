@@ -6,13 +6,16 @@
 use super::{Connection, Over};
 use crate::encode;
 use crate::mailbox::CloseReason;
-use crate::socket::notices;
 use crate::socket::wire::Close;
+use crate::socket::work::Done;
+use crate::socket::{notices, resumption};
+use futures_util::future::{OptionFuture, join};
 use messenger_base::auth::AuthError;
+use messenger_proto::error::Refusal;
 use messenger_proto::feature::Feature;
 use messenger_proto::keys::DeviceStatus;
+use messenger_proto::user_state::UserStateAnswer;
 use messenger_service::access::revocations::Decides;
-use messenger_service::devices::sessions::UserState;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -48,19 +51,34 @@ impl Connection {
         Ok(())
     }
 
-    /// Handles the responses of the user's shard. If any query failed, all are repeated.
-    pub(super) fn indexed(&mut self, state: UserState, now: Instant) {
-        let UserState { index, status, blocks } = state;
-        let others = status.as_ref().map(drop).and(blocks.as_ref().map(drop)).map_err(Clone::clone);
-        if let Ok(blocks) = blocks {
-            self.session.keep_away(blocks.users, blocks.version);
+    /// Handles the response of the user's shard.
+    pub(super) fn indexed(&mut self, state: Result<Box<UserStateAnswer>, Refusal>, now: Instant) {
+        let state = match state {
+            Ok(state) => state,
+            Err(refusal) => return self.replay.indexed(&mut self.session, Err(refusal), now),
+        };
+        if self.resumption.must_displace(&state) {
+            self.work.push(Box::pin(resumption::displace(self.node.clone(), Arc::clone(&self.identity), state)));
+            return;
         }
-        if status.as_ref().is_ok_and(|status| status.unlisted) && self.node.router().has(Feature::KeylessDevices) {
+        if self.wire.wants_presence() {
+            self.hints.prefetch.begin(&state);
+        }
+        let UserStateAnswer { index, status, blocks, revisions, .. } = *state;
+        self.session.keep_away(blocks.users, blocks.version);
+        let is_unlisted =
+            status.as_ref().is_some_and(|status| status.unlisted) && self.node.router().has(Feature::KeylessDevices);
+        let listing = is_unlisted.then(|| notices::list(self.node.clone(), Arc::clone(&self.identity)));
+        let storing = self.resumption.begin(&self.node, &self.identity, revisions);
+        if listing.is_some() || storing.is_some() {
             self.session.hold_caught_up(true);
-            self.work.push(Box::pin(notices::list(self.node.clone(), Arc::clone(&self.identity))));
+            self.work.push(Box::pin(async move {
+                join(OptionFuture::from(listing), OptionFuture::from(storing)).await;
+                Done::Listed
+            }));
         }
-        self.replay.indexed(&mut self.session, others.and(index), now);
-        if let Ok(status) = status {
+        self.replay.indexed(&mut self.session, Ok(index), now);
+        if let Some(status) = status {
             self.stands(&status);
         }
     }

@@ -66,6 +66,8 @@ impl Known {
             device: device.clone(),
             scopes: Scopes::of(has(KeyScope::Read), has(KeyScope::Write))
                 .with_webhooks(has(KeyScope::Webhooks))
+                .with_moderation(has(KeyScope::Moderation))
+                .with_system(has(KeyScope::System))
                 .with_scim(has(KeyScope::Scim)),
             issued_at: key.created_at,
             expires_at: key.expires_at.unwrap_or(Millis(MessageId::MS_MAX)),

@@ -46,6 +46,12 @@ impl Standing {
         }
     }
 
+    /// Whether less than half of the quota remains.
+    #[must_use]
+    pub fn is_mostly_used(&self) -> bool {
+        2 * u64::from(self.remaining) < u64::from(self.rule.quota.tokens())
+    }
+
     /// Says so in an answer's headers.
     pub fn set_headers(self, headers: &mut HeaderMap) {
         let (quota, more_in_s) = (self.rule.quota, self.more_in_ms.div_ceil(1_000));

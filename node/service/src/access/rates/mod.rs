@@ -266,6 +266,22 @@ impl Rates {
         self.charge(&rules, class, limits)
     }
 
+    /// Whether [`Self::charge_frame`] would succeed now. It charges nothing, and counts no rejection.
+    #[must_use]
+    pub fn allows(&self, class: Class, identity: &Identity, address: Option<IpAddr>) -> bool {
+        let (rules, now) = (self.0.rules.load(), (self.0.clock)());
+        let mut limits = self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address));
+        limits.all(|(rule, key)| rules.buckets(rule.scope).look(key, rule.quota, now).granted)
+    }
+
+    /// Reverses a successful [`Self::charge_frame`].
+    pub fn refund(&self, class: Class, identity: &Identity, address: Option<IpAddr>) {
+        let rules = self.0.rules.load();
+        for (rule, key) in self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address)) {
+            rules.buckets(rule.scope).give_back(key, rule.quota);
+        }
+    }
+
     fn of_address(&self, rules: &Rules, class: Class, address: Option<IpAddr>) -> impl Iterator<Item = (Rule, Key)> {
         let limit = |address| Some((rules.rule(class, Scope::Address)?, self.address_key(class, address)));
         address.and_then(limit).into_iter()

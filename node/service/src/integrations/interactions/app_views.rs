@@ -1,6 +1,6 @@
-//! Use cases of what a Slack app shows to one user: its Home tab, and the state of an assistant thread.
+//! Use cases of what a Slack app shows to one user: its Home tab, its prompts, and the state of an assistant thread.
 //!
-//! Owns: storing and reading a Home tab, and the frames of both.
+//! Owns: storing and reading a Home tab, and the frames of all three.
 //! Must not know: Slack's views.
 //! Invariants: a Home tab is a form that cannot be submitted, in the user's direct thread with the app. Its frame is only a hint, so a
 //! client that misses it reads the new view when it next opens the tab.
@@ -8,10 +8,13 @@
 use super::apps::{direct, partner};
 use super::model::NewForm;
 use super::tokens::Context;
-use super::{Interactions, invalid, members, membership};
+use super::{Interactions, invalid, members, membership, view_names};
 use crate::actor::Actor;
 use crate::integrations::slack_apps::App;
-use messenger_base::api::app_surfaces::{AppHomeFrame, AssistantFrame, AssistantUpdate};
+use bytes::Bytes;
+use messenger_base::api::app_surfaces::{
+    AppHomeFrame, AppPromptsFrame, AssistantFrame, AssistantUpdate, SuggestedPrompt,
+};
 use messenger_base::api::card::Block;
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::app_home::{AppHome, AppHomeQuery, PutAppHome};
@@ -73,6 +76,7 @@ impl Interactions {
             let home = AppHome { view, app_created_at: app.created_at() };
             bot.do_once(PutAppHome { user: user.clone(), bot: app.bot.clone(), home }).await?;
         }
+        view_names::record(bot, (&app.bot, user), HOME_ID, form).await?;
         let frame = members(&AppHomeFrame { bot_id: &app.bot })?;
         if let Err(refusal) = self.push(bot, (user, None), frame).await {
             tracing::debug!(%refusal, "failed to notify a user of a new Home tab");
@@ -93,11 +97,6 @@ impl Interactions {
     ) -> Result<(), Refusal> {
         let bot_id = &bot.identity.user;
         let user = partner(thread, bot_id).unwrap_or(&root.sender);
-        let seen = membership(bot, thread.id, user).await?;
-        let has_accepted = seen.is_some_and(|seen| seen.settings.is_none_or(|it| it.state == ThreadState::Accepted));
-        if user == bot_id || !has_accepted {
-            return Ok(());
-        }
         let frame = members(&AssistantFrame {
             thread_id: thread.id,
             root_id: root.id,
@@ -105,6 +104,38 @@ impl Interactions {
             update,
             at: Rfc3339(self.now()),
         })?;
+        self.push_to_member(bot, (thread.id, user), frame).await
+    }
+
+    /// Offers prompts to the other user of a direct thread, outside any reply thread.
+    ///
+    /// # Errors
+    /// A shard's refusal.
+    pub async fn offer_prompts(
+        &self,
+        bot: Actor<'_>,
+        thread: &Thread,
+        title: Option<&str>,
+        prompts: &[SuggestedPrompt],
+    ) -> Result<(), Refusal> {
+        let bot_id = &bot.identity.user;
+        let Some(user) = partner(thread, bot_id) else { return Ok(()) };
+        let frame = members(&AppPromptsFrame { thread_id: thread.id, bot_id, title, prompts })?;
+        self.push_to_member(bot, (thread.id, user), frame).await
+    }
+
+    /// Sends a frame to a user who has accepted the thread.
+    async fn push_to_member(
+        &self,
+        bot: Actor<'_>,
+        (thread, user): (ThreadId, &UserId),
+        frame: Bytes,
+    ) -> Result<(), Refusal> {
+        let seen = membership(bot, thread, user).await?;
+        let has_accepted = seen.is_some_and(|seen| seen.settings.is_none_or(|it| it.state == ThreadState::Accepted));
+        if *user == bot.identity.user || !has_accepted {
+            return Ok(());
+        }
         self.push(bot, (user, None), frame).await.map(drop)
     }
 }

@@ -187,7 +187,7 @@ impl Interactions {
             UserEvent::HomeOpened => (surfaces.has_home(), None),
             UserEvent::MessagesOpened => (true, None),
             UserEvent::AssistantStarted(context) | UserEvent::ContextChanged(_, context) => {
-                (surfaces.assistant.is_some(), context)
+                (surfaces.assistant().is_some(), context)
             }
         };
         if !is_offered {

@@ -8,7 +8,7 @@
 use super::model::{Interaction, Kind, NewForm, OpenForm, Outcome, PrivateMessage, Source};
 use super::seals::Seals;
 use super::tokens::{Context, FormId, State, Token};
-use super::{HOME_ID, Interactions, bot_unavailable, expired, invalid, is_blocked, membership, picked};
+use super::{HOME_ID, Interactions, bot_unavailable, expired, invalid, is_blocked, membership, picked, view_names};
 use crate::actor::Actor;
 use crate::{channels, messages};
 use messenger_base::api::card::{Card, Element, Form};
@@ -115,19 +115,36 @@ impl Interactions {
             return Ok((ConnectionId(rand::random()).to_string(), Completion::Errors(errors)));
         }
         let (id, outcome) = self.dispatch(actor, &seals, context.clone(), (source, kind)).await?;
-        let view = |form_id: String, form: NewForm| seals.form_view(context.clone(), form_id, form, self.now());
         let completion = match outcome {
             Outcome::Accepted => Completion::Accepted,
             Outcome::CloseAll => Completion::CloseAll,
             Outcome::Errors(errors) => Completion::Errors(errors),
-            Outcome::Replace(form) => Completion::Replace(Box::new(view(form_id.unwrap_or_default(), *form)?)),
+            Outcome::Replace(form) => {
+                Completion::Replace(self.next_form(actor, context, form_id.unwrap_or_default(), *form).await?)
+            }
             Outcome::Push(form) => {
                 let pushed =
                     FormId { context: context.clone(), device: actor.identity.device.clone(), interaction: id };
-                Completion::Push(Box::new(view(seals.seal(&pushed, self.now()), *form)?))
+                let form_id = seals.seal(&pushed, self.now());
+                Completion::Push(self.next_form(actor, context, form_id, *form).await?)
             }
         };
         Ok((id.to_string(), completion))
+    }
+
+    /// The form with which a bot responds to a submission.
+    async fn next_form(
+        &self,
+        actor: Actor<'_>,
+        context: Context,
+        id: String,
+        form: NewForm,
+    ) -> Result<Box<FormView>, Refusal> {
+        // The bot has accepted the submission, so an error would make the user repeat it.
+        if let Err(refusal) = view_names::record(actor, (&context.bot, &context.user), &id, &form).await {
+            tracing::info!(%refusal, "failed to store the name of a form");
+        }
+        self.seals()?.form_view(context, id, form, self.now()).map(Box::new)
     }
 
     /// Checks that the bot may hear from the user, issues the token, and delivers the interaction.
@@ -174,7 +191,8 @@ pub(super) async fn read_message(actor: Actor<'_>, thread: ThreadId, id: Message
 fn source_of(state: State) -> Option<Source> {
     let State { context, form_id, definition, content, callback_id, metadata, notify_on_cancel } = state;
     Some(if let Some(id) = form_id {
-        let form = NewForm { form: serde_json::from_str(&definition).ok()?, callback_id, metadata, notify_on_cancel };
+        let form = serde_json::from_str(&definition).ok()?;
+        let form = NewForm { form, callback_id, metadata, notify_on_cancel, name: None };
         Source::Form(Box::new(OpenForm { id, form }))
     } else {
         let card = Some(serde_json::from_str(&definition).ok()?);
@@ -247,7 +265,8 @@ mod tests {
             ]},
         ]});
         let form = Form::parse(&form.to_string()).unwrap();
-        let form = NewForm { form, callback_id: String::new(), metadata: String::new(), notify_on_cancel: false };
+        let form =
+            NewForm { form, callback_id: String::new(), metadata: String::new(), notify_on_cancel: false, name: None };
         Source::Form(Box::new(OpenForm { id: "form".into(), form }))
     }
 

@@ -7,8 +7,8 @@
 //!
 //! Owns: the handle that these modules share, and the checks that apply in both directions.
 //! Must not know: routes, sockets, or Slack's formats.
-//! Invariants: nothing here is stored, except Home tabs and the edits and deletions that a bot requests. The user of an interaction
-//! always comes from a credential, and its values from a stored or sealed card. Everything requires version 9.
+//! Invariants: nothing here is stored, except Home tabs, the names of views, and the edits and deletions that a bot requests. The user
+//! of an interaction always comes from a credential, and its values from a stored or sealed card. Everything requires version 9.
 
 #![allow(clippy::similar_names, reason = "an interaction has a context, and a message has content")]
 
@@ -23,6 +23,7 @@ mod picked;
 mod responses;
 mod seals;
 mod tokens;
+mod view_names;
 
 pub use app_views::{HOME_ID, Home};
 pub use apps::{AppEvent, AppNotice, Reported, UserEvent};

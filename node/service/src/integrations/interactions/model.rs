@@ -100,6 +100,9 @@ pub struct NewForm {
     pub metadata: String,
     /// Whether the bot is notified when the user closes the form.
     pub notify_on_cancel: bool,
+    /// A name by which a Slack app can update the form. It is recorded when the form is sent, and is not in its sealed state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
 }
 
 impl NewForm {

@@ -10,7 +10,7 @@ use super::clicks::read_message;
 use super::delivery::ACKNOWLEDGE_WITHIN;
 use super::model::{Content, NewForm, Outcome, Sent};
 use super::tokens::{Context, FormId, State, Token};
-use super::{Interactions, expired, invalid, is_blocked, members, membership};
+use super::{Interactions, expired, invalid, is_blocked, members, membership, view_names};
 use crate::actor::{Actor, idempotency};
 use crate::channels::check_open;
 use crate::integrations::bot_commands;
@@ -213,7 +213,7 @@ impl Interactions {
         let seals = self.seals()?;
         let message = read_message(bot, thread, id).await?;
         let not_invoked = || Refusal::new(ErrorCode::Forbidden, "The message is not one of your slash commands.");
-        let is_typed = message.edited_at.is_none() && message.incoming_webhook().is_none();
+        let is_typed = message.edited_at.is_none() && message.incoming_webhook().is_none() && !message.is_system();
         let invocation = message.content().filter(|_| is_typed).and_then(Invocation::parse).ok_or_else(not_invoked)?;
         // The command is resolved as it was for its sender, so a member who registers another bot's command gets no token.
         let sender = Identity { user: message.sender.clone(), ..bot.identity.clone() };
@@ -267,6 +267,7 @@ impl Interactions {
         form: NewForm,
     ) -> Result<Sent, Refusal> {
         check_version(&form.form.blocks, bot.router.version())?;
+        view_names::record(bot, (&context.bot, &context.user), &id, &form).await?;
         let form = self.seals()?.form_view(context.clone(), id.clone(), form, self.now())?;
         let frame = members(&FormFrame { op, form, interaction_id: &interaction.to_string() })?;
         Ok(Sent { id, delivered: self.push(bot, (&context.user, Some(&device)), frame).await? })
@@ -337,10 +338,11 @@ impl Interactions {
             attachments: &[],
             reply_to: None,
             poll_options: &[],
+            metadata: None,
             card: card.as_deref(),
             edit: None,
         };
-        let replacement = self.0.hook.review(&proposed, bot.deadline).await?;
+        let replacement = self.0.hook.review(&proposed, bot.deadline).await?.content;
         Ok(replacement.map_or(content, |content| Content { content, card: None }))
     }
 }

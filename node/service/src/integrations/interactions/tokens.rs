@@ -147,7 +147,7 @@ impl Seals {
         new: NewForm,
         now: Millis,
     ) -> Result<FormView, Refusal> {
-        let NewForm { form, callback_id, metadata, notify_on_cancel } = new;
+        let NewForm { form, callback_id, metadata, notify_on_cancel, .. } = new;
         for (field, length, max) in [
             ("callback_id", callback_id.len(), NewForm::CALLBACK_ID_MAX),
             ("metadata", metadata.len(), NewForm::METADATA_MAX),

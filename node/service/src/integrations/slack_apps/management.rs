@@ -140,6 +140,8 @@ impl AppManager<'_> {
             password_mark: None,
             issuer: None,
             slack: None,
+            url_revision: None,
+            replay: None,
         };
         let record = SlackApp {
             revision: 0,

@@ -5,7 +5,7 @@
 //! Invariants: a parsed manifest has a URL for everything that it receives over HTTP, none in Socket Mode, and the scope of each
 //! of its events. Parsing its own JSON returns the same manifest.
 
-use super::{Surfaces, yaml};
+use super::{Surfaces, unsupported, yaml};
 use crate::users::profiles::tidy;
 use messenger_proto::bot_commands::{
     BotCommand, COMMAND_DESCRIPTION_MAX, COMMAND_USAGE_MAX, COMMANDS_MAX, is_command_name,
@@ -27,6 +27,7 @@ const JOINS: &[EventType] = &[EventType::MemberAdded, EventType::ThreadCreated];
 /// Each supported event, the scopes of which it needs one, and the queued events that produce it.
 const EVENTS: &[(&str, &[&str], &[EventType])] = &[
     ("app_home_opened", &[], &[]),
+    ("app_context_changed", &[], &[]),
     ("assistant_thread_started", &["assistant:write"], &[]),
     ("assistant_thread_context_changed", &["assistant:write"], &[]),
     ("app_mention", &["app_mentions:read"], &[EventType::MessageCreated]),
@@ -53,24 +54,6 @@ const EVENTS: &[(&str, &[&str], &[EventType])] = &[
     ("member_joined_channel", &["channels:read", "groups:read", "mpim:read"], JOINS),
     ("member_left_channel", &["channels:read", "groups:read", "mpim:read"], &[EventType::MemberRemoved]),
 ];
-
-/// The parts of a manifest that ask for behavior that does not exist here.
-const UNSUPPORTED: &[&str] = &[
-    "/features/unfurl_domains",
-    "/features/workflow_steps",
-    "/functions",
-    "/workflows",
-    "/oauth_config/redirect_urls",
-    "/oauth_config/scopes/user",
-    "/settings/allowed_ip_address_ranges",
-    "/settings/event_subscriptions/user_events",
-    "/settings/incoming_webhooks/incoming_webhooks_enabled",
-    "/settings/interactivity/message_menu_options_url",
-    "/settings/token_rotation_enabled",
-];
-
-/// The members that Slack defines for `settings.event_subscriptions`.
-const SUBSCRIPTION_MEMBERS: [&str; 4] = ["request_url", "bot_events", "user_events", "metadata_subscriptions"];
 
 /// The supported parts of a manifest, in Slack's layout.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -166,10 +149,6 @@ fn drop_nulls(value: &mut Value) {
     }
 }
 
-fn is_set(value: &Value) -> bool {
-    *value != Value::Bool(false) && value.as_array().is_none_or(|items| !items.is_empty())
-}
-
 /// Tidies a text and shortens it to `limit` bytes.
 pub(super) fn shortened(text: Option<&str>, limit: usize) -> Option<String> {
     let mut text = tidy(text?)?;
@@ -203,16 +182,7 @@ impl Manifest {
             return Err("must be a Slack app manifest in JSON or YAML".into());
         }
         drop_nulls(&mut value);
-        let ignored = UNSUPPORTED.iter().filter(|path| value.pointer(path).is_some_and(is_set));
-        let dotted = |path: &str| path.trim_start_matches('/').replace('/', ".");
-        let mut warnings: Vec<String> = ignored.map(|path| format!("{} is not supported.", dotted(path))).collect();
-        let subscriptions = value.pointer("/settings/event_subscriptions").and_then(Value::as_object);
-        let names = subscriptions.into_iter().flat_map(serde_json::Map::keys).filter(|name| name.len() <= NAME_MAX);
-        for name in names.filter(|name| !SUBSCRIPTION_MEMBERS.contains(&name.as_str())).take(8) {
-            warnings.push(format!(
-                "settings.event_subscriptions has the unknown member {name:?}. List events in bot_events."
-            ));
-        }
+        let mut warnings = unsupported::members(&value);
         let surfaces = Surfaces::take(&mut value, &mut warnings);
         let mut manifest: Self = serde_path_to_error::deserialize(value).map_err(|error| error.to_string())?;
         manifest.features.surfaces = surfaces;
@@ -224,6 +194,9 @@ impl Manifest {
         settle_url(&mut events.request_url, is_http && has_events, "settings.event_subscriptions.request_url")?;
         let is_interactive = is_http && interactivity.is_enabled;
         settle_url(&mut interactivity.request_url, is_interactive, "settings.interactivity.request_url")?;
+        if !manifest.is_interactive() && !manifest.surfaces().shortcuts.is_empty() {
+            warnings.push("The shortcuts are not offered, because settings.interactivity is not enabled.".to_owned());
+        }
         if manifest.to_json().len() > MANIFEST_MAX {
             return Err("must be at most 16 KiB without its unsupported parts".into());
         }
@@ -277,15 +250,7 @@ impl Manifest {
                 return Err(format!("{path} must be a list of up to 128 names"));
             }
         }
-        for scope in scopes.iter().filter(|scope| scope.contains('.') && !scope.contains(':')) {
-            warnings.push(format!("The scope {scope} does not exist. Slack's scopes have a colon, as in chat:write."));
-        }
-        let is_unknown = |action: &str| !["read", "write", "history", "join", "manage"].contains(&action);
-        for scope in
-            scopes.iter().filter(|it| it.split(':').nth(1).and_then(|it| it.split('.').next()).is_some_and(is_unknown))
-        {
-            warnings.push(format!("The scope {scope} is not recognized. Check its spelling."));
-        }
+        warnings.extend(scopes.iter().filter_map(|scope| unsupported::scope(scope)));
         let mut require = |any: &[&str], user: &str, warnings: &mut Vec<String>| {
             if let Some(first) = any.first().filter(|_| !scopes.iter().any(|scope| any.contains(&scope.as_str()))) {
                 warnings.push(format!("The scope {first} was added, because {user} requires it."));

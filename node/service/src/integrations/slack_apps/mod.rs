@@ -14,12 +14,13 @@ mod manifest;
 mod surfaces;
 #[cfg(test)]
 mod tests;
+mod unsupported;
 mod yaml;
 
 pub use emails::EMAIL_SCOPE;
 pub use management::{AppManager, Credentials, SavedApp};
 pub use manifest::{Manifest, SlashCommand, TEXT_MAX};
-pub use surfaces::{Assistant, Surfaces};
+pub use surfaces::Surfaces;
 
 use crate::integrations::webhooks::{AppFailure, AppRequest, WebhookSender, sync};
 use messenger_base::auth::ApiKeyText;

@@ -1,4 +1,4 @@
-//! The Home tab, the shortcuts and the assistant in a manifest.
+//! The Home tab, the shortcuts and the assistant or agent in a manifest.
 //!
 //! Owns: reading them, and their limits.
 //! Must not know: how they are displayed or invoked.
@@ -22,9 +22,10 @@ pub struct Surfaces {
     /// The global and message shortcuts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub shortcuts: Vec<Shortcut>,
-    /// Present if the app's direct messages are assistant threads.
-    #[serde(rename = "assistant_view", skip_serializing_if = "Option::is_none")]
-    pub assistant: Option<Assistant>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    assistant_view: Option<Assistant>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agent_view: Option<Agent>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,14 +33,17 @@ struct HomeSettings {
     home_tab_enabled: bool,
 }
 
-/// The settings of an assistant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Assistant {
-    /// What it does.
+struct Assistant {
     #[serde(rename = "assistant_description")]
-    pub description: Option<String>,
-    /// The prompts of a new thread, until the app sets others.
-    pub suggested_prompts: Vec<SuggestedPrompt>,
+    description: Option<String>,
+    suggested_prompts: Vec<SuggestedPrompt>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Agent {
+    agent_description: Option<String>,
+    suggested_prompts: Vec<SuggestedPrompt>,
 }
 
 /// The valid items among the first `max` of a list. `needs` describes a valid item.
@@ -70,14 +74,37 @@ fn shortcut(item: &Value, earlier: &[Shortcut]) -> Option<Shortcut> {
     (is_new && (1..=SHORTCUT_TEXT_MAX).contains(&shortcut.callback_id.len())).then_some(shortcut)
 }
 
-fn assistant(view: &Value, warnings: &mut Vec<String>) -> Assistant {
+/// Warns of a member that is present but has another type than `expected`.
+fn check_type((path, value): (&str, &Value), (fits, expected): (fn(&Value) -> bool, &str), warnings: &mut Vec<String>) {
+    if !value.is_null() && !fits(value) {
+        warnings.push(format!("features.{path} was omitted. It must be {expected}."));
+    }
+}
+
+/// Reads `assistant_view` or `agent_view`. `kind` is the first word of that name.
+fn assistant(kind: &str, view: &Value, warnings: &mut Vec<String>) -> Option<Assistant> {
+    let (path, member) = (format!("{kind}_view"), format!("{kind}_description"));
+    check_type((&path, view), (Value::is_object, "an object"), warnings);
+    check_type((&format!("{path}.{member}"), &view[&member]), (Value::is_string, "a string"), warnings);
     let suggested_prompts = valid_items(
-        ("assistant_view.suggested_prompts", &view["suggested_prompts"]),
+        (&format!("{path}.suggested_prompts"), &view["suggested_prompts"]),
         (SuggestedPrompt::COUNT_MAX, "a title of up to 300 characters and a message of up to 3000"),
         warnings,
         |item, _| SuggestedPrompt::deserialize(item).ok().filter(SuggestedPrompt::is_valid),
     );
-    Assistant { description: shortened(view["assistant_description"].as_str(), 512), suggested_prompts }
+    view.is_object().then(|| Assistant { description: shortened(view[&member].as_str(), 512), suggested_prompts })
+}
+
+fn home_settings(home: &Value, warnings: &mut Vec<String>) -> Option<HomeSettings> {
+    check_type(("app_home", home), (Value::is_object, "an object"), warnings);
+    for name in ["home_tab_enabled", "messages_tab_enabled"] {
+        check_type((&format!("app_home.{name}"), &home[name]), (Value::is_boolean, "true or false"), warnings);
+    }
+    if home["messages_tab_enabled"] == false {
+        warnings
+            .push("features.app_home.messages_tab_enabled cannot be false. Users can write to every app.".to_owned());
+    }
+    (home["home_tab_enabled"] == true).then_some(HomeSettings { home_tab_enabled: true })
 }
 
 impl Surfaces {
@@ -86,14 +113,42 @@ impl Surfaces {
         let Some(features) = manifest.get_mut("features").and_then(Value::as_object_mut) else {
             return Self::default();
         };
-        let [home, shortcuts, view] =
-            ["app_home", "shortcuts", "assistant_view"].map(|name| features.remove(name).unwrap_or_default());
+        let [home, shortcuts, assistant_view, agent_view] = ["app_home", "shortcuts", "assistant_view", "agent_view"]
+            .map(|name| features.remove(name).unwrap_or_default());
         let needs = "a name, a distinct callback_id, and the type global or message";
-        Self {
-            app_home: (home["home_tab_enabled"] == true).then_some(HomeSettings { home_tab_enabled: true }),
+        let mut surfaces = Self {
+            app_home: home_settings(&home, warnings),
             shortcuts: valid_items(("shortcuts", &shortcuts), (SHORTCUTS_MAX, needs), warnings, shortcut),
-            assistant: view.is_object().then(|| assistant(&view, warnings)),
+            assistant_view: assistant("assistant", &assistant_view, warnings),
+            agent_view: assistant("agent", &agent_view, warnings).map(|agent| Agent {
+                agent_description: agent.description,
+                suggested_prompts: agent.suggested_prompts,
+            }),
+        };
+        // Earlier releases used only `assistant_view`, and an app with both depends on that.
+        if surfaces.assistant_view.is_some() && surfaces.agent_view.take().is_some() {
+            warnings.push("features.agent_view was omitted, because the manifest also has assistant_view.".to_owned());
         }
+        surfaces
+    }
+
+    /// The description and the prompts of an assistant or an agent.
+    #[must_use]
+    pub fn assistant(&self) -> Option<(Option<&str>, &[SuggestedPrompt])> {
+        let assistant = self.assistant_view.as_ref().map(|it| (it.description.as_deref(), &it.suggested_prompts[..]));
+        assistant.or(self.agent_view.as_ref().map(|it| (it.agent_description.as_deref(), &it.suggested_prompts[..])))
+    }
+
+    /// Whether the app has `assistant_view`, so that every direct message to it is in a reply thread.
+    #[must_use]
+    pub fn requires_threads(&self) -> bool {
+        self.assistant_view.is_some()
+    }
+
+    /// Whether the app has `agent_view`, so that it offers its prompts in the direct thread itself.
+    #[must_use]
+    pub fn is_agent(&self) -> bool {
+        self.agent_view.is_some()
     }
 
     /// Whether the app has a Home tab.

@@ -48,10 +48,49 @@ fn a_manifest_keeps_what_is_supported_and_reports_the_rest() {
     assert_eq!(manifest.queued_events(), [EventType::MessageCreated, EventType::CommandInvoked]);
     let surfaces = manifest.surfaces();
     assert_eq!((surfaces.has_home(), surfaces.shortcuts.len()), (false, 1));
-    assert_eq!(surfaces.assistant.as_ref().unwrap().suggested_prompts[0].message, "Hello");
+    assert_eq!(surfaces.assistant().unwrap().1[0].message, "Hello");
     let command = manifest.bot_commands().remove(0);
     assert_eq!((command.name.as_str(), command.description.as_deref()), ("deploy", Some("true")));
     assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, Vec::new())));
+}
+
+#[test]
+fn an_agent_view_is_kept() {
+    let view =
+        json!({ "agent_description": "Plans trips", "suggested_prompts": [{ "title": "Go", "message": "Plan" }] });
+    let text = json!({ "display_information": { "name": "A" }, "features": { "agent_view": view } }).to_string();
+    let (manifest, warnings) = Manifest::parse(&text).unwrap();
+    let stored: Manifest = serde_json::from_str(&manifest.to_json()).unwrap();
+    let (surfaces, (description, prompts)) = (stored.surfaces(), stored.surfaces().assistant().unwrap());
+    assert_eq!((description, prompts[0].message.as_str(), warnings.len()), (Some("Plans trips"), "Plan", 0));
+    assert!(surfaces.is_agent() && !surfaces.requires_threads());
+}
+
+#[test]
+fn every_setting_without_an_effect_causes_one_warning() {
+    let command = "{command: /go, url: 'https://example.com', hidden: true}";
+    for (yaml, expected) in [
+        ("mcp_servers: {docs: {url: 'https://example.com'}}", "mcp_servers is not supported."),
+        ("features: {code_channels: {enabled: true}}", "features.code_channels is not supported."),
+        ("features: {agent_view: {actions: [{name: a}]}}", "features.agent_view.actions is not supported."),
+        ("features: {agent_view: true}", "features.agent_view was omitted. It must be an object."),
+        ("features: {agent_view: {}, assistant_view: {}}", "features.agent_view was omitted, because"),
+        ("features: {app_home: {home_tab_enabled: 'true'}}", "features.app_home.home_tab_enabled was omitted."),
+        ("features: {app_home: {messages_tab_enabled: false}}", "features.app_home.messages_tab_enabled cannot"),
+        ("features: {shortcuts: [{type: global, name: A, callback_id: a}]}", "The shortcuts are not offered"),
+        ("settings: {is_mcp_enabled: true, org_deploy_enabled: false}", "settings.is_mcp_enabled is not supported."),
+        ("settings: {event_subscriptions: {events: [a]}}", "settings.event_subscriptions.events is unknown."),
+        ("settings.socket_mode_enabled: true", "\"settings.socket_mode_enabled\" is not supported."),
+        ("oauth_config: {scopes: {bot: ['canvases:write']}}", "The scope canvases:write has no effect"),
+        (
+            format!("features: {{slash_commands: [{command}]}}\noauth_config: {{scopes: {{bot: [commands]}}}}")
+                .as_str(),
+            "features.slash_commands[].hidden is not supported.",
+        ),
+    ] {
+        let (_, warnings) = Manifest::parse(&format!("display_information: {{name: A}}\n{yaml}")).unwrap();
+        assert!(warnings.len() == 1 && warnings[0].starts_with(expected), "{yaml}: {warnings:?}");
+    }
 }
 
 #[test]
@@ -102,8 +141,8 @@ proptest! {
     fn a_damaged_manifest_is_rejected_or_stable(at in 0..YAML.len(), removed in 0_usize..8, added in "[ -~\n]{0,4}") {
         let text = format!("{}{added}{}", &YAML[..at], &YAML[(at + removed).min(YAML.len())..]);
         if let Ok((manifest, mut warnings)) = Manifest::parse(&text) {
-            // A misspelled scope is kept, so its warning recurs.
-            warnings.retain(|it| it.starts_with("The scope ") && !it.contains(" was added"));
+            // A misspelled scope and a shortcut without interactivity are kept, so their warnings recur.
+            warnings.retain(|it| it.starts_with("The s") && !it.contains(" was added"));
             prop_assert_eq!(Manifest::parse(&manifest.to_json()), Ok((manifest, warnings)));
         }
     }

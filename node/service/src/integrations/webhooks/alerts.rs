@@ -9,6 +9,7 @@ use super::{Webhooks, deadline};
 use crate::notifications::mail::{MailError, Notice};
 use messenger_base::api::time::http_date;
 use messenger_proto::accounts::AccountQuery;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::Millis;
 use messenger_proto::job::{JobKind, JobSubject, NewJob};
 use messenger_proto::webhook::{Webhook, WebhooksQuery};
@@ -61,8 +62,8 @@ pub(super) fn job(kind: AlertKind, webhook: &Webhook, subject: JobSubject, now: 
     NewJob { kind: WEBHOOK_NOTICE, subject, due: now, payload }
 }
 
-/// The subject and the text of an alert.
-fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, String) {
+/// The subject and the text of an alert. `can_replay` is whether the cluster keeps the events of a disabled webhook.
+fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis, can_replay: bool) -> (String, String) {
     if let (Some(_), Some(bot)) = (&webhook.slack, &webhook.owner) {
         let subject = format!("The Slack app of the bot user {bot} {}", kind.summary());
         let advice = "To see its state: messenger slack-app list\n\
@@ -74,6 +75,14 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, S
     let host = url.as_ref().and_then(Url::host_str).unwrap_or("a local listener");
     let (path, summary) = (format!("/v1/webhooks/{}", webhook.id), kind.summary());
     let enable = format!("PATCH {path} {{\"enabled\": true}}");
+    let missed = if can_replay {
+        format!(
+            "The events that it misses are kept for 30 days. To deliver them and its dead letters after you have enabled it: \
+             POST {path}/replay {{\"dead_letters\": true}}"
+        )
+    } else {
+        "New events are not queued while it is disabled.".to_owned()
+    };
     let details = match kind {
         AlertKind::Failing => format!(
             "At least 90% of its recent delivery attempts failed. If it is still failing at {}, it will be disabled.\n\n\
@@ -81,22 +90,21 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, S
             http_date(disabled_at)
         ),
         AlertKind::Disabled | AlertKind::Gone => format!(
-            "New events are not queued while it is disabled.\n\nFix the endpoint, and then enable the webhook: {enable}\n\
-             To see the deliveries that you can replay: GET {path}/dead-letters"
+            "Fix the endpoint, and then enable the webhook: {enable}\nTo see its dead letters: GET {path}/dead-letters\n\n{missed}"
         ),
         AlertKind::Unauthorized => format!(
             "Its API key was revoked or has expired, its owner's password was changed, the session that set it up was revoked, \
-             or its owner was suspended, deactivated or deleted, or is no longer an admin. New events are not queued while it is \
-             disabled.\n\n\
-             If you do not recognize its URL, delete it: DELETE {path}\nTo enable it with valid credentials: {enable}"
+             or its owner was suspended, deactivated or deleted, or is no longer an admin.\n\n\
+             If you do not recognize its URL, delete it: DELETE {path}\nTo enable it with valid credentials: {enable}\n\n{missed}"
         ),
         AlertKind::Rejected => format!(
             "The endpoint returned 400, 401, 403 or 410, so the affected deliveries are not retried. Check that the endpoint \
              uses the current secret.\n\nTo see the deliveries that you can replay: GET {path}/dead-letters"
         ),
         AlertKind::Overflow => format!(
-            "The endpoint accepts events more slowly than they occur. Dropped events cannot be replayed; read the current \
-             state through the API instead.\n\nTo see the backlog and the number of dropped events: GET {path}"
+            "The endpoint accepts events more slowly than they occur, or the webhook missed too many while it was disabled. \
+             Dropped events cannot be replayed; read the current state through the API instead.\n\n\
+             To see the backlog and the number of dropped events: GET {path}"
         ),
     };
     (
@@ -124,7 +132,8 @@ impl Webhooks {
         let Some(address) = owner_address(&router, webhook).await?.or_else(|| config.contact.clone()) else {
             return Ok(());
         };
-        let (subject, text) = letter(alert.kind, webhook, Millis(alert.at.saturating_add(config.disable_after_ms)));
+        let disabled_at = Millis(alert.at.saturating_add(config.disable_after_ms));
+        let (subject, text) = letter(alert.kind, webhook, disabled_at, router.has(Feature::WebhookRecovery));
         match self.mails.mailer.send_notice(Notice { id: task.id.0, address: &address, subject, text }).await {
             // The check job has already logged the alert.
             Ok(()) | Err(MailError::NotConfigured) => Ok(()),
@@ -148,10 +157,12 @@ mod tests {
         use AlertKind as A;
         let webhook = webhook("https://crm.example/hooks/s3cret?token=s3cret");
         for kind in [A::Failing, A::Disabled, A::Unauthorized, A::Rejected, A::Overflow, A::Gone] {
-            let (subject, text) = letter(kind, &webhook, NOW);
+            let (subject, text) = letter(kind, &webhook, NOW, true);
             assert!(subject.starts_with("The webhook for crm.example ") && text.contains(&webhook.id.to_string()));
             assert!(!subject.contains("s3cret") && !text.contains("s3cret"), "{text}");
         }
-        assert!(letter(A::Failing, &webhook, NOW).1.contains("Fri, 15 Jan 2027 08:00:00 GMT"));
+        assert!(letter(A::Failing, &webhook, NOW, true).1.contains("Fri, 15 Jan 2027 08:00:00 GMT"));
+        let offers_replay = |can_replay| letter(A::Disabled, &webhook, NOW, can_replay).1.contains("/replay");
+        assert_eq!([true, false].map(offers_replay), [true, false]);
     }
 }

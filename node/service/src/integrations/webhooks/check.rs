@@ -11,7 +11,9 @@ use super::registry::{Statistics, copy, statistics};
 use super::{Webhooks, deadline};
 use crate::access::issuers;
 use futures_util::{StreamExt, stream};
-use messenger_base::metric_names::{WEBHOOK_BACKLOG, WEBHOOK_DEAD_LETTERS, WEBHOOKS_FAILING, WEBHOOKS_OVERFLOWING};
+use messenger_base::metric_names::{
+    WEBHOOK_BACKLOG, WEBHOOK_DEAD_LETTERS, WEBHOOK_MISSED_EVENTS, WEBHOOKS_FAILING, WEBHOOKS_OVERFLOWING,
+};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
 use messenger_proto::api_key::ApiKeyQuery;
 use messenger_proto::error::Refusal;
@@ -49,6 +51,7 @@ const GAUGES_GRACE: Duration = Duration::from_mins(1);
 pub(super) struct Gauges {
     backlog: f64,
     dead_letters: f64,
+    missed: f64,
     failing: f64,
     overflowing: f64,
 }
@@ -57,6 +60,7 @@ impl Gauges {
     pub(super) fn publish(&self) {
         gauge!(WEBHOOK_BACKLOG).set(self.backlog);
         gauge!(WEBHOOK_DEAD_LETTERS).set(self.dead_letters);
+        gauge!(WEBHOOK_MISSED_EVENTS).set(self.missed);
         gauge!(WEBHOOKS_FAILING).set(self.failing);
         gauge!(WEBHOOKS_OVERFLOWING).set(self.overflowing);
     }
@@ -208,6 +212,8 @@ impl Webhooks {
         for webhook in &registry.webhooks {
             let queues: Vec<_> = statistics.of(webhook.id).collect();
             gauges.backlog += queues.iter().map(|queue| f64::from(queue.waiting)).sum::<f64>();
+            gauges.missed +=
+                queues.iter().filter_map(|queue| queue.recovery).map(|it| f64::from(it.missed)).sum::<f64>();
             // The dead letters of a Slack app cannot be replayed.
             if webhook.slack.is_none() {
                 gauges.dead_letters += queues.iter().map(|queue| f64::from(queue.dead)).sum::<f64>();

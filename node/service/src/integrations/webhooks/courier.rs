@@ -3,7 +3,7 @@
 //! Owns: each endpoint's concurrency limit and circuit breaker on this node, and the outcome of each attempt.
 //! Must not know: how deliveries are queued, loaded or settled.
 //! Invariants: endpoints share no limit, so a slow one delays no other. A delivery that was not attempted has no outcome, and
-//! so uses up none of its attempts.
+//! so uses up none of its attempts. An event that the endpoint declines delays no other event.
 
 use super::breaker::{Breaker, Timings, Transition};
 use super::payload::{payload, request_headers};
@@ -130,7 +130,11 @@ impl HttpCourier {
         let verdict = exchange.verdict();
         counter!(WEBHOOK_ATTEMPTS, RESULT => label(verdict)).increment(1);
         histogram!(WEBHOOK_ATTEMPT_SECONDS).record(exchange.duration);
-        let transition = endpoint.breaker().record(admission, verdict == Verdict::Delivered, Instant::now());
+        let outcome = self.sender.outcome(&parcel.delivery, at, &exchange);
+        // A 401 concerns the secret and not one event. The breaker keeps the other deliveries from becoming dead letters.
+        let is_declined = outcome.attempt.is_declined() && exchange.status() != Some(401);
+        let is_available = verdict == Verdict::Delivered || is_declined;
+        let transition = endpoint.breaker().record(admission, is_available, Instant::now());
         match transition {
             Some(Transition::Opened) => {
                 counter!(WEBHOOK_BREAKER_TRIPS).increment(1);
@@ -139,7 +143,7 @@ impl HttpCourier {
             Some(Transition::Closed) => tracing::info!(webhook = %webhook.id, "webhook circuit breaker closed"),
             None => {}
         }
-        Some(self.sender.outcome(&parcel.delivery, at, &exchange))
+        Some(Attempted { url_revision: webhook.url_revision, ..outcome })
     }
 
     /// Makes one attempt for a Slack app. Failures do not open the breaker, because an event has only four attempts.
@@ -225,7 +229,7 @@ impl WebhookSender {
             error: exchange.result.as_ref().err().map(|error| excerpt(error.to_string().as_bytes(), ERROR_MAX)),
         };
         let response = response.filter(|it| !it.body.is_empty()).map(|it| excerpt(&it.body, RESPONSE_MAX));
-        Attempted { id: delivery.id, earlier, attempt, response, retry_at, dead }
+        Attempted { id: delivery.id, earlier, attempt, response, retry_at, dead, url_revision: None }
     }
 }
 

@@ -33,6 +33,8 @@ pub(super) struct Assessment {
 struct Tally {
     attempts: u64,
     failures: u64,
+    /// The failures in which a working endpoint declined an event.
+    declined: u64,
 }
 
 impl Tally {
@@ -42,12 +44,14 @@ impl Tally {
         Self {
             attempts: periods().map(|period| u64::from(period.attempts)).sum(),
             failures: periods().map(|period| u64::from(period.failures)).sum(),
+            declined: periods().filter_map(|period| period.declined).map(u64::from).sum(),
         }
     }
 
-    /// Whether at least 90% failed.
+    /// Whether at least 90% failed. Declined events are left out, so they count only if no attempt succeeded.
     fn is_failing(&self) -> bool {
-        self.attempts > 0 && self.failures * 10 >= self.attempts * 9
+        let [attempts, failures] = [self.attempts, self.failures].map(|count| count.saturating_sub(self.declined));
+        self.attempts > 0 && failures * 10 >= attempts * 9
     }
 }
 
@@ -106,12 +110,18 @@ mod tests {
 
     /// A shard's history with periods of (first minute, attempts, failures).
     fn history(periods: &[(u64, u32, u32)]) -> QueueHistory {
-        let period = |&(from, attempts, failures): &(u64, u32, u32)| Period { from: minute(from), attempts, failures };
+        let period = |&(from, attempts, failures): &(u64, u32, u32)| Period {
+            from: minute(from),
+            attempts,
+            failures,
+            declined: None,
+        };
         QueueHistory { periods: periods.iter().map(period).collect(), ..QueueHistory::default() }
     }
 
     fn at(now: u64, known: &Notices, shards: &[QueueHistory]) -> Assessment {
-        let stats = |history| QueueStats { webhook: WebhookId(1), waiting: 0, dead: 0, oldest: None, history };
+        let stats =
+            |history| QueueStats { webhook: WebhookId(1), waiting: 0, dead: 0, oldest: None, history, recovery: None };
         let queues: Vec<QueueStats> = shards.iter().cloned().map(stats).collect();
         assess(known, &queues.iter().collect::<Vec<_>>(), &WebhooksConfig::default(), minute(now))
     }
@@ -127,6 +137,17 @@ mod tests {
         let known = at(100, &Notices::default(), &failing).notices;
         assert_eq!(known.failing_since, Some(minute(100)));
         assert_eq!(at(101, &known, &failing), Assessment { notices: known, alerts: vec![], is_overflowing: false });
+    }
+
+    #[test]
+    fn an_endpoint_that_declines_most_events_is_failing_only_if_it_accepts_none() {
+        let is_failing = |failures, declined| {
+            let mut shard = history(&[(95, 100, failures)]);
+            shard.periods[0].declined = Some(declined);
+            at(100, &Notices::default(), &[shard]).notices.failing_since.is_some()
+        };
+        assert_eq!([is_failing(99, 99), is_failing(99, 91)], [false; 2]);
+        assert_eq!([is_failing(99, 90), is_failing(100, 100)], [true; 2]);
     }
 
     #[test]

@@ -128,7 +128,7 @@ pub(super) fn outcome(
         dead = retry_at.is_none().then_some(DeadReason::Exhausted);
     }
     let earlier = u32::try_from(delivery.attempts.len()).unwrap_or(u32::MAX);
-    Attempted { id: delivery.id, earlier, attempt, response: None, retry_at, dead }
+    Attempted { id: delivery.id, earlier, attempt, response: None, retry_at, dead, url_revision: None }
 }
 
 #[cfg(test)]

@@ -53,6 +53,8 @@ pub(super) fn webhook(url: &str) -> Webhook {
         password_mark: None,
         issuer: None,
         slack: None,
+        url_revision: None,
+        replay: None,
     }
 }
 
@@ -300,6 +302,18 @@ async fn an_open_breaker_uses_up_no_attempts_and_a_new_url_resets_it() {
     assert!(courier.deliver(failing, parcels(5)).await.is_empty());
     assert_eq!(endpoint.count("500"), 10);
     assert_eq!(courier.deliver(endpoint.webhook("204"), parcels(5)).await.len(), 5);
+}
+
+#[tokio::test]
+async fn declined_events_do_not_open_the_breaker_but_a_wrong_secret_or_an_overload_does() {
+    let (endpoint, sender) = (TestEndpoint::start().await, sender("concurrency = 1"));
+    for (status, attempts) in [(400, 12), (403, 12), (404, 12), (422, 12), (401, 10), (408, 10), (429, 10)] {
+        let courier = HttpCourier::new(sender.clone(), HybridClock::system());
+        let webhook = Arc::new(Webhook { url_revision: Some(3), ..webhook(&endpoint.url(&status.to_string())) });
+        let outcomes = courier.deliver(Arc::clone(&webhook), parcels(12)).await;
+        assert_eq!((outcomes.len(), courier.wait(&webhook).is_zero()), (attempts, attempts == 12), "{status}");
+        assert_eq!(outcomes[0].url_revision, Some(3));
+    }
 }
 
 #[tokio::test]

@@ -140,6 +140,9 @@ fn add(total: &mut QueueStats, queue: QueueStats) {
     total.waiting = total.waiting.saturating_add(queue.waiting);
     total.dead = total.dead.saturating_add(queue.dead);
     total.oldest = total.oldest.into_iter().chain(queue.oldest).min();
+    if let Some(recovery) = queue.recovery {
+        total.recovery.get_or_insert_default().include(recovery);
+    }
     let (history, added) = (&mut total.history, queue.history);
     history.dropped = history.dropped.saturating_add(added.dropped);
     history.last_dropped_at = history.last_dropped_at.max(added.last_dropped_at);
@@ -151,6 +154,7 @@ fn add(total: &mut QueueStats, queue: QueueStats) {
                 let known = &mut history.periods[index];
                 known.attempts = known.attempts.saturating_add(period.attempts);
                 known.failures = known.failures.saturating_add(period.failures);
+                known.declined = known.declined.into_iter().chain(period.declined).reduce(u32::saturating_add);
             }
             Err(index) => history.periods.insert(index, period),
         }
@@ -160,7 +164,7 @@ fn add(total: &mut QueueStats, queue: QueueStats) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::delivery::{Period, QueueHistory};
+    use messenger_proto::delivery::{Period, QueueHistory, RecoveryStats};
     use messenger_proto::ids::Millis;
     use messenger_proto::webhook::WebhookId;
 
@@ -183,7 +187,12 @@ mod tests {
 
     /// A queue whose counters are multiples of `count`, with periods of (start, attempts, failures).
     fn queue(webhook: u128, count: u32, (oldest, last): (u64, u64), periods: &[(u64, u32, u32)]) -> QueueStats {
-        let period = |&(from, attempts, failures): &(u64, u32, u32)| Period { from: Millis(from), attempts, failures };
+        let period = |&(from, attempts, failures): &(u64, u32, u32)| Period {
+            from: Millis(from),
+            attempts,
+            failures,
+            declined: Some(failures),
+        };
         let history = QueueHistory {
             dropped: u64::from(3 * count),
             last_dropped_at: Some(Millis(last)),
@@ -192,7 +201,8 @@ mod tests {
             periods: periods.iter().map(period).collect(),
         };
         let oldest = Some(Millis(oldest));
-        QueueStats { webhook: WebhookId(webhook), waiting: count, dead: 2 * count, oldest, history }
+        let recovery = Some(RecoveryStats { missed: 4 * count, oldest_missed: oldest, is_replaying: count > 1 });
+        QueueStats { webhook: WebhookId(webhook), waiting: count, dead: 2 * count, oldest, history, recovery }
     }
 
     #[test]

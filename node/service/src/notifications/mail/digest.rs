@@ -73,7 +73,7 @@ impl Digest<'_> {
     fn thread(&self, missed: &Missed) -> Option<Value> {
         let first = missed.messages.first()?;
         let title = match &missed.title {
-            _ if missed.is_direct => self.sender(first),
+            _ if missed.is_direct => self.author(first),
             Some(title) => line(title),
             None => self.language.text("digestGroup", &[]),
         };

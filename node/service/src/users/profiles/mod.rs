@@ -27,6 +27,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::COMPARED_THREADS_MAX;
 use messenger_proto::model::TextChange;
+use messenger_proto::precondition::{self, Precondition};
 use messenger_proto::privacy::PresencePart;
 use messenger_proto::profile::{
     BeginProfile, NameChange, Profile, ProfilesQuery, ShownUser, StatusChange, UpdateProfile,
@@ -73,6 +74,8 @@ pub struct ProfileChange {
     pub status: StatusChange,
     /// Replaces the metadata.
     pub metadata: Option<messenger_proto::metadata::Metadata>,
+    /// The states of the profile in which the change applies.
+    pub if_match: Option<Precondition>,
 }
 
 /// The first profile of a bot. `active` is the cluster's version.
@@ -180,6 +183,17 @@ async fn presences(actor: Actor<'_>, users: Vec<UserId>, published: bool) -> Has
         .collect()
 }
 
+/// Checks a precondition ahead of [`update`], for a request that first changes the username.
+///
+/// # Errors
+/// [`ErrorCode::PreconditionFailed`]; the shard's refusal.
+pub async fn check_precondition(actor: Actor<'_>, if_match: Option<&Precondition>, now: Millis) -> Result<(), Refusal> {
+    let Some(if_match) = if_match else { return Ok(()) };
+    let digest = precondition::of_profile(&actor.identity.user, &own(actor, now).await?.profile);
+    let left = actor.precondition(Some(if_match.clone()), std::future::ready(Ok(digest))).await?;
+    left.map_or(Ok(()), |if_match| if_match.check(&[digest]))
+}
+
 /// Changes the actor's profile.
 ///
 /// # Errors
@@ -194,9 +208,11 @@ pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Res
         actor.require(Feature::Status)?;
     }
     // Or what its token says of it would never be looked at.
-    let current = own(actor, now).await?.profile.picture;
+    let current = own(actor, now).await?.profile;
+    let digest = precondition::of_profile(&actor.identity.user, &current);
+    let if_match = actor.precondition(change.if_match, std::future::ready(Ok(digest))).await?;
     let picture = change.picture.as_ref().and_then(|change| change.to.as_deref());
-    if let Some(picture) = picture.filter(|url| Some(*url) != current.as_deref()).and_then(AssetId::at) {
+    if let Some(picture) = picture.filter(|url| Some(*url) != current.picture.as_deref()).and_then(AssetId::at) {
         assets::check_picture(actor, picture).await?;
     }
     let tidied = |change: TextChange| TextChange { to: change.to.as_deref().and_then(tidy) };
@@ -212,6 +228,7 @@ pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Res
         status_message: change.status_message.map(tidied),
         metadata: change.metadata,
         status,
+        if_match,
     };
     let profile = *actor.do_once(op).await?.profile;
     Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })

@@ -14,6 +14,7 @@ use indicatif::ProgressBar;
 use messenger_client::files::TransferError;
 use messenger_client::integrations::{ImportOptions, Task, TaskState};
 use messenger_client::{Rest, RestConfig};
+use messenger_proto::asset::AssetId;
 use messenger_proto::ids::DeviceId;
 use serde_json::json;
 use std::fs::File;
@@ -53,7 +54,7 @@ pub struct ImportArgs {
     /// Name of the installation that wrote the export; required to keep several Mattermost servers apart
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
-    /// File that assigns users, one per line: a Slack id, username or email address, then a user id of the cluster (not a username)
+    /// Text or CSV file that assigns up to 100,000 users, one per line: a Slack id, username or email address, then a user id of the cluster (not a username)
     #[arg(long, value_name = "FILE")]
     user_map: Option<PathBuf>,
     /// Also match users by username; use this only if the same people hold the names in both systems
@@ -62,6 +63,9 @@ pub struct ImportArgs {
     /// Have the cluster download the files that a Slack export only links to
     #[arg(long)]
     download_files: bool,
+    /// Store users' custom properties in their profiles, where other users can read them [default: true for Mattermost, false for Slack]
+    #[arg(long, value_name = "BOOL")]
+    profile_properties: Option<bool>,
     /// Follow an import that was started earlier
     #[arg(long, value_name = "TASK_ID", conflicts_with_all = ["archive", "cancel"])]
     follow: Option<String>,
@@ -88,9 +92,12 @@ pub struct ImportArgs {
 /// [`CliError`]: the archive cannot be read, the cluster rejected the request, or the import did not succeed.
 pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     let mut options = ImportOptions::default();
-    options.users = args.user_map.as_deref().map(user_map::read).transpose()?.unwrap_or_default();
+    let entries = args.user_map.as_deref().map(user_map::read).transpose()?.flatten();
+    let large_map = args.user_map.as_deref().filter(|_| entries.is_none());
+    options.users = entries.unwrap_or_default();
     options.source.clone_from(&args.source);
     (options.match_usernames, options.download_files) = (args.match_usernames, args.download_files);
+    options.profile_properties = args.profile_properties;
     let servers = args.server.servers(&args.data)?;
     let device = DeviceId::new("import").map_err(|error| CliError::Failed(error.to_string()))?;
     let who = Whose { name: args.user.as_deref(), device: &device, token: args.token.as_deref(), data: &args.data };
@@ -100,7 +107,7 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
         return people::run(&rest, &args.invitations, args.output).await;
     }
     let task = match (&args.archive, &args.follow, &args.cancel) {
-        (Some(archive), ..) => start(&rest, archive, &options).await?,
+        (Some(archive), ..) => start(&rest, archive, large_map, options).await?,
         (_, Some(id), _) => rest.task(id).await?,
         (.., Some(id)) => rest.cancel_task(id).await?,
         (None, None, None) => return Err(CliError::Usage("specify the export's file".into())),
@@ -125,8 +132,18 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     }
 }
 
-/// Uploads the archive and starts its import.
-async fn start(rest: &Rest, path: &Path, options: &ImportOptions) -> Result<Task, CliError> {
+/// Uploads the archive and a large user map, and starts the import.
+async fn start(rest: &Rest, archive: &Path, map: Option<&Path>, mut options: ImportOptions) -> Result<Task, CliError> {
+    let archive = upload(rest, archive).await?;
+    if let Some(map) = map {
+        options.user_map = Some(upload(rest, map).await?);
+    }
+    let task = rest.import(archive, &options, &messenger_client::fresh_key()).await?;
+    eprintln!("Started import {}.", task.id);
+    Ok(task)
+}
+
+async fn upload(rest: &Rest, path: &Path) -> Result<AssetId, CliError> {
     let unreadable =
         |error: &dyn std::fmt::Display| CliError::Failed(format!("cannot read {}: {error}", path.display()));
     if !std::fs::metadata(path).map_err(|error| unreadable(&error))?.is_file() {
@@ -138,13 +155,10 @@ async fn start(rest: &Rest, path: &Path, options: &ImportOptions) -> Result<Task
     let bar = terminal::count("Uploading (MiB)", size.div_ceil(1 << 20));
     let uploaded = rest.upload_readable_file(file, &name, |sent| bar.set_position(sent >> 20)).await;
     bar.finish_and_clear();
-    let archive = uploaded.map_err(|error| match error {
+    uploaded.map(|file| file.id).map_err(|error| match error {
         TransferError::Client(error) => error.into(),
         other => unreadable(&other),
-    })?;
-    let task = rest.import(archive.id, options, &messenger_client::fresh_key()).await?;
-    eprintln!("Started import {}.", task.id);
-    Ok(task)
+    })
 }
 
 /// Polls a task until it has ended, and shows its progress.

@@ -207,6 +207,7 @@ fn table(rows: &[AccountRow]) -> String {
     for row in rows {
         let role = match row.role.as_str() {
             _ if row.is_guest => "guest",
+            "user" if row.is_service => "service",
             "user" if row.is_bot => "bot",
             role => role,
         };

@@ -1,4 +1,4 @@
-//! `messenger webhooks`: create, list and delete webhooks, and receive events during development.
+//! `messenger webhooks`: manage webhooks, replay their missed events, and receive events during development.
 //!
 //! Owns: the arguments, and how webhooks are shown.
 //! Must not know: how events are queued or signed.
@@ -6,6 +6,7 @@
 pub(super) mod api;
 mod listen;
 
+use super::operators::when;
 use super::{CliError, Output};
 use api::{Api, ApiArgs};
 use clap::{Args, Subcommand, ValueEnum};
@@ -26,10 +27,23 @@ const LIST_EXAMPLES: &str = "Examples:
   messenger webhooks list
   messenger webhooks list --output json | jq .status.backlog";
 
+const UPDATE_EXAMPLES: &str = "Examples:
+  messenger webhooks update 01KT0ABCDEFGHJKMNPQRSTVWXY --url https://crm.example.com/v2/hooks
+  messenger webhooks update 01KT0ABCDEFGHJKMNPQRSTVWXY --enable
+
+Changing the URL or enabling the webhook retries its waiting deliveries immediately.";
+
+const REPLAY_EXAMPLES: &str = "Examples:
+  messenger webhooks replay 01KT0ABCDEFGHJKMNPQRSTVWXY
+  messenger webhooks replay 01KT0ABCDEFGHJKMNPQRSTVWXY --since 24h --dead-letters
+
+Missed events are kept for 30 days. Enable the webhook first. The replay continues in the background, and
+`messenger webhooks list` shows its progress.";
+
 const DELETE_EXAMPLES: &str = "Examples:
   messenger webhooks delete 01KT0ABCDEFGHJKMNPQRSTVWXY
 
-Also deletes the webhook's waiting deliveries and dead letters.";
+Also deletes the webhook's waiting deliveries, missed events and dead letters.";
 
 const LISTEN_EXAMPLES: &str = "Examples:
   messenger webhooks listen --forward-to http://localhost:3000/hooks
@@ -39,7 +53,7 @@ const LISTEN_EXAMPLES: &str = "Examples:
 Creates a temporary webhook, prints its signing secret, and then prints one line for each event. The cluster does not
 need to reach this machine. Ctrl-C deletes the webhook.";
 
-/// Create, list and delete webhooks, or forward events to a local server
+/// Manage webhooks, replay their missed events, or forward events to a local server
 #[derive(Debug, Args)]
 pub struct WebhooksArgs {
     #[command(subcommand)]
@@ -54,6 +68,12 @@ enum WebhooksCommand {
     /// List webhooks with their backlog and dead letters
     #[command(after_help = LIST_EXAMPLES)]
     List(ListArgs),
+    /// Change a webhook's URL, or enable or disable it
+    #[command(after_help = UPDATE_EXAMPLES)]
+    Update(UpdateArgs),
+    /// Deliver the events that a webhook missed while it was disabled
+    #[command(after_help = REPLAY_EXAMPLES)]
+    Replay(ReplayArgs),
     /// Delete a webhook
     #[command(after_help = DELETE_EXAMPLES)]
     Delete(DeleteArgs),
@@ -124,6 +144,37 @@ struct ListArgs {
 }
 
 #[derive(Debug, Args)]
+struct UpdateArgs {
+    /// Webhook id as shown by `messenger webhooks list`
+    id: WebhookId,
+    /// HTTPS endpoint that receives the events
+    #[arg(long, required_unless_present_any = ["enable", "disable"])]
+    url: Option<String>,
+    /// Resume deliveries; missed events are delivered only by `messenger webhooks replay`
+    #[arg(long, conflicts_with = "disable")]
+    enable: bool,
+    /// Stop deliveries
+    #[arg(long)]
+    disable: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+#[derive(Debug, Args)]
+struct ReplayArgs {
+    /// Webhook id as shown by `messenger webhooks list`
+    id: WebhookId,
+    /// Skip earlier events: a timestamp, or an age such as 15m, 24h or 7d
+    #[arg(long, value_name = "TIME", value_parser = when)]
+    since: Option<String>,
+    /// Also replay the dead letters
+    #[arg(long)]
+    dead_letters: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+#[derive(Debug, Args)]
 struct DeleteArgs {
     /// Webhook id as shown by `messenger webhooks list`
     id: WebhookId,
@@ -156,6 +207,11 @@ struct Row {
 struct Status {
     backlog: u64,
     dead_letters: u64,
+    /// Nodes before 0.5.0 omit this and the next field.
+    #[serde(default)]
+    missed: u64,
+    #[serde(default)]
+    is_replaying: bool,
     dropped: u64,
     is_complete: bool,
 }
@@ -182,6 +238,16 @@ pub async fn run(args: WebhooksArgs) -> Result<(), CliError> {
                 eprintln!("messenger: some shards did not respond, so the counts may be too low");
             }
         }
+        WebhooksCommand::Update(UpdateArgs { id, url, enable, disable, api }) => {
+            let changes = json!({ "url": url, "enabled": (enable || disable).then_some(enable) });
+            api.connect().await?.send(Method::PATCH, &format!("/{id}"), Some(changes)).await?;
+            outln!("updated {id}");
+        }
+        WebhooksCommand::Replay(ReplayArgs { id, since, dead_letters, api }) => {
+            let selection = json!({ "since": since, "dead_letters": dead_letters });
+            api.connect().await?.send(Method::POST, &format!("/{id}/replay"), Some(selection)).await?;
+            outln!("started a replay for {id}");
+        }
         WebhooksCommand::Delete(DeleteArgs { id, api }) => {
             api.connect().await?.send(Method::DELETE, &format!("/{id}"), None).await?;
             outln!("deleted {id}");
@@ -199,20 +265,22 @@ fn table(rows: &[Row]) -> String {
     let state_of = |row: &Row| match (&row.disabled_reason, &row.failing_since) {
         (Some(reason), _) => format!("disabled ({reason})"),
         (None, Some(_)) => "failing".into(),
+        (None, None) if row.status.is_replaying => "replaying".into(),
         (None, None) => "enabled".into(),
     };
     let width = |of: &dyn Fn(&Row) -> String| rows.iter().map(|row| of(row).len()).fold("owner".len(), usize::max);
     let (owners, states) = (width(&owner_of), width(&state_of));
-    let mut text = format!("{:26}  {:owners$}  {:states$}  backlog     dead  dropped  url\n", "id", "owner", "state");
+    let mut text =
+        format!("{:26}  {:owners$}  {:states$}  backlog     dead  dropped   missed  url\n", "id", "owner", "state");
     for row in rows {
         let (id, owner, state) = (&row.id, owner_of(row), state_of(row));
-        let Status { backlog, dead_letters, dropped, .. } = row.status;
+        let Status { backlog, dead_letters, dropped, missed, .. } = row.status;
         // Another user chose the URL, so it must not be able to control the terminal.
         let url = row.url.as_deref().unwrap_or("(listener)").escape_debug();
         // Writing to a String cannot fail.
         let _ = writeln!(
             text,
-            "{id:26}  {owner:owners$}  {state:states$}  {backlog:7}  {dead_letters:7}  {dropped:7}  {url}"
+            "{id:26}  {owner:owners$}  {state:states$}  {backlog:7}  {dead_letters:7}  {dropped:7}  {missed:7}  {url}"
         );
     }
     text
@@ -226,10 +294,10 @@ mod tests {
     fn the_table_shows_the_state_and_escapes_control_characters() {
         let row = json!({
             "id": "01KT0ABCDEFGHJKMNPQRSTVWXY", "url": "https://a.example/\u{1b}[2J", "disabled_reason": "failing",
-            "status": { "backlog": 12, "dead_letters": 3, "dropped": 0, "is_complete": true },
+            "status": { "backlog": 12, "dead_letters": 3, "dropped": 0, "missed": 7, "is_complete": true },
         });
         let text = table(&[serde_json::from_value(row).unwrap()]);
         let words: Vec<&str> = text.lines().nth(1).unwrap().split_whitespace().skip(1).collect();
-        assert_eq!(words, ["(operator)", "disabled", "(failing)", "12", "3", "0", "https://a.example/\\u{1b}[2J"]);
+        assert_eq!(words, ["(operator)", "disabled", "(failing)", "12", "3", "0", "7", "https://a.example/\\u{1b}[2J"]);
     }
 }

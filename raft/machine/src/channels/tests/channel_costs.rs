@@ -48,20 +48,20 @@ impl Tables for Counted<'_> {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Cost {
-    pub(super) reads: usize,
-    pub(super) writes: usize,
+pub(crate) struct Cost {
+    pub(crate) reads: usize,
+    pub(crate) writes: usize,
     events: usize,
 }
 
 /// A shard, and the cost of each operation that was measured on it.
-pub(super) struct Meter {
-    pub(super) shard: Shard,
-    pub(super) costs: BTreeMap<&'static str, Cost>,
+pub(crate) struct Meter {
+    pub(crate) shard: Shard,
+    pub(crate) costs: BTreeMap<&'static str, Cost>,
 }
 
 impl Meter {
-    pub(super) fn run(&mut self, name: &'static str, op: impl Into<Op>) -> Reply {
+    pub(crate) fn run(&mut self, name: &'static str, op: impl Into<Op>) -> Reply {
         let id = CommandId((self.costs.len() as u128).to_be_bytes());
         let commands = vec![CommandHeader { id, retention: Retention::Keyed, body_hash: 1, bearer: None }.with(op)];
         let batch =
@@ -76,7 +76,7 @@ impl Meter {
         applied.results.remove(0).unwrap_or_else(|refusal| panic!("{name}: {refusal}"))
     }
 
-    pub(super) fn ask(&mut self, name: &'static str, query: impl Into<Query>) {
+    pub(crate) fn ask(&mut self, name: &'static str, query: impl Into<Query>) {
         let counted = Counted { tables: &self.shard.tables, reads: Cell::new(0) };
         let query = answerable(&counted, query.into()).unwrap().unwrap();
         answer(&counted, &query, Millis(self.shard.now)).unwrap().unwrap_or_else(|refusal| panic!("{name}: {refusal}"));

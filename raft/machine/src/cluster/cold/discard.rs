@@ -73,7 +73,7 @@ fn empty_row(
     Ok(MessageRow {
         device: number.map_or_else(unknown, |number| number.device.clone()),
         client_seq: number.map_or(ClientSeq(seq.0), |number| number.client_seq),
-        content_type: ContentType::Text,
+        content_type: if meta.is_system() { ContentType::System } else { ContentType::Text },
         attachments: Vec::new(),
         reply_to: None,
         edited_at: None,

@@ -212,6 +212,7 @@ impl Twins {
                     response: Some("body".into()),
                     retry_at: (b % 4 == 1).then_some(Millis(a as u64)),
                     dead: (b % 4 == 2).then_some(DeadReason::Rejected),
+                    url_revision: None,
                 };
                 self.run(SettleDeliveries { webhook: ALL, outcomes: vec![outcome] })
             }

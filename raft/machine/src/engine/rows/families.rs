@@ -126,6 +126,7 @@ families! {
     search::directory_name::DirectoryNameKey => Derived(division::listed_user), // one per user in the people directory
     channels::channel_claim::ChannelClaimKey => Prefix, // one per name that was claimed for a public channel
     channels::name_epoch::NameEpochKey => Prefix, // one per channel that was renamed, or whose claim was contested
+    users::revisions::RevisionsKey => Prefix, // one per user who has changed their data, or has a device with a resume id
     messages::vote::VoteKey => Prefix, // one per poll and voter
     messages::voted_poll::VotedPollKey => Prefix, // one per poll and voter
     messages::deleted_poll::DeletedPollKey => Prefix, // one per deleted poll whose votes are not erased yet
@@ -142,10 +143,14 @@ families! {
     accounts::access_change::AccessChangeKey => Prefix, // one per relink or similar change, up to 32 per account
     users::profile::ProfileKey => Prefix, // one per user that has a profile
     search::name_word::NameWordKey => Derived(division::named_user), // one per word of a user's names, 32 at most
+    integrations::view_name::ViewNameKey => Prefix, // one per external id that an app has recently given to a view
+    integrations::view_name_expiry::ViewNameExpiryKey => Prefix, // the same, in order of expiry
+    users::imported_metadata::ImportedMetadataKey => Prefix, // one per imported user with metadata who has no profile yet
     integrations::api_key::ApiKeyKey => Prefix, // one per API key, 64 of a user at most
     integrations::app::AppKey => Prefix, // one per app of a third party
     users::deleted_user::DeletedUserKey => Prefix, // one per user that was deleted
     users::export::ExportKey => Prefix, // one per user that asked for an export
+    threads::recent_thread::RecentThreadKey => Prefix, // one per thread of a user who is or was a service account
     devices::private_data::PrivateDataKey => Prefix, // one per entry that a user's devices keep for each other, 256 MiB of a user at most
     devices::private_data_size::PrivateDataSizeKey => Prefix, // one per user with such entries
     notifications::push_target::PushTargetKey => Prefix, // one per device that is reached without a connection, 64 of a user at most
@@ -163,7 +168,7 @@ families! {
     integrations::webhook::WebhookKey => Copied, // one per webhook, in every shard
     integrations::webhook_filters::WebhookFiltersKey => Copied, // one, if there has been a webhook
     integrations::delivery_queue::DeliveryQueueKey => Corrected, // one per webhook, until a deleted one has no deliveries left
-    integrations::delivery::DeliveryKey => Derived(division::delivery_id), // one per delivery that waits, is dead, or recently succeeded
+    integrations::delivery::DeliveryKey => Derived(division::delivery_id), // one per delivery that waits, is dead, was missed, or recently succeeded
     integrations::delivery_due::DeliveryDueKey => Derived(division::retry_id), // one per delivery that will be retried
     integrations::delivery_response::DeliveryResponseKey => Prefix, // one per delivery about a message that had a response body
     integrations::event_sequence::EventSequenceKey => Prefix, // one per user that had a webhook event

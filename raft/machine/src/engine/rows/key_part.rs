@@ -141,7 +141,7 @@ macro_rules! coded_parts {
 
 coded_parts! {
     ChannelVisibility { 1 => Public, 2 => Private }
-    DeliveryStatus { 0 => Pending, 1 => Retrying, 2 => Delivered, 3 => Dead }
+    DeliveryStatus { 0 => Pending, 1 => Retrying, 2 => Delivered, 3 => Dead, 4 => Missed }
     KeyKind { 1 => OneTime, 2 => PqOneTime }
     ReceiptKind { 1 => Delivered, 2 => Read }
     Role { 1 => Admin, 2 => Member }

@@ -26,6 +26,8 @@ messenger_proto::wire_struct! {
         2 => requested: bool,
         /// The user accepted it, and joins nothing.
         3 => accepts: bool,
+        /// The row is one of the thread's [`crate::threads::activity_reports`], and changes no membership.
+        50 [ServiceAccounts] => is_activity: bool,
     }
 }
 
@@ -38,8 +40,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn rows_round_trip(present: bool, requested: bool, accepts: bool) {
-            row_round_trips(&OutboxRow { present, requested, accepts });
+        fn rows_round_trip(present: bool, requested: bool, accepts: bool, is_activity: bool) {
+            row_round_trips(&OutboxRow { present, requested, accepts, is_activity });
         }
     }
 

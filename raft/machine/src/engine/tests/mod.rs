@@ -284,6 +284,7 @@ pub(crate) fn title(actor: &str, to: Option<&str>) -> Op {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     })
 }
 

@@ -126,6 +126,7 @@ fn show(picture: Option<String>) -> Op {
         status_message,
         metadata: None,
         status: None,
+        if_match: None,
     })
 }
 

@@ -22,6 +22,7 @@ fn picture(actor: &str, to: Option<String>) -> Op {
         picture,
         metadata: None,
         name_permit: None,
+        if_match: None,
     })
 }
 

@@ -1,5 +1,6 @@
 //! Tests of imported history.
 
+mod metadata;
 mod quiet;
 
 use crate::engine::tests::*;
@@ -33,6 +34,7 @@ fn imported(thread: ThreadId, sender: &str, ms: u64) -> ImportedMessage {
         reactions: Vec::new(),
         audience: None,
         pin: None,
+        metadata: None,
     }
 }
 
@@ -44,7 +46,8 @@ fn store(thread: ThreadId, messages: &[(&str, u64)]) -> Op {
 fn open(thread: ThreadId, partner: Option<&str>) -> Op {
     let kind = if partner.is_some() { ThreadKind::OneToOne } else { ThreadKind::Group };
     let (creator, partner, created_at) = (user("ann"), partner.map(user), Millis(50));
-    CreateImportedThread { thread, kind, creator, partner, title: None, description: None, created_at }.into()
+    CreateImportedThread { thread, kind, creator, partner, title: None, description: None, created_at, metadata: None }
+        .into()
 }
 
 fn publish(members: &[&str]) -> Op {
@@ -87,6 +90,15 @@ fn group() -> Shard {
 fn deliver_outbox(shard: &mut Shard) {
     let rows = outbox_scan(&shard.tables, None, 1_000).unwrap().into_iter().map(|(key, _)| key).collect();
     shard.run(OutboxDelivered { rows, members: Vec::new() }.into()).unwrap();
+}
+
+#[test]
+fn an_import_cannot_contain_a_system_message() {
+    let mut shard = Shard { version: Version(11), ..Shard::new() };
+    shard.run(open(GROUP, None)).unwrap();
+    let messages = vec![ImportedMessage { content_type: ContentType::System, ..imported(GROUP, "ann", 100) }];
+    let import = ImportMessages { thread: GROUP, run: 5, messages, quiet: false };
+    assert_eq!(shard.refused(import.into()), ErrorCode::InvalidRequest);
 }
 
 #[test]
@@ -229,6 +241,7 @@ fn a_recorded_author_can_still_join() {
         requested: false,
         readable: true,
         channel: false,
+        active_at: None,
     };
     shard.run(join.into()).unwrap();
     shard.run(record()).unwrap();

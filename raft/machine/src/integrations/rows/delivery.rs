@@ -27,5 +27,6 @@ mod tests {
     fn the_layout_is_pinned() {
         let key = DeliveryKey { webhook: WebhookId(7), status: DeliveryStatus::Dead, id: DeliveryId(9) };
         assert_eq!(key.encode(), [[0xb3].as_slice(), &7_u128.to_be_bytes(), &[3], &9_u128.to_be_bytes()].concat());
+        assert_eq!(DeliveryKey { status: DeliveryStatus::Missed, ..key }.encode()[17], 4);
     }
 }

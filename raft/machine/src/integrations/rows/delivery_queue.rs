@@ -34,7 +34,21 @@ messenger_proto::wire_struct! {
         /// The successful deliveries that are stored in batches. `from` is the time in the key of the oldest batch.
         10 [WebhookCursors] => batched: Option<Lane>,
         11 [WebhookPages] => open_batch: Option<OpenBatch>,
+        /// Present from the first missed event on.
+        60 [WebhookRecovery] => missed: Option<Lane>,
+        /// The missed events that a replay has yet to queue.
+        61 [WebhookRecovery] => replay_missed: Option<DeliveryRange>,
+        /// The dead letters that a replay has yet to queue.
+        62 [WebhookRecovery] => replay_dead: Option<DeliveryRange>,
+        /// The retrying deliveries that have yet to be made due.
+        63 [WebhookRecovery] => retry_now: Option<DeliveryRange>,
     }
+}
+
+messenger_proto::wire_struct! {
+    /// The ids in `next..end`, which is not empty.
+    #[derive(Copy)]
+    pub struct DeliveryRange { 1 => next: DeliveryId, 2 => end: DeliveryId }
 }
 
 messenger_proto::wire_struct! {
@@ -61,6 +75,8 @@ messenger_proto::wire_struct! {
 }
 
 impl Lane {
+    const EMPTY: Self = Self { count: 0, from: Millis(0), uncounted: None };
+
     /// When the oldest delivery was queued, if there is one.
     #[must_use]
     pub fn oldest(&self) -> Option<Millis> {
@@ -94,16 +110,25 @@ impl DeliveryQueueRow {
             DeliveryStatus::Retrying => &self.retrying,
             DeliveryStatus::Delivered => &self.delivered,
             DeliveryStatus::Dead => &self.dead,
+            DeliveryStatus::Missed => self.missed.as_ref().unwrap_or(&Lane::EMPTY),
         }
     }
 
-    /// The same, for changing.
+    /// The statuses whose lanes are stored. Changing any other lane would add a field that an earlier version must not have.
+    #[must_use]
+    pub fn statuses(&self) -> Vec<DeliveryStatus> {
+        let is_stored = |status: &DeliveryStatus| *status != DeliveryStatus::Missed || self.missed.is_some();
+        DeliveryStatus::ALL.iter().copied().filter(is_stored).collect()
+    }
+
+    /// [`Self::lane`], for changing. It adds a lane that is not among the [`Self::statuses`].
     pub fn lane_mut(&mut self, status: DeliveryStatus) -> &mut Lane {
         match status {
             DeliveryStatus::Pending => &mut self.pending,
             DeliveryStatus::Retrying => &mut self.retrying,
             DeliveryStatus::Delivered => &mut self.delivered,
             DeliveryStatus::Dead => &mut self.dead,
+            DeliveryStatus::Missed => self.missed.get_or_insert(Lane::EMPTY),
         }
     }
 

@@ -20,5 +20,7 @@ pub mod incoming_webhooks;
 pub mod task;
 pub mod task_part;
 pub mod user_tasks;
+pub mod view_name;
+pub mod view_name_expiry;
 pub mod webhook;
 pub mod webhook_filters;

@@ -6,7 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::webhook::{EventType, PayloadVersion, Webhook, WebhookId};
 
 row_key! {
@@ -15,7 +15,7 @@ row_key! {
 }
 
 messenger_proto::wire_struct! {
-    /// The filters of the enabled webhooks.
+    /// The filters of the webhooks that are enabled, or whose missed events are kept.
     #[derive(Default)]
     pub struct WebhookFiltersRow {
         /// The version of the registry.
@@ -33,21 +33,28 @@ messenger_proto::wire_struct! {
         /// One bit for each event type, by its position in [`EventType::ALL`].
         4 => events: u64,
         5 => versions: Vec<PayloadVersion>,
+        /// Set if the webhook is disabled, so that its events are stored as missed.
+        60 [WebhookRecovery] => kept_since: Option<Millis>,
     }
 }
 
 impl Filter {
-    /// The filter of a webhook.
+    /// The filter of a webhook, unless its events are discarded.
     #[must_use]
-    pub fn of(webhook: &Webhook) -> Self {
+    pub fn of(webhook: &Webhook) -> Option<Self> {
+        let kept_since = match &webhook.disabled {
+            Some(disabled) => Some(disabled.kept_since?),
+            None => None,
+        };
         let next = webhook.next_version.filter(|next| *next != webhook.version);
-        Self {
+        Some(Self {
             webhook: webhook.id,
             owner: webhook.owner.clone(),
             all_threads: webhook.all_threads,
             events: webhook.events.iter().fold(0, |events, kind| events | bit(*kind)),
             versions: [webhook.version].into_iter().chain(next).collect(),
-        }
+            kept_since,
+        })
     }
 
     /// Whether the webhook subscribes to an event type.

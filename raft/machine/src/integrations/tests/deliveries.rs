@@ -36,6 +36,7 @@ pub(crate) fn succeeded(delivery: &Delivery) -> Attempted {
         response: None,
         retry_at: None,
         dead: None,
+        url_revision: None,
     }
 }
 

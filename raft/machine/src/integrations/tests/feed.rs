@@ -54,7 +54,7 @@ pub(super) fn batch_of(shard: &Shard, id: WebhookId, limit: usize) -> Vec<Delive
 }
 
 /// Delivers everything that is due for a webhook, and returns the messages in the order of their attempts.
-fn deliver(shard: &mut Shard, webhook: WebhookId) -> Vec<MessageId> {
+pub(super) fn deliver(shard: &mut Shard, webhook: WebhookId) -> Vec<MessageId> {
     let mut messages = Vec::new();
     loop {
         let batch = batch_of(shard, webhook, BATCH_MAX);

@@ -1,15 +1,19 @@
 //! Tests of background tasks.
 
+use crate::engine::rows::key::Key;
 use crate::engine::tests::*;
 use crate::first_jobs;
+use crate::integrations::rows::task::TaskKey;
 use messenger_proto::export::{BeginExport, CountExport, ExportSize, TaskId};
+use messenger_proto::feature::Feature;
 use messenger_proto::job::JobKind;
 use messenger_proto::leaving::{DeleteUser, EraseUser, LeftMessages};
 use messenger_proto::task::{
     AdvanceTask, BeginTask, CHECKPOINT_MAX, Callback, CancelTask, EXPIRE_TASK, ExpireTask, FinishTask, IMPORT,
-    OUTPUT_MAX, OUTPUT_PART_MAX, Progress, RUNNING_TASKS_MAX, TASK_CALLBACK, TASK_KEPT_MS, Task, TaskError, TaskKind,
-    TaskPartQuery, TaskQuery, TaskState, USER_TASKS_MAX,
+    OUTPUT_MAX, OUTPUT_PART_MAX, OutputSize, PARTS_MAX, Progress, RUNNING_TASKS_MAX, TASK_CALLBACK, TASK_KEPT_MS, Task,
+    TaskError, TaskKind, TaskPartQuery, TaskQuery, TaskState, USER_TASKS_MAX,
 };
+use messenger_proto::wire::Wire;
 
 fn new(kind: TaskKind) -> BeginTask {
     let callback = Some(Callback { url: "https://crm.example/done".into(), secret: "secret".into() });
@@ -119,6 +123,20 @@ fn output_beyond_the_limit_is_dropped_and_the_task_continues() {
     }
     let task = find(&shard, "ann", id).unwrap();
     assert_eq!((task.revision, task.output.bytes, task.output.truncated), (parts + 1, OUTPUT_MAX, true));
+}
+
+#[test]
+fn an_import_has_more_output_from_version_11() {
+    for (version, is_truncated) in [(Version::TEN, true), (Feature::ImportedMetadata.version(), false)] {
+        let mut shard = Shard { version, ..Shard::new() };
+        let id = begin(&mut shard);
+        let key = TaskKey { user: user("ann"), id };
+        let output = OutputSize { parts: PARTS_MAX, bytes: OUTPUT_MAX, truncated: false };
+        let full = Task { output, ..find(&shard, "ann", id).unwrap() };
+        shard.tables.0.insert(key.encode(), full.to_wire().into());
+        shard.run(advance(id, 0, "more").into()).unwrap();
+        assert_eq!(find(&shard, "ann", id).unwrap().output.truncated, is_truncated);
+    }
 }
 
 #[test]

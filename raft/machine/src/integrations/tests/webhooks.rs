@@ -41,6 +41,8 @@ pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         password_mark: None,
         issuer: None,
         slack: None,
+        url_revision: None,
+        replay: None,
     }
 }
 
@@ -251,6 +253,7 @@ fn a_user_s_events_are_numbered() {
             status_message,
             metadata: None,
             status: None,
+            if_match: None,
         }
         .into(),
         FileReport {

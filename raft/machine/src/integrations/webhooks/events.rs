@@ -7,7 +7,7 @@
 
 use super::feed::{self, Feed};
 use super::queue::Queue;
-use super::workspace;
+use super::{recovery, workspace};
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
 use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
@@ -168,6 +168,11 @@ pub(super) fn queue(
     let mut feed = if has_feed { Feed::load(&step.rows)? } else { Feed::default() };
     for filter in filters {
         let Some(mut queue) = Queue::open(&step.rows, filter.webhook)? else { continue };
+        if filter.kept_since.is_some() {
+            recovery::keep_missed(step, &mut queue, filter, &event);
+            queue.save(step)?;
+            continue;
+        }
         let mut is_changed = !has_feed;
         for &version in &filter.versions {
             if queue.is_full(&feed) {
@@ -214,8 +219,10 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
     };
     let actor = match op {
         Op::EditMessage(op) => Some(&op.actor),
+        Op::UpdateMessage(op) => Some(&op.actor),
         Op::WriteStream(op) => op.actor.as_ref(),
         Op::DeleteMessage(op) => Some(&op.actor),
+        Op::DeleteSystemMessage(op) => Some(&op.sender),
         _ => None,
     };
     Some(match &source.body {
@@ -225,7 +232,7 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
             ..about(EventType::MessageCreated, Some(&message.sender))
         },
         Body::Edited(edited) if edited.stream.is_some_and(StreamStatus::is_open) => return None,
-        Body::Edited(_) => about(EventType::MessageUpdated, actor),
+        Body::Edited(_) | Body::Metadata(_) => about(EventType::MessageUpdated, actor),
         Body::Deleted(deleted) => {
             WebhookEvent { reason: Some(deleted.reason), ..about(EventType::MessageDeleted, actor) }
         }

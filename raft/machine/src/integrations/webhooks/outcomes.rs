@@ -8,7 +8,7 @@
 use super::events::blank;
 use super::feed::{self, Feed};
 use super::queue::{Queue, REMOVED_MAX};
-use super::{delivered, recount, responses};
+use super::{delivered, recount, recovery, responses};
 use crate::engine::apply::Outcome;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
@@ -17,8 +17,8 @@ use crate::integrations::rows::webhook::WebhookKey;
 use messenger_proto::command::{Command, ReplyBody};
 use messenger_proto::delivery::{
     ATTEMPTS_MAX, Attempt, Attempted, BATCH_MAX, DEAD_KEPT_MS, DELIVERED_KEPT_MS, DeadReason, Delivery, DeliveryId,
-    DeliveryStatus, ERROR_MAX, EventId, PERIOD_MS, PERIODS_KEPT, Period, QueueHistory, QueueTestEvent, Queued,
-    RESPONSE_MAX, Redeliver, SettleDeliveries, SweepDeliveries, WAITING_MS, WebhookEvent,
+    DeliveryStatus, ERROR_MAX, EventId, MISSED_KEPT_MS, PERIOD_MS, PERIODS_KEPT, Period, QueueHistory, QueueTestEvent,
+    Queued, RESPONSE_MAX, Redeliver, SettleDeliveries, SweepDeliveries, WAITING_MS, WebhookEvent,
 };
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
@@ -34,6 +34,7 @@ pub(super) fn expiry(status: DeliveryStatus, queued_at: Millis) -> Millis {
         DeliveryStatus::Pending | DeliveryStatus::Retrying => WAITING_MS,
         DeliveryStatus::Delivered => DELIVERED_KEPT_MS,
         DeliveryStatus::Dead => DEAD_KEPT_MS,
+        DeliveryStatus::Missed => MISSED_KEPT_MS,
     }))
 }
 
@@ -48,6 +49,9 @@ impl Rule for SettleDeliveries {
         let mut feed = Feed::load(&step.rows)?;
         let passed = feed.advance(&step.rows, self.webhook, |id| first_attempts.contains(&id))?;
         let mut passed: BTreeMap<_, _> = passed.into_iter().map(|delivery| (delivery.id, delivery)).collect();
+        // A batch without a failure does not need the webhook's row.
+        let webhook =
+            if self.outcomes.iter().any(has_failed) { step.get(&WebhookKey { webhook: self.webhook })? } else { None };
         let mut successes = Vec::new();
         for outcome in &self.outcomes {
             let found = match (outcome.earlier == 0).then(|| passed.remove(&outcome.id)).flatten() {
@@ -55,7 +59,13 @@ impl Rule for SettleDeliveries {
                 found => found,
             };
             let Some(mut delivery) = found else { continue };
-            record(step, &mut queue, &mut delivery, outcome)?;
+            if has_failed(outcome) && webhook.as_ref().is_some_and(|it| it.url_revision != outcome.url_revision) {
+                // The URL changed during the request, possibly after the sweep that made the other retries due.
+                let retried = Attempted { retry_at: Some(step.now), dead: None, ..outcome.clone() };
+                record(step, &mut queue, &mut delivery, &retried)?;
+            } else {
+                record(step, &mut queue, &mut delivery, outcome)?;
+            }
             if delivery.status == DeliveryStatus::Delivered && step.has(Feature::WebhookCursors) {
                 successes.push(delivery);
             } else {
@@ -68,6 +78,10 @@ impl Rule for SettleDeliveries {
         queue.save(step)?;
         Ok(Outcome::done(None))
     }
+}
+
+fn has_failed(outcome: &Attempted) -> bool {
+    outcome.retry_at.is_some() || outcome.dead.is_some()
 }
 
 /// Removes the waiting delivery that an outcome names, if it has a row or has overtaken an earlier delivery in the feed.
@@ -105,7 +119,8 @@ fn record(
     };
     let response = outcome.response.as_deref().map(|body| cut(body, RESPONSE_MAX));
     responses::set(step, queue.webhook, delivery, response)?;
-    count(&mut queue.row.history, delivery, step.now);
+    let is_declined = outcome.attempt.is_declined() && has_failed(outcome) && step.has(Feature::WebhookRecovery);
+    count(&mut queue.row.history, delivery, is_declined, step.now);
     Ok(())
 }
 
@@ -114,7 +129,7 @@ fn cut(text: &str, most: usize) -> String {
 }
 
 /// Adds a delivery's last attempt to the statistics.
-fn count(history: &mut QueueHistory, delivery: &Delivery, now: Millis) {
+fn count(history: &mut QueueHistory, delivery: &Delivery, is_declined: bool, now: Millis) {
     let succeeded = delivery.status == DeliveryStatus::Delivered;
     if succeeded {
         history.last_success_at = Some(now);
@@ -122,10 +137,13 @@ fn count(history: &mut QueueHistory, delivery: &Delivery, now: Millis) {
         history.last_rejected_at = Some(now);
     }
     let from = Millis(now.0 - now.0 % PERIOD_MS);
-    let mut period =
-        history.periods.pop_if(|last| last.from == from).unwrap_or(Period { from, attempts: 0, failures: 0 });
+    let empty = Period { from, attempts: 0, failures: 0, declined: None };
+    let mut period = history.periods.pop_if(|last| last.from == from).unwrap_or(empty);
     period.attempts = period.attempts.saturating_add(1);
     period.failures = period.failures.saturating_add(u32::from(!succeeded));
+    if is_declined {
+        period.declined = Some(period.declined.unwrap_or(0).saturating_add(1));
+    }
     history.periods.push(period);
     if history.periods.len() > PERIODS_KEPT {
         history.periods.remove(0);
@@ -133,7 +151,7 @@ fn count(history: &mut QueueHistory, delivery: &Delivery, now: Millis) {
 }
 
 impl Rule for SweepDeliveries {
-    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+    fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let Some(mut queue) = Queue::open(&step.rows, self.webhook)? else { return Ok(Outcome::done(None)) };
         let (now, removed) = (step.now, queue.row.removed);
         let mut feed = Feed::load(&step.rows)?;
@@ -142,8 +160,9 @@ impl Rule for SweepDeliveries {
         for delivery in feed.advance(&step.rows, self.webhook, is_stalled)? {
             queue.insert(step, &delivery);
         }
+        let in_feed = feed.count(self.webhook);
         feed.save(step)?;
-        for &status in DeliveryStatus::ALL {
+        for status in queue.row.statuses() {
             recount::count_more(&step.rows, (self.webhook, status), queue.row.lane_mut(status), recount::SWEEP_COUNTS)?;
             let is_over = |queued_at| removed || expiry(status, queued_at) <= now;
             if !queue.row.lane(status).oldest().is_some_and(is_over) {
@@ -158,7 +177,14 @@ impl Rule for SweepDeliveries {
                 } else {
                     queue.delete(step, &delivery);
                 }
+                if status == DeliveryStatus::Missed {
+                    // `last_dropped_at` stays unchanged, because it causes an alert about a full backlog.
+                    queue.row.history.dropped = queue.row.history.dropped.saturating_add(1);
+                }
             }
+        }
+        if !removed {
+            recovery::proceed(step, &mut queue, in_feed, command.id)?;
         }
         delivered::close(&mut step.rows, self.webhook, &mut queue.row, Vec::new())?;
         queue.trim(step)?;

@@ -7,7 +7,7 @@
 use super::feed::{self, Feed};
 use super::outcomes::expiry;
 use super::queue::Queue;
-use super::{delivered, parcels, responses};
+use super::{delivered, parcels, recovery, responses};
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyWriter};
 use crate::engine::rows::shard::ShardKey;
@@ -39,7 +39,7 @@ pub enum Work {
     /// Attempts a batch of deliveries.
     Send(WebhookId),
     /// Removes deliveries that are too old, or whose webhook was deleted, and continues counting them after a split. Also moves
-    /// stalled deliveries out of the feed, and trims it.
+    /// stalled deliveries out of the feed, trims it, and continues a replay or immediate retries.
     Sweep(WebhookId),
 }
 
@@ -68,7 +68,8 @@ pub fn next_work(tables: &dyn Tables) -> Result<Vec<(Work, Millis)>, TableError>
         let is_counting = DeliveryStatus::ALL.iter().any(|status| queue.lane(*status).uncounted.is_some());
         // The sweep of any webhook trims the feed.
         let trims = index == 0 && feed.needs_trim();
-        let is_due = queue.removed || is_counting || trims || feed.has_closed_cursor(webhook);
+        let recovers = recovery::is_due(&queue, feed.count(webhook));
+        let is_due = queue.removed || is_counting || trims || recovers || feed.has_closed_cursor(webhook);
         work.extend(if is_due { Some(Millis(0)) } else { sweep }.map(|due| (Work::Sweep(webhook), due)));
     }
     if !work.is_empty() && rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
@@ -195,7 +196,9 @@ impl Lookup for DeliveriesQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<Deliveries, Stop> {
         let (mut found, limit) = (Vec::new(), (self.limit as usize).min(BATCH_MAX));
         if let Some(queue) = Queue::open(tables, self.webhook)?.filter(|queue| !queue.row.removed) {
-            for &status in DeliveryStatus::ALL.iter().filter(|status| self.status.is_none_or(|only| only == **status)) {
+            let is_listed =
+                |status: DeliveryStatus| self.status.map_or(status != DeliveryStatus::Missed, |only| only == status);
+            for status in DeliveryStatus::ALL.iter().copied().filter(|status| is_listed(*status)) {
                 let before = self.before.unwrap_or(DeliveryId(u128::MAX));
                 if status == DeliveryStatus::Delivered {
                     found.extend(delivered::latest(tables, &queue, now)?.into_iter().filter(|it| it.id < before));
@@ -222,6 +225,7 @@ impl Lookup for QueuesQuery {
             waiting: queue.waiting().saturating_add(feed.count(webhook)),
             dead: queue.dead.count,
             oldest: [queue.pending.oldest(), queue.retrying.oldest(), feed.oldest(webhook)].into_iter().flatten().min(),
+            recovery: recovery::stats(&queue),
             history: queue.history,
         });
         Ok(Queues {

@@ -27,7 +27,7 @@ pub(crate) fn after_split(rows: &mut Overlay<'_>, half: Half) -> Result<(), Tabl
     feed::after_split(rows, &extent)?;
     let all = KeyWriter::of::<DeliveryQueueKey>().range();
     for (key, mut queue) in rows::collect::<DeliveryQueueKey>(rows, &all, Direction::Forward, usize::MAX)? {
-        for &status in DeliveryStatus::ALL {
+        for status in queue.statuses() {
             let lane = queue.lane_mut(status);
             *lane = Lane { uncounted: Some(DeliveryId(0)), ..Lane::default() };
             count_more(rows, (key.webhook, status), lane, BATCH_MAX)?;

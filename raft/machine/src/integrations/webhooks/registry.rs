@@ -1,11 +1,12 @@
 //! The registry of webhooks and its copies.
 //!
-//! Owns: creating, changing and deleting a webhook, replacing a copy, and adding the registry's jobs.
+//! Owns: creating, changing and deleting a webhook, requesting a replay, replacing a copy, and adding the registry's jobs.
 //! Must not know: who may change a webhook; which URLs are allowed.
 //! Invariants: a shard's webhooks, filters and queue settings change together. Every change of the registry has a higher version
 //! and adds a job that copies it, so that a crash leaves no shard behind.
 
 use super::feed::Feed;
+use super::recovery;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
@@ -24,8 +25,8 @@ use messenger_proto::ids::{CommandId, Millis};
 use messenger_proto::job::{JobKind, JobSubject, NewJob, WebhooksSubject};
 use messenger_proto::webhook::{
     ChangeWebhook, CopyWebhooks, CreateWebhook, DESCRIPTION_MAX, DeleteWebhook, Disabled, Notices, OWNER_WEBHOOKS_MAX,
-    PreviousSecret, ROTATION_MS, Registry, SECRET_MAX, ScheduleWebhookCheck, URL_MAX, WEBHOOK_CHECK, WEBHOOK_SYNC,
-    WEBHOOKS_MAX, Webhook, WebhooksQuery,
+    PreviousSecret, ROTATION_MS, Registry, ReplayEvents, RequestedReplay, SECRET_MAX, ScheduleWebhookCheck, URL_MAX,
+    WEBHOOK_CHECK, WEBHOOK_SYNC, WEBHOOKS_MAX, Webhook, WebhooksQuery,
 };
 
 /// The jobs of the registry run one at a time, so one of two has not started and will see the current state.
@@ -59,18 +60,32 @@ fn install(step: &mut Step<'_>, registry: &Registry) -> Result<(), Stop> {
         }
         let key = DeliveryQueueKey { webhook: new.id };
         let mut queue = step.get(&key)?.unwrap_or_default();
-        if old.is_some_and(|old| old.url != new.url || (old.disabled.is_some() && new.disabled.is_none())) {
+        if old.is_some_and(|old| recovery::restarts(old, new)) {
             queue.history.periods.clear();
+        }
+        if let Some(old) = old.filter(|_| step.has(Feature::WebhookRecovery)) {
+            recovery::plan(&mut queue, old, new, step.now);
         }
         let sends = (new.url.is_some() || new.slack.is_some()) && new.disabled.is_none();
         step.put(&key, &DeliveryQueueRow { sends, removed: false, backlog_max: new.backlog_max, ..queue });
         step.put(&WebhookKey { webhook: new.id }, new);
     }
-    let enabled = registry.webhooks.iter().filter(|webhook| webhook.disabled.is_none());
-    let filters: Vec<Filter> = enabled.map(Filter::of).collect();
+    let filters: Vec<Filter> = registry.webhooks.iter().filter_map(Filter::of).collect();
     step.shard.has_webhooks = !filters.is_empty();
     step.put(&WebhookFiltersKey, &WebhookFiltersRow { version: registry.version, filters });
     Ok(())
+}
+
+/// Marks the disabled webhooks whose events are not kept yet, and returns whether there were any. The marker is part of the
+/// registry, so a copy also activates the feature in a shard whose leader has not seen the new version.
+fn keep_missed_events(step: &Step<'_>, registry: &mut Registry) -> bool {
+    let mut is_changed = false;
+    for webhook in registry.webhooks.iter_mut().filter(|it| it.slack.is_none() && step.has(Feature::WebhookRecovery)) {
+        if let Some(disabled) = webhook.disabled.as_mut().filter(|disabled| disabled.kept_since.is_none()) {
+            (disabled.kept_since, is_changed) = (Some(step.now), true);
+        }
+    }
+    is_changed
 }
 
 /// Stores a changed registry under a new version.
@@ -78,6 +93,7 @@ pub(super) fn publish(step: &mut Step<'_>, mut registry: Registry, command: Comm
     // The time keeps versions unique after a restore, when a copy may be newer than the registry.
     registry.version = registry.version.saturating_add(1).max(step.now.0);
     registry.webhooks.sort_by_key(|webhook| webhook.id);
+    keep_missed_events(step, &mut registry);
     install(step, &registry)?;
     add_job(step, WEBHOOK_SYNC, step.now, command)?;
     Ok(Outcome::done(None))
@@ -150,8 +166,11 @@ impl Rule for ChangeWebhook {
         let Some(webhook) = registry.webhooks.iter_mut().find(|webhook| webhook.id == self.id) else {
             return refuse(ErrorCode::NotFound, "there is no such webhook");
         };
-        let changed = changed(webhook.clone(), self.clone(), step.now);
+        let mut changed = changed(webhook.clone(), self.clone(), step.now);
         validate(&changed)?;
+        if changed.url != webhook.url && step.has(Feature::WebhookRecovery) {
+            changed.url_revision = Some(webhook.url_revision.unwrap_or(0).wrapping_add(1));
+        }
         if changed == *webhook {
             return Ok(Outcome::done(None));
         }
@@ -182,7 +201,7 @@ fn changed(mut webhook: Webhook, change: ChangeWebhook, now: Millis) -> Webhook 
         webhook.notices = Notices { failing_since: None, ..webhook.notices };
     }
     if let Some(reason) = change.disable {
-        webhook.disabled.get_or_insert(Disabled { reason, at: now });
+        webhook.disabled.get_or_insert(Disabled { reason, at: now, kept_since: None });
     }
     webhook.expires_at = change.expires_at.or(webhook.expires_at);
     webhook.backlog_max = change.backlog_max.unwrap_or(webhook.backlog_max);
@@ -190,6 +209,23 @@ fn changed(mut webhook: Webhook, change: ChangeWebhook, now: Millis) -> Webhook 
         (webhook.key, webhook.password_mark, webhook.issuer) = (change.to, change.password_mark, change.issuer);
     }
     webhook
+}
+
+impl Rule for ReplayEvents {
+    fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
+        step.require(Feature::WebhookRecovery)?;
+        let mut registry = load(&step.rows)?;
+        let Some(webhook) = registry.webhooks.iter_mut().find(|webhook| webhook.id == self.webhook) else {
+            return refuse(ErrorCode::NotFound, "there is no such webhook");
+        };
+        if webhook.disabled.is_some() {
+            return refuse(ErrorCode::Conflict, "the webhook is disabled; enable it first");
+        }
+        let earliest = webhook.replay.map_or(0, |previous| previous.requested_at.0.saturating_add(1));
+        let requested_at = step.now.max(Millis(earliest));
+        webhook.replay = Some(RequestedReplay { requested_at, since: self.since, dead_letters: self.dead_letters });
+        publish(step, registry, command.id)
+    }
 }
 
 impl Rule for DeleteWebhook {
@@ -215,12 +251,15 @@ impl Rule for CopyWebhooks {
 
 impl Rule for ScheduleWebhookCheck {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let registry = load(&step.rows)?;
+        let mut registry = load(&step.rows)?;
         if !registry.webhooks.is_empty() {
             add_job(step, WEBHOOK_CHECK, self.due, command.id)?;
         }
+        // This finds the webhooks that were disabled before version 11.
+        let is_changed = keep_missed_events(step, &mut registry);
         match self.foreign_version {
             Some(version) if version > registry.version => publish(step, Registry { version, ..registry }, command.id),
+            _ if is_changed => publish(step, registry, command.id),
             _ => Ok(Outcome::done(None)),
         }
     }

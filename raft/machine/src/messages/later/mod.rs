@@ -1,6 +1,6 @@
 //! Saved messages, reminders and scheduled messages, in the shard of their user.
 //!
-//! Owns: what the three share: the version, due times, quotas, the `changed` event and erasure with the user.
+//! Owns: what the three share: the version, due times, quotas and erasure with the user.
 //! Must not know: messages and threads, which are in other shards.
 //! Invariants: a waiting item has exactly one job, whose id is in its row. Rescheduling or deleting the item removes that job, and
 //! a command from any other job has no effect. A deferred scheduled message has none until the messages before it have ended.
@@ -15,10 +15,8 @@ use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::rows::{self};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, Tables};
-use messenger_proto::changed::{Changed, Collection};
 use messenger_proto::command::{Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
-use messenger_proto::event::Event;
 use messenger_proto::ids::{CommandId, Millis, UserId};
 use messenger_proto::later::{HORIZON_MS, LaterId, LaterRef, PAST_MS};
 use messenger_proto::slot::Slot;
@@ -47,10 +45,6 @@ fn check_quota<K: Key>(tables: &dyn Tables, user: &UserId, most: usize, items: &
 
 fn new_id(step: &mut Step<'_>, user: &UserId, command: CommandId) -> Result<LaterId, Stop> {
     Ok(LaterId(step.next_message_id(Slot::of_user(user), command)?.0))
-}
-
-fn changed(step: &mut Step<'_>, user: &UserId, what: Collection) {
-    step.emit_event(Event::Changed(Changed { user: user.clone(), what }));
 }
 
 /// Replies with an item, and remembers its id for a repeated command.

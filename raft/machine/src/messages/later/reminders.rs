@@ -4,7 +4,7 @@
 //! Must not know: whether the user can read a message; the job reports that.
 //! Invariants: one write marks a reminder as fired and enqueues its pushes, so a job that runs twice fires it once.
 
-use super::{all_of, changed, check_due, check_quota, new_id, reply};
+use super::{all_of, check_due, check_quota, new_id, reply};
 use crate::engine::apply::Outcome;
 use crate::engine::rows::dedupe::Reference;
 use crate::engine::rows::key::Key;
@@ -14,6 +14,7 @@ use crate::engine::tables::{Direction, Tables};
 use crate::engine::{jobs, rows};
 use crate::messages::rows::reminder::ReminderKey;
 use crate::notifications::wake;
+use crate::users::revisions::collection_changed;
 use messenger_proto::changed::Collection;
 use messenger_proto::command::{Command, ReplyBody};
 use messenger_proto::error::ErrorCode;
@@ -43,7 +44,7 @@ fn arm(step: &mut Step<'_>, user: &UserId, reminder: Reminder, command: CommandI
     let job = NewJob { kind: REMINDER, subject: user.clone().into(), due: reminder.at, payload };
     let reminder = Reminder { job: jobs::schedule(step, job, command)?, ..reminder };
     step.put(&key(user, reminder.id), &reminder);
-    changed(step, user, Collection::Reminders);
+    collection_changed(step, user, Collection::Reminders)?;
     Ok(reply(reminder.id, ReplyBody::Reminder(reminder)))
 }
 
@@ -110,7 +111,7 @@ impl Rule for DeleteReminders {
             }
         }
         if has_changed {
-            changed(step, &self.user, Collection::Reminders);
+            collection_changed(step, &self.user, Collection::Reminders)?;
         }
         Ok(Outcome::done(None))
     }
@@ -129,7 +130,7 @@ impl Rule for FireReminder {
         } else {
             step.delete(&key);
         }
-        changed(step, &self.user, Collection::Reminders);
+        collection_changed(step, &self.user, Collection::Reminders)?;
         Ok(Outcome::done(None))
     }
 }

@@ -4,13 +4,14 @@
 //! Must not know: whether a message exists.
 //! Invariants: saving a message again keeps its place in the list. [`SAVED_MAX`] bounds every scan.
 
-use super::{all_of, changed, check_quota};
+use super::{all_of, check_quota};
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, Tables};
 use crate::messages::rows::saved_message::{SavedMessageKey, SavedMessageRow};
+use crate::users::revisions::collection_changed;
 use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::feature::Feature;
@@ -41,7 +42,7 @@ impl Rule for SetSaved {
             has_changed = true;
         }
         if has_changed {
-            changed(step, &self.user, Collection::Saved);
+            collection_changed(step, &self.user, Collection::Saved)?;
         }
         Ok(Outcome::done(None))
     }

@@ -11,7 +11,7 @@
 //! Must not know: whether the thread accepts the message.
 //! Invariants: a claimed message cannot be edited or cancelled, so an acknowledged edit or cancellation always precedes the send.
 
-use super::{all_of, changed, check_due, check_quota, new_id, reply};
+use super::{all_of, check_due, check_quota, new_id, reply};
 use crate::accounts;
 use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::apply::Outcome;
@@ -25,6 +25,7 @@ use crate::files::held_assets;
 use crate::integrations::{app_posts, cards};
 use crate::messages::rows::scheduled_message::{ScheduledMessageKey, ScheduledMessageRow};
 use crate::moderation::suspension;
+use crate::users::revisions::collection_changed;
 use bytes::Bytes;
 use messenger_proto::changed::Collection;
 use messenger_proto::command::{Command, ReplyBody};
@@ -71,10 +72,10 @@ fn add_job(step: &mut Step<'_>, user: &UserId, message: &ScheduledMessage, comma
     jobs::schedule(step, NewJob { kind: SCHEDULED_MESSAGE, subject, due: message.send_at, payload }, command)
 }
 
-fn store(step: &mut Step<'_>, user: &UserId, row: ScheduledMessageRow) -> Outcome {
+fn store(step: &mut Step<'_>, user: &UserId, row: ScheduledMessageRow) -> Result<Outcome, Stop> {
     step.put(&key(user, row.message.id), &row);
-    changed(step, user, Collection::ScheduledMessages);
-    reply(row.message.id, ReplyBody::Scheduled(row.message))
+    collection_changed(step, user, Collection::ScheduledMessages)?;
+    Ok(reply(row.message.id, ReplyBody::Scheduled(row.message)))
 }
 
 /// The message that must be sent before the user's other messages in a thread. `None` while the order is not enforced.
@@ -105,7 +106,7 @@ fn fail(
 ) -> Result<(), Stop> {
     let thread = row.message.thread;
     (row.message.error, row.claimed_at) = (Some(error), None);
-    store(step, user, row);
+    store(step, user, row)?;
     resume(step, user, thread, command)
 }
 
@@ -170,7 +171,7 @@ impl Rule for ScheduleMessage {
             held,
             is_deferred: false,
         };
-        Ok(store(step, &self.user, row))
+        store(step, &self.user, row)
     }
 
     fn replay(&self, _: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {
@@ -199,7 +200,7 @@ impl Rule for EditScheduled {
         }
         row.scheduler = self.scheduler.clone();
         let thread = row.message.thread;
-        let outcome = store(step, &self.user, row);
+        let outcome = store(step, &self.user, row)?;
         resume(step, &self.user, thread, command.id)?;
         Ok(outcome)
     }
@@ -218,7 +219,7 @@ impl Rule for CancelScheduled {
         let row = unclaimed(step, &self.user, self.id)?;
         remove(step, &self.user, &row, command.id)?;
         resume(step, &self.user, row.message.thread, command.id)?;
-        changed(step, &self.user, Collection::ScheduledMessages);
+        collection_changed(step, &self.user, Collection::ScheduledMessages)?;
         Ok(Outcome::done(None))
     }
 }
@@ -259,7 +260,7 @@ impl Rule for SettleScheduled {
             (Some(row), None) => {
                 remove(step, &self.user, &row, command.id)?;
                 resume(step, &self.user, row.message.thread, command.id)?;
-                changed(step, &self.user, Collection::ScheduledMessages);
+                collection_changed(step, &self.user, Collection::ScheduledMessages)?;
             }
             (Some(row), Some(error)) if row.job == self.job && row.claimed_at.is_some() => {
                 fail(step, &self.user, row, error, command.id)?;

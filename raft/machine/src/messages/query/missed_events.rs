@@ -8,7 +8,7 @@
 
 use super::super::rows::event::{EventKey, EventRow};
 use super::super::rows::message::{self, MessageKey, MessageRow};
-use super::super::{disappear, link_previews, polls};
+use super::super::{disappear, link_previews, polls, updates};
 use super::resume::{Budget, Missed};
 use crate::cold::{self, Outlines, gaps};
 use crate::engine::rows;
@@ -178,6 +178,11 @@ impl Missed<'_> {
                 let row = rows::expect(self.tables, &MessageKey { thread: self.thread, seq: changed.of.seq })?;
                 changed.poll = polls::as_of(row, key.seq, self.now);
                 bytes += changed.poll.as_ref().map_or(0, |poll| poll.weight());
+            }
+            ThreadEventBody::Metadata(changed) => {
+                let row = rows::expect(self.tables, &MessageKey { thread: self.thread, seq: changed.of.seq })?;
+                changed.current = updates::as_of(&row, key.seq, self.now);
+                bytes += messenger_proto::metadata::size_of(changed.current.as_ref());
             }
             ThreadEventBody::Previews(changed) => {
                 changed.current = self.previews_as_of(changed.of.seq, key.seq)?;

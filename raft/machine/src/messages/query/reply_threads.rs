@@ -88,7 +88,7 @@ fn count_unread(
         let range = KeyWriter::of::<ReplyKey>().thread(view.id).seq(root).numbers(range.first, range.last);
         rows::scan::<ReplyKey>(view.tables, &range, Direction::Backward, |ReplyKey { thread, seq, .. }, _| {
             let meta = cold::expect_meta(view.tables, MessageKey { thread, seq })?;
-            let counts = meta.sender != *viewer && !meta.deleted && view.member.sees(seq);
+            let counts = !meta.is_written_by(viewer) && !meta.deleted && view.member.sees(seq);
             if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
                 unread.replies += 1;
                 unread.mentions += u32::from(meta.mentions(viewer));

@@ -311,6 +311,7 @@ impl<'a> Missed<'a> {
             // A later event has replaced the state that these announced.
             _ if matches!(&event.body, ThreadEventBody::Poll(changed) if changed.poll.is_none()) => Ok(false),
             _ if matches!(&event.body, ThreadEventBody::Previews(changed) if changed.current.is_none()) => Ok(false),
+            _ if matches!(&event.body, ThreadEventBody::Metadata(changed) if changed.current.is_none()) => Ok(false),
             // It only says that the thread is told from now on.
             None if matches!(event.body, ThreadEventBody::Shown(_)) => Ok(false),
             Some(of) if !self.member.sees(of.seq) => Ok(false),

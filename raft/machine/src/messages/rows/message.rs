@@ -23,6 +23,7 @@ use messenger_proto::model::{ContentType, Message, Reaction};
 use messenger_proto::polls::Poll;
 use messenger_proto::replies::{Audience, MessageExtras, ReplySummary, SendExtras};
 use messenger_proto::streams::StreamStatus;
+use messenger_proto::system_messages::NonUserAuthor;
 use messenger_proto::wake::Notify;
 use messenger_proto::wire::Wire;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -79,6 +80,8 @@ messenger_proto::wire_struct! {
         2 => metadata: Option<Metadata>,
         3 => reply_number: u64,
         4 => replies: Option<ReplySummary>,
+        /// The event that last replaced `metadata`.
+        45 [MetadataUpdates] => metadata_changed: Option<Seq>,
         /// Since version 9.
         640 => poll: Option<Box<Poll>>,
         /// Since version 9.
@@ -163,10 +166,24 @@ messenger_proto::wire_struct! {
         40 => audience: Option<Box<Audience>>,
         /// It began as a streamed reply, and notifies only when its stream closes. Since version 9.
         820 => streamed: bool,
+        /// Set if `sender` did not write the message, but owns the key or the incoming webhook that did.
+        41 [SystemMessages] => author: Option<NonUserAuthor>,
     }
 }
 
 impl MessageMeta {
+    /// Whether a user wrote the message. Compare with `sender` instead to find who is accountable for it.
+    #[must_use]
+    pub fn is_written_by(&self, user: &UserId) -> bool {
+        self.author.is_none() && self.sender == *user
+    }
+
+    /// Whether it is a system message, which no block hides.
+    #[must_use]
+    pub fn is_system(&self) -> bool {
+        self.author == Some(NonUserAuthor::System)
+    }
+
     /// The root, if the message is a reply.
     #[must_use]
     pub fn root(&self) -> Option<MessageId> {
@@ -297,6 +314,7 @@ impl MessageRow {
             metadata,
             reply_number,
             replies,
+            metadata_changed,
             poll,
             previews,
             card,
@@ -326,6 +344,7 @@ impl MessageRow {
             sent,
             reply_number,
             replies,
+            has_changed_metadata: metadata_changed.is_some(),
             poll,
             link_previews,
             notify: self.meta.notify,
@@ -391,6 +410,7 @@ mod tests {
                     notify: time.map(|_| Notify::Urgent),
                     audience: None,
                     streamed: deleted,
+                    author: deleted.then_some(NonUserAuthor::System),
                 },
                 device,
                 client_seq: ClientSeq(client_seq),

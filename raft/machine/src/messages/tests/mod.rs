@@ -23,4 +23,6 @@ pub(crate) mod resend;
 pub(crate) mod resume;
 pub(crate) mod row_counts;
 pub(crate) mod sending;
+mod system_messages;
 pub(crate) mod unread;
+mod updates;

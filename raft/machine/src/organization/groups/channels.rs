@@ -29,7 +29,6 @@ use messenger_proto::group_sync::{
     JoinCandidatesQuery, SYNC_USERS_MAX,
 };
 use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
-use messenger_proto::limits::USER_THREADS_MAX;
 use messenger_proto::user_groups::{MENTIONED_MEMBERS_MAX, MENTIONED_PARTICIPANTS_MAX, MemberPage, ParticipantsAmong};
 
 /// The event that began a participant's current stay.
@@ -111,8 +110,7 @@ impl Lookup for JoinCandidatesQuery {
             if deletion::is_deleted(tables, user)? || crate::accounts::of(tables, user)?.is_some_and(|it| it.is_guest) {
                 continue;
             }
-            let threads = rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default().threads;
-            if (threads as usize) < USER_THREADS_MAX {
+            if !rows::get(tables, &UserKey { user: user.clone() })?.unwrap_or_default().is_full(false) {
                 found.users.push(user.clone());
             } else if rows::get(tables, &UserThreadKey { user: user.clone(), thread: self.channel })?.is_none() {
                 found.full += 1;

@@ -21,7 +21,7 @@ use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::view::View;
 use crate::threads::{membership, thread_policy};
-use crate::users::profiles;
+use crate::users::{profiles, service_accounts};
 use bytes::Bytes;
 use messenger_proto::accounts::{Account, ServerRole};
 use messenger_proto::command::{Command, OutboxBarrier};
@@ -103,8 +103,9 @@ fn restrict(
     command: CommandId,
 ) -> Result<Option<OutboxBarrier>, Stop> {
     let barrier = if account.is_guest { None } else { standing::became_guest(step, (user, &mut account), command)? };
+    let undesignated = service_accounts::set(step, user, false)?;
     store(step, user, Account { is_guest: true, ..account })?;
-    Ok(barrier)
+    Ok(undesignated.or(barrier))
 }
 
 /// Makes the account of an earlier import a guest, unless an admin has promoted it or given it a role.

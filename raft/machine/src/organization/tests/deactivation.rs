@@ -128,6 +128,7 @@ fn a_user_cannot_change_a_name_that_a_directory_manages() {
             status_message: None,
             metadata: None,
             status: None,
+            if_match: None,
         })
     };
     assert_eq!(shard.refused(rename("Eve")), ErrorCode::Forbidden);

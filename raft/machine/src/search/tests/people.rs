@@ -21,6 +21,7 @@ pub(crate) fn called(who: &str, words: &[&str]) -> Op {
         status_message: None,
         metadata: None,
         status: None,
+        if_match: None,
     })
 }
 

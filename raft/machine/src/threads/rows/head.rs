@@ -9,7 +9,7 @@ use super::member::SeqRange;
 use crate::engine::rows::key::row_key;
 use crate::engine::tables::TableError;
 use crate::messages::rows::watermark::InlineWatermark;
-use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
+use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId, UserId};
 use messenger_proto::import::ImportedSpan;
 use std::sync::Arc;
 
@@ -76,6 +76,8 @@ messenger_proto::wire_struct! {
         61 [CompactReceipts] => second_watermark: Option<Arc<InlineWatermark>>,
         /// The number of current members who are not expected to read messages. Always 0 in a channel.
         62 [PassiveMembers] => passive: u32,
+        /// The current members whose shards receive [`crate::threads::activity_reports`].
+        53 [ServiceAccounts] => tracked: Vec<UserId>,
     }
 }
 
@@ -164,6 +166,7 @@ mod tests {
                 changes_hidden_from,
                 hidden,
                 passive: hidden,
+                tracked: vec!["ann".parse().unwrap(); members as usize % 3],
                 pushes: is_hidden,
                 burst_until: Some(Millis(seq)).filter(|_| resent),
                 withdrawal_due: resent.then_some(Millis(seq)),

@@ -15,6 +15,7 @@ pub mod member;
 pub mod member_snapshot_due;
 pub mod membership_entry;
 pub mod membership_usage;
+pub mod recent_thread;
 pub mod thread;
 pub mod thread_invites;
 pub mod thread_policy;

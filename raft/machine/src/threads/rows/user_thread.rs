@@ -6,7 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
-use messenger_proto::ids::{Seq, ThreadId, UserId};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 
 row_key! {
     pub struct UserThreadKey[0x30, slot(user)] => UserThreadRow { user: UserId, thread: ThreadId }
@@ -23,6 +23,16 @@ messenger_proto::wire_struct! {
         3 => readable: bool,
         /// The thread is a channel. Since version 8.
         30 => channel: bool,
+        /// The latest activity that the thread has reported, or 0 before its first report. Set exactly if the thread has a row
+        /// in [`super::recent_thread`].
+        50 [ServiceAccounts] => active_at: Option<Millis>,
+    }
+}
+
+impl UserThreadRow {
+    /// Whether the members see each other's presence, which they do not in a request or a channel.
+    pub(crate) fn shares_presence(&self) -> bool {
+        !(self.requested || self.channel)
     }
 }
 
@@ -36,7 +46,8 @@ mod tests {
     proptest! {
         #[test]
         fn rows_round_trip(seq: u64, requested: bool) {
-            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested, channel: false });
+            let active_at = requested.then_some(Millis(seq % 2));
+            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested, channel: false, active_at });
         }
     }
 

@@ -53,7 +53,16 @@ fn metadata(key: &str, json: &str) -> Metadata {
 
 fn set_metadata(thread: ThreadId, actor: &str, metadata: Metadata) -> UpdateThread {
     let (actor, metadata) = (user(actor), Some(metadata));
-    UpdateThread { thread, actor, title: None, description: None, picture: None, metadata, name_permit: None }
+    UpdateThread {
+        thread,
+        actor,
+        title: None,
+        description: None,
+        picture: None,
+        metadata,
+        name_permit: None,
+        if_match: None,
+    }
 }
 
 #[test]

@@ -21,6 +21,7 @@ fn change(thread: u8, source_seq: u64, present: bool) -> Op {
         requested: false,
         readable: false,
         channel: false,
+        active_at: None,
     })
 }
 
@@ -89,6 +90,7 @@ fn a_full_index_says_so_and_takes_what_comes_all_the_same() {
             requested: false,
             readable: false,
             channel: false,
+            active_at: None,
         })
     };
     let room = |shard: &Shard, number, creates, pair| {
@@ -145,6 +147,7 @@ fn departures_are_told_of_for_a_while_and_the_newest_only() {
             requested: false,
             readable: false,
             channel: false,
+            active_at: None,
         }),
     };
     shard.batch((0..5).map(leave).collect());

@@ -42,6 +42,7 @@ fn member_of(thread: ThreadId, source_seq: u64, present: bool) -> Op {
         requested: false,
         readable: false,
         channel: false,
+        active_at: None,
     })
 }
 

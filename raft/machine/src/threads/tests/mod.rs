@@ -7,6 +7,7 @@ pub(crate) mod index;
 pub(crate) mod invites;
 pub(crate) mod member_snapshot;
 pub(crate) mod membership;
+mod service_accounts;
 mod succession;
 pub(crate) mod thread_limits;
 pub(crate) mod updating;

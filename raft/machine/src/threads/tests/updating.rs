@@ -18,6 +18,7 @@ fn update(title: Option<TextChange>, description: Option<TextChange>) -> Op {
         picture: None,
         metadata: None,
         name_permit: None,
+        if_match: None,
     })
 }
 
@@ -80,6 +81,7 @@ fn a_group_is_changed_by_its_admins_within_bounds() {
             picture: None,
             metadata: None,
             name_permit: None,
+            if_match: None,
         })
     };
     assert_eq!(shard.refused(of(PAIR)), ErrorCode::NotAGroup);

@@ -78,7 +78,8 @@ fn has_been_written_to(
     let (mut found, mut left) = (false, LOOKED_AT);
     message::newest_first(&Outlines(tables), thread, SeqRange { first: joined.next(), last: head.seq }, |key, row| {
         left -= 1;
-        found = left == 0 || !in_force(tables, thread, &message::meta_of(row)?.sender, user, key.seq)?;
+        let meta = message::meta_of(row)?;
+        found = left == 0 || !(meta.is_system() || in_force(tables, thread, &meta.sender, user, key.seq)?);
         Ok(if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     })?;
     Ok(found)

@@ -18,15 +18,17 @@ pub(crate) mod visibility;
 
 use super::rows::block::{self, BlockKey, BlockRow};
 use super::rows::blocker::{BlockerKey, BlockerRow};
+use crate::cold;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::step::Step;
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::messages::rows::message::MessageKey;
 use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::MemberKey;
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 
-/// Whether a message of `sender` at `seq` failed for `blocker` because of a block.
+/// Whether a block hides the message or the change of `sender` at `seq` from `blocker`. No block hides a system message.
 fn in_force(
     tables: &dyn Tables,
     thread: ThreadId,
@@ -36,7 +38,8 @@ fn in_force(
 ) -> Result<bool, TableError> {
     let range = block::stretches(thread, sender, blocker, seq);
     let last = rows::collect::<BlockKey>(tables, &range, Direction::Backward, 1)?;
-    Ok(last.first().is_some_and(|(_, row)| row.to.is_none_or(|to| seq < to)))
+    let is_blocked = last.first().is_some_and(|(_, row)| row.to.is_none_or(|to| seq < to));
+    Ok(is_blocked && cold::meta_at(tables, MessageKey { thread, seq })?.is_none_or(|meta| !meta.is_system()))
 }
 
 /// Everyone who ever kept a member away here, in order of name; one look-up for each.

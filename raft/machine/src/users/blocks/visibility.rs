@@ -128,6 +128,11 @@ impl Visibility {
         Ok(may_hide && in_force(tables, self.thread, by, &self.viewer, at)?)
     }
 
+    /// [`Self::hides_change`] for an edit of a message, its previews or its metadata.
+    pub(crate) fn hides_edit(&self, tables: &dyn Tables, message: &MessageMeta, at: Seq) -> Result<bool, TableError> {
+        Ok(!message.is_system() && self.hides_change(tables, &message.sender, at)?)
+    }
+
     /// [`Self::hides_change`] for a title, a description or a picture. Those of a channel are the same for all members.
     pub(crate) fn hides_details(&self, tables: &dyn Tables, by: &UserId, at: Seq) -> Result<bool, TableError> {
         Ok(!self.is_channel && self.hides_change(tables, by, at)?)
@@ -141,12 +146,14 @@ impl Visibility {
             return Ok(is_hideable && self.hides_details(tables, &updated.by, at)?);
         }
         let Some(of) = event.body.subject() else { return Ok(false) };
-        let MessageMeta { sender, .. } = cold::expect_meta(tables, MessageKey { thread: self.thread, seq: of.seq })?;
-        if self.hides(tables, &sender, of.seq)? {
+        let meta = cold::expect_meta(tables, MessageKey { thread: self.thread, seq: of.seq })?;
+        if self.hides(tables, &meta.sender, of.seq)? {
             return Ok(true);
         }
         match &event.body {
-            ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) => self.hides_change(tables, &sender, at),
+            ThreadEventBody::Edited(_) | ThreadEventBody::Previews(_) | ThreadEventBody::Metadata(_) => {
+                self.hides_edit(tables, &meta, at)
+            }
             ThreadEventBody::Reacted(reacted) => {
                 reacted.since.map_or(Ok(false), |since| self.hides_change(tables, &reacted.by, since))
             }
@@ -163,6 +170,7 @@ impl Visibility {
         mut row: MessageRow,
     ) -> Result<Message, TableError> {
         self.hide_reactions(tables, &mut row)?;
+        crate::messages::updates::hide_blocked(tables, self, &mut row)?;
         crate::messages::polls::add_own_vote(tables, key, &mut row, &self.viewer)?;
         let Some((seen, text)) = versions::seen_by(tables, self, key, &row)? else {
             let mut message = [row.into_message(key)];

@@ -124,6 +124,7 @@ fn the_answer_waits_until_threads_were_told_and_so_does_a_repeat() {
         requested: false,
         readable: false,
         channel: false,
+        active_at: None,
     };
     shard.run(Op::IndexMembership(op)).unwrap();
     let expected = Some(OutboxBarrier::MemberSnapshot(MemberSnapshotBarrier { user: user("bob"), version: 1 }));

@@ -20,6 +20,7 @@ fn index(name: &str, thread: u8, source_seq: u64, requested: bool) -> Op {
         requested,
         readable: false,
         channel: false,
+        active_at: None,
     })
 }
 

@@ -17,7 +17,7 @@ fn name(text: &str) -> Name {
     Name { text: text.to_owned(), words: text.split(' ').filter_map(NameWord::new).collect(), parts: vec![] }
 }
 
-fn update(who: &str) -> UpdateProfile {
+pub(crate) fn update(who: &str) -> UpdateProfile {
     let (display_name, first_name, last_name, picture, status_message) = (None, None, None, None, None);
     UpdateProfile {
         user: user(who),
@@ -28,6 +28,7 @@ fn update(who: &str) -> UpdateProfile {
         status_message,
         metadata: None,
         status: None,
+        if_match: None,
     }
 }
 
@@ -136,6 +137,7 @@ fn whom_a_user_blocks_sees_no_status_and_no_presence() {
             present: true,
             requested: false,
             channel: false,
+            active_at: None,
         };
         shard.run(Op::IndexMembership(joined)).unwrap();
         shard.run(says(name, "here")).unwrap();

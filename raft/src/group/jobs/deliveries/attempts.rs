@@ -113,7 +113,8 @@ mod tests {
     fn taking(id: u128, duration_ms: u32) -> Attempt {
         let id = DeliveryId(id);
         let attempt = messenger_proto::delivery::Attempt { at: Millis(0), duration_ms, status: Some(204), error: None };
-        let outcome = Attempted { id, earlier: 0, attempt, response: None, retry_at: None, dead: None };
+        let outcome =
+            Attempted { id, earlier: 0, attempt, response: None, retry_at: None, dead: None, url_revision: None };
         (id, sleep(Duration::from_millis(duration_ms.into())).map(|()| vec![outcome]).boxed())
     }
 

@@ -153,6 +153,27 @@ test("an edit replaces the card and keeps its pictures, and a deletion erases bo
   expect([message()?.content, message()?.text, message()?.cardPictures]).toEqual(["deleted", "", undefined]);
 });
 
+test("a metadata frame replaces or removes the metadata, and is not an edit", async () => {
+  const { take, message } = await start();
+  const changed = (metadata: object): object => ({ t: "metadata", thread_id: "town", id: ID, metadata });
+  await take(msg({ content: "Order", metadata: { order: 7 } }));
+  expect(message()?.metadata).toEqual({ order: 7 });
+  await take(changed({ status: "paid" }));
+  expect([message()?.metadata, message()?.edited, message()?.text]).toEqual([{ status: "paid" }, null, "Order"]);
+  await take(changed({}));
+  expect(message()?.metadata).toBeUndefined();
+  await take({ t: "del", thread_id: "town", id: ID, reason: "sender" }, changed({ status: "late" }));
+  expect(message()?.metadata).toBeUndefined();
+});
+
+test("a deletion erases the name of the webhook that posted the message", async () => {
+  const { take, message } = await start();
+  await take(msg({ content: "Disk full", incoming_webhook: { id: "hook-1", name: "Alerts" } }));
+  expect(message()?.webhook?.name).toBe("Alerts");
+  await take({ t: "del", thread_id: "town", id: ID, reason: "sender" });
+  expect(message()?.webhook).toEqual({ id: "hook-1", name: null });
+});
+
 test("the server cannot add a chunk, a private message or a form to an encrypted thread", async () => {
   const { take, message, privateTexts, forms } = await start();
   await take(msg(streamed("a")), chunk(1, "b", "secret"), privately("created", "p", { thread_id: "secret" }));

@@ -25,7 +25,7 @@ const ASSISTANTS_MAX = 50;
 /** The server waits up to three seconds for the bot. */
 const BOT_WAIT_MS = 5000;
 
-export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" | "app_home" | "assistant" }>;
+export type BotFrame = Extract<LiveFrame, { t: "chunk" | "private_message" | "form" | "app_home" | "app_prompts" | "assistant" }>;
 
 function formOf({ id, thread_id, bot_id, form, state, notify_on_cancel }: WireForm, key = freshKey()): OpenForm {
   return { key, id, thread: thread_id, bot: bot_id, form, state, notifyOnCancel: notify_on_cancel };
@@ -46,6 +46,8 @@ export class Bots {
   async take(frame: BotFrame): Promise<void> {
     if (frame.t === "app_home") return this.engine.push({ t: "app_home", bot: frame.bot_id });
     if (!this.engine.isReadable(frame.thread_id)) return;
+    if (frame.t === "app_prompts")
+      return this.engine.push({ t: frame.t, thread: frame.thread_id, title: frame.title, items: frame.prompts });
     if (frame.t === "assistant") return this.#takeAssistant(frame);
     if (frame.t === "chunk") return this.streams.take(frame.thread_id, frame.id, frame);
     if (frame.t === "private_message") return this.#takePrivate(frame);

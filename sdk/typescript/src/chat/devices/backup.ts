@@ -192,14 +192,16 @@ export class Backup {
     return this.remember("new");
   }
 
-  /** A connection stands. A restore that broke off goes on; whether there was one. */
+  /** Handles a new connection. Continues an interrupted restore, and returns whether there was one. */
   async connected(): Promise<boolean> {
+    const { revisions } = this.engine;
+    const revision = revisions.of("account", "private_data");
     this.schedule(SOON_MS);
-    void this.look().catch(() => undefined);
+    revisions.ifChanged("link requests", revision, () => this.look()).catch(() => undefined);
     for (const { user } of this.engine.keyNews) this.recheck(user);
     return this.restores.take(async () => {
       const messages = await this.keep.resumeRestore();
-      await (messages === null ? this.renewOffer() : this.restored(messages));
+      await (messages === null ? revisions.ifChanged("offer", revision, () => this.renewOffer()) : this.restored(messages));
       return messages !== null;
     });
   }
@@ -288,6 +290,7 @@ export class Backup {
   startOver(): Promise<void> {
     return this.restores.take(async () => {
       // The deletion cannot be undone, so it must not happen if the reset fails.
+      this.engine.checkedKeys = undefined;
       await this.keep.resetAccountKey();
       await this.delete();
       await this.remember(undefined);

@@ -2,7 +2,7 @@
 
 import { isShownReaction } from "../../text/reactions.js";
 import type { Chat } from "../chat.js";
-import { isMentioned, type Message, type Millis, type Thread } from "../model.js";
+import { isMentioned, isWrittenBy, type Message, type Millis, type Thread } from "../model.js";
 import { listStore, withMessages, type ListStore } from "./list.js";
 
 const PAGE = 50;
@@ -56,7 +56,7 @@ export function inboxStore(chat: Chat, { kind, unread }: InboxFilter = {}): List
     messagesOf: ({ message }) => [message],
     adds(message) {
       const me = chat.me.peek()?.id;
-      if (message.sender === me) return message.reactions.length > 0;
+      if (isWrittenBy(message, me)) return message.reactions.length > 0;
       return isMentioned(message, me) || chat.threads.peek().get(message.thread)?.followed?.[message.rootId ?? ""] !== undefined;
     },
     // Seeing a reaction or a reply on another device is not replayed, and reading items there makes the next page's move up.

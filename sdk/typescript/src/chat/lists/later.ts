@@ -64,12 +64,16 @@ const iso = (at: Millis): string => new Date(at).toISOString();
 const byTime = <T extends { at: Millis }>(items: readonly T[]): T[] => [...items].sort((a, b) => a.at - b.at);
 
 function savedStore(chat: Chat): ListStore<SavedMessage> {
+  let isEmpty = false;
   return listStore<SavedMessage>(chat, {
     what: "saved",
+    // A listed message can change without a frame, for example in a channel that the user has not joined.
+    isReplayed: () => isEmpty,
     async page(position) {
       const page = await chat.api.get("/v1/users/me/saved", {
         query: { page_size: SAVED_PAGE, ...position },
       });
+      isEmpty = !position.cursor && page.saved.length === 0;
       const items = (await withMessages(chat, page.saved)).map(([{ saved_at }, message]) => ({ message, savedAt: Date.parse(saved_at) }));
       return { items, cursor: page.next_cursor, partial: false };
     },
@@ -79,11 +83,14 @@ function savedStore(chat: Chat): ListStore<SavedMessage> {
 }
 
 function remindersStore(chat: Chat): ListStore<Reminder> {
+  let isEmpty = false;
   return listStore<Reminder>(chat, {
     what: "reminders",
+    isReplayed: () => isEmpty,
     pages: REMINDER_PAGES,
     async page(position) {
       const page = await chat.api.get("/v1/users/me/reminders", { query: { page_size: PAGE, ...position } });
+      isEmpty = !position.cursor && page.reminders.length === 0;
       const items = (await withMessages(chat, page.reminders)).map(([{ id, at, fired_at }, message]) => {
         return { id, message, at: Date.parse(at), firedAt: fired_at ? Date.parse(fired_at) : null };
       });
@@ -100,6 +107,7 @@ function scheduledStore(chat: Chat): ListStore<ScheduledMessage> {
   const isEncrypted = (id: string): boolean => chat.threads.value.has(id) && chat.threads.value.get(id)?.readable !== true;
   return listStore<ScheduledMessage>(chat, {
     what: "scheduled_messages",
+    isReplayed: () => true,
     async page(position) {
       const page = await chat.api.get("/v1/users/me/scheduled-messages", { query: { page_size: PAGE, ...position } });
       const items = page.scheduled_messages.map(({ id, thread_id, root_id, content, send_at, state, error }) => {

@@ -42,7 +42,7 @@ interface Source<T> {
   adds?(message: Message): boolean;
   /** Adjusts the items to the chat's current state. It may read other stores. */
   current?(items: readonly T[]): readonly T[];
-  /** Whether only frames that are replayed can change this list. Otherwise it is reloaded after each reconnect. */
+  /** Whether only replayed frames and changes of `what` can change this list. Otherwise it is reloaded after each reconnect. */
   isReplayed?: (list: List<T>) => boolean;
   /** The number of pages that are loaded at first. Default: 1. */
   pages?: number;

@@ -1,7 +1,7 @@
 // The unread messages of all conversations.
 
 import type { Chat } from "../chat.js";
-import { isMuted, type Message } from "../model.js";
+import { isMuted, isWrittenBy, type Message } from "../model.js";
 import { listStore, withMessages, type ListStore } from "./list.js";
 
 const PAGE = 20;
@@ -32,11 +32,12 @@ export function unreadStore(chat: Chat): ListStore<UnreadThread> {
     },
     keyOf: ({ thread }) => thread,
     messagesOf: ({ messages }) => messages,
-    adds({ id, thread, sender, rootId }) {
+    adds(message) {
+      const { id, thread, rootId } = message;
       const known = chat.threads.peek().get(thread);
       // The server omits these threads, so their messages must not cause a request.
       if (known && (known.archived || isMuted(known))) return false;
-      return rootId === undefined && sender !== chat.me.peek()?.id && id > (known?.read ?? "");
+      return rootId === undefined && !isWrittenBy(message, chat.me.peek()?.id) && id > (known?.read ?? "");
     },
     current: (items) =>
       items.flatMap((item) => {

@@ -49,7 +49,7 @@ function stateOf(chat: Chat) {
   // A response from before a pending change would undo that change on the screen.
   const load = (): Promise<Preferences> => state.saving.then(() => chat.api.get(ROUTE));
   const state: NonNullable<ReturnType<typeof states.get>> = states.get(chat) ?? {
-    store: collectionStore(chat, "notification_preferences", load),
+    store: collectionStore(chat, "notification_preferences", load, undefined, () => true),
     saving: Promise.resolve(),
   };
   states.set(chat, state);

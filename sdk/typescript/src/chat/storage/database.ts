@@ -28,6 +28,10 @@ export interface StoredThread extends Thread {
   lastReply?: string;
   /** Counts the reasons to suspect that the server's list differs from this copy. Listing the thread resets it. */
   doubts?: number;
+  /** The pins were requested, and no frame has concerned them since. */
+  hasLoadedPins?: boolean;
+  /** The revision of the cluster's limits when `limits` was requested, unless a frame has concerned them since. */
+  limitsRevision?: string | undefined;
   /** The newest event that was heard of. */
   seq: number;
 }

@@ -5,7 +5,16 @@
 // Invariant: an outdated response never undoes an edit or a deletion.
 
 import type { KeptMessage } from "../../encryption/types.js";
-import { apply, isGone, isNewer, type ChangeFrame, type ClearText, type PlainCache, type Queued } from "../../messages/cleartext.js";
+import {
+  apply,
+  isGone,
+  isNewer,
+  withMetadata,
+  type ChangeFrame,
+  type ClearText,
+  type PlainCache,
+  type Queued,
+} from "../../messages/cleartext.js";
 import { rowsIn, type RowChange, type Tables } from "../../storage/tables.js";
 import { Turns } from "../files/turns.js";
 import { END } from "../messages/holes.js";
@@ -45,10 +54,16 @@ export class ReadableCache implements PlainCache {
         if (!before)
           return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
         if (isGone(before) || (!isGone(message) && isNewer(before, message))) return before;
-        // Reactions, votes and previews may have arrived on the stream since the server wrote the response.
+        // Reactions, votes, previews and metadata may have arrived on the stream since the server wrote the response.
         const { reactions, poll, linkPreviews, cardPictures } = before;
         return isResponse && !isGone(message)
-          ? { ...message, reactions, ...(poll && { poll }), ...(linkPreviews && { linkPreviews }), ...(cardPictures && { cardPictures }) }
+          ? {
+              ...withMetadata(message, before.metadata),
+              reactions,
+              ...(poll && { poll }),
+              ...(linkPreviews && { linkPreviews }),
+              ...(cardPictures && { cardPictures }),
+            }
           : message;
       });
       await this.tables.write(stored.map(rowOf), true);

@@ -13,12 +13,30 @@ import type { Store } from "./store.js";
  */
 export function onChanged(chat: Chat, what: Collection | null, listener: () => void, isCurrent?: () => boolean): () => void {
   return chat.onChanges((changes) => {
-    // `changed` frames are not replayed, so any collection may have changed while the device was offline.
     if (
       changes.some((it) => (it.t === "changed" && it.what === what) || (it.t === "connection" && it.state === "online" && !isCurrent?.()))
     )
       listener();
   });
+}
+
+/**
+ * Calls `load` once the chat is online, whenever a collection may have changed, and after a reconnect if the last call has failed.
+ * Returns a function that stops it.
+ */
+export function keepLoaded(chat: Chat, what: Exclude<Collection, "inbox">, load: () => Promise<unknown>): () => void {
+  let isLoaded = false;
+  const run = (): void =>
+    void load().then(
+      () => (isLoaded = true),
+      (error: unknown) => (isLoaded = failureOf(error).code === "not_found"),
+    );
+  const stops = [
+    // A tab that joins a connected one is online as soon as it is ready.
+    chat.ready.subscribe((isReady) => isReady && chat.connection.peek() === "online" && run()),
+    onChanged(chat, what, run, () => isLoaded),
+  ];
+  return () => stops.forEach((stop) => stop());
 }
 
 export interface Loaded<T> {
@@ -39,8 +57,8 @@ export interface CollectionStore<T> extends Store<Loaded<T>> {
 
 /**
  * Creates a store that loads its data while it has subscribers, and reloads it as described in {@link onChanged}. `onChanges` receives
- * the chat's changes during that time. `isReplayed` returns whether those changes include all that can outdate the data while the device
- * is offline, so that a reconnect needs no request.
+ * the chat's changes during that time. `isReplayed` returns whether those changes, and those of `what`, include all that can outdate the
+ * data while the device is offline, so that a reconnect alone needs no request.
  */
 export function collectionStore<T>(
   chat: Chat,

@@ -62,8 +62,8 @@ export class ConversationTimeline {
       .messages.flatMap(({ id, stream }) => (stream === "open" ? chat.call("syncStream", { ...args, id }) : []));
     await Promise.allSettled([
       chat.call("members", args),
-      chat.call("loadLimits", args),
-      user && chat.call("presence", { user }),
+      chat.call("loadLimits", { ...args, ifChanged: true }),
+      user && chat.call("presence", { user, ifChanged: true }),
       ...streams,
     ]);
   }

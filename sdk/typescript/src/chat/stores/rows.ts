@@ -117,6 +117,8 @@ function isRun(before: Row | PrivateRow | undefined, after: Row | PrivateRow | u
     before?.kind === "message" &&
     after?.kind === "message" &&
     before.message.sender === after.message.sender &&
+    before.message.system === after.message.system &&
+    before.message.webhook?.id === after.message.webhook?.id &&
     JSON.stringify(before.message.persona) === JSON.stringify(after.message.persona) &&
     after.at - before.at < RUN_MS &&
     isSameDay(before.at, after.at)

@@ -246,7 +246,8 @@ export interface Calls {
   findMessages(args: { query: string; thread: string | null; filter?: SearchFilter }): Hit[];
   /** One page of the server's matches in readable threads and public channels. Sends no request if the search can cover neither. */
   searchServer(args: { query: string; thread: string | null; filter?: SearchFilter; cursor: string | null }): { hits: Hit[]; cursor: string | null; partial: boolean };
-  presence(args: { user: string }): Presence | null;
+  /** With `ifChanged`, sends no request if the connection reports the user's presence. */
+  presence(args: { user: string; ifChanged?: boolean }): Presence | null;
   /** A page of everyone who can be found, in name order. */
   directory(args: { cursor: string | null }): { people: Person[]; cursor: string | null };
   /** `null` clears the status. */
@@ -255,8 +256,8 @@ export interface Calls {
   loadSections(args: Record<string, never>): null;
   /** Applies the edits together, on top of any change from another device. */
   editSections(args: { edits: SectionEdit[] }): null;
-  /** Updates `Thread.limits`. A timeline does this when it gets a subscriber. */
-  loadLimits(args: { thread: string }): null;
+  /** Updates `Thread.limits`. A timeline does this when it gets a subscriber. With `ifChanged`, sends no request if they are current. */
+  loadLimits(args: { thread: string; ifChanged?: boolean }): null;
   /** Looks for a message of the conversation itself, if `Thread.last` is a reply. */
   loadPreview(args: { thread: string }): null;
   /** For `picture` see {@link Calls.rename}. Without `about`, the status is unchanged. */

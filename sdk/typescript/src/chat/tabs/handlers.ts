@@ -108,14 +108,19 @@ export function handlersOf(engine: Engine): Handlers {
       return null;
     },
     async members({ thread }) {
-      // Marks and pins that this device did not hear of, as one that is new.
+      // Requests the profiles, blocks, pins and receipts that frames may not have reported.
       const before = engine.thread(thread);
-      people.want(before.members.map((member) => member.id), !before.group);
-      // No frame reports a block that was changed on another device.
-      if (!before.group) void engine.loadBlocks().catch(() => undefined);
+      const ids = before.members.map((member) => member.id);
+      people.want(ids);
+      if (!before.group) people.renew(ids.filter((id) => id !== user));
+      if (!before.group && !engine.revisions.recent) void engine.loadBlocks().catch(() => undefined);
       if (before.left || before.state !== "accepted") return before.members;
-      const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
-      engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id) });
+      // Every new pin has a frame, but a pin can end without one, for example with its message.
+      if (!before.hasLoadedPins || before.pins.length > 0) {
+        const isCurrent = engine.lists.watch(before);
+        const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
+        engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
+      }
       const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
       const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
       if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await handlers.recipients({ thread, id: own.id });

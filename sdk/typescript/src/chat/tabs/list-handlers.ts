@@ -16,8 +16,8 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
       // The path is appended to a server's origin, and the token must not be sent anywhere else.
       if (!call.path.startsWith("/v1/")) throw new CallError("invalid_request", "the path must start with /v1/");
       const mayNeedSignature = call.method !== "GET" && /^\/v1\/(threads|invites)/.test(call.path);
-      // A device receives no frame for its own changes of a thread's settings and read marker.
-      const [, thread] = (call.method !== "GET" && /^\/v1\/threads\/(.+)\/(me|read)$/.exec(call.path)) || [];
+      // A device receives no frame for its own changes of a thread's settings, read marker and deletions.
+      const [, thread] = (call.method !== "GET" && /^\/v1\/threads\/(.+)\/(me|read|deleted-for-me)$/.exec(call.path)) || [];
       if (thread) await engine.lists.doubt(thread);
       const client = mayNeedSignature
         ? (await import("../../signed-groups.js")).signingApi({ api, user: engine.user, encryption: engine.encryption })
@@ -35,7 +35,7 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
         else if (!engine.isClosed) core.connect();
         return null;
       }),
-    presence: ({ user: other }) => people.look(other),
+    presence: ({ user, ifChanged }) => (ifChanged && people.announced.has(user) ? (people.presence.get(user) ?? null) : people.look(user)),
     picture: async ({ id }) => (await engine.pictures()).picture(id),
   };
 }

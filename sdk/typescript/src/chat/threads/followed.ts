@@ -69,13 +69,17 @@ export async function countReply(engine: Engine, { id, thread_id: thread, root_i
   if (!root || frame.deleted) return;
   const { user } = engine;
   const isNamed = frame.mentions?.includes(user) === true || frame.group_mentions?.some((group) => engine.groups.has(group)) === true;
-  const isOwnRoot = async (): Promise<boolean> => (await engine.contents.message(thread, root))?.senderId === user;
-  const starts = sender === user || isNamed || (frame.reply_number === 1 && (!engine.thread(thread).group || (await isOwnRoot())));
+  const isOwnRoot = async (): Promise<boolean> => {
+    const kept = await engine.contents.message(thread, root);
+    return kept?.senderId === user && !kept.system && !kept.webhook;
+  };
+  const isOwn = sender === user && frame.content_type !== "system";
+  const starts = isOwn || isNamed || (frame.reply_number === 1 && (!engine.thread(thread).group || (await isOwnRoot())));
   const before = engine.thread(thread).followed?.[root];
   if (!before && !starts && frame.mention_all) engine.set(withOrphan(engine.thread(thread), root, id));
   if (before === undefined ? !starts : id <= before.last) return;
   const { unread = 0, mentions = 0, read = "" } = before ?? {};
-  const isRead = sender === user || id <= read;
+  const isRead = isOwn || id <= read;
   setFollowed(engine, thread, root, isRead ? { unread: 0, mentions: 0, read: id > read ? id : read, last: id } : { unread: unread + 1, mentions: mentions + (isNamed || frame.mention_all ? 1 : 0), read, last: id });
   // The frame may be a replay from before the user unfollowed. If this fails, the next connection corrects it.
   if (before !== undefined) return;

@@ -7,7 +7,6 @@ import { MessengerError, type LiveFrame } from "../../index.js";
 import type { Engine } from "../engine.js";
 
 const HOUR = 3_600_000;
-const BLOCKS = "/v1/users/me/blocks";
 const offline = new MessengerError("No response", { code: "unreachable", retryable: true });
 const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
 
@@ -56,7 +55,7 @@ class Device {
   /** Reconnects, and returns the requests. */
   async wake(frames: object[] = this.model.replay()): Promise<string[]> {
     this.connect();
-    await this.take([...frames, { t: "caught_up" }]);
+    await this.take([...frames, this.model.caughtUp()]);
     await settle();
     return this.requests;
   }
@@ -137,7 +136,7 @@ test.each(seeds(10))("ordinary changes during sleep need no list: seed %i", asyn
   const { device, model } = await synced(6);
   for (let round = 0; round < 10; round++) {
     for (let count = random(12); count > 0; count--) change(model, random, true);
-    expect((await device.wake()).filter((path) => path !== "/v1/users")).toEqual([BLOCKS]);
+    expect((await device.wake()).filter((path) => path !== "/v1/users")).toEqual([]);
     await device.expectCurrent(`round ${round}`);
   }
 });
@@ -169,7 +168,7 @@ test("a doubt about a thread on the second page survives a restart, and causes o
   await device.restart();
   await device.wake();
   expect(device.engine.thread(thread.id).unread).toBe(0);
-  expect(await device.wake()).toEqual([BLOCKS]);
+  expect(await device.wake()).toEqual([]);
 });
 
 test.each(["send", "remove"] as const)("a list that a frame overtakes is requested again by the next connection: %s", async (action) => {
@@ -214,7 +213,7 @@ test("a thread that the server no longer lists does not cause a list on every co
   const frames = model.replay();
   model.threads.shift();
   expect(await device.wake(frames)).toContain("/v1/threads");
-  expect(await device.wake()).toEqual([BLOCKS]);
+  expect(await device.wake()).toEqual([]);
 });
 
 const REFRESHES: Record<string, (device: Device) => Promise<unknown>> = {
@@ -222,7 +221,8 @@ const REFRESHES: Record<string, (device: Device) => Promise<unknown>> = {
   "the clock was set back": (device) => (vi.setSystemTime(Date.now() - 7 * HOUR), device.wake()),
   "the connection has lasted five minutes": () => settle(300_000),
   "the blocks have changed": (device) => ((device.model.blocks = ["eve"]), device.wake()),
-  "another client has used the device": (device) => (device.engine.setConnection("replaced"), device.wake()),
+  "another client has replaced the connection": (device) => (device.engine.setConnection("replaced"), device.wake()),
+  "the resume id is not confirmed": (device) => ((device.model.revisions!.resume_id = "2"), device.wake()),
 };
 
 test.each(Object.entries(REFRESHES))("changes without a frame are fetched once %s", async (_, cause) => {
@@ -236,7 +236,37 @@ test.each(Object.entries(REFRESHES))("changes without a frame are fetched once %
   expect(state()).toEqual([false, false]);
   await cause(device);
   expect([...state(), device.engine.people.known.get("ben")?.name]).toEqual([true, true, "Ben Okafor"]);
-  expect(await device.wake()).toEqual([BLOCKS]);
+  expect(await device.wake()).toEqual([]);
+});
+
+test.each([false, true])("an unconfirmed resume id causes a complete list; after a restart: %s", async (restarts) => {
+  const { device, model, thread } = await synced(130);
+  // Another client has acknowledged this change, which does not move the thread to the first page.
+  thread.readUpTo(thread.messages[0]!.id);
+  model.replay();
+  model.revisions!.resume_id = "2";
+  if (restarts) await device.restart();
+  await device.wake();
+  await device.expectCurrent();
+  expect(await device.wake()).toEqual([]);
+});
+
+test("every connection to a server without revisions requests the lists and the blocks", async () => {
+  const { device, model } = await synced();
+  model.revisions = null;
+  for (let count = 0; count < 2; count++)
+    expect(await device.wake()).toEqual(expect.arrayContaining(["/v1/threads", "/v1/users/me/blocks"]));
+});
+
+test("profiles whose refresh has failed are requested by the next connection", async () => {
+  const { device, model } = await synced();
+  await device.wake();
+  model.names.set("ben", "Ben Okafor");
+  device.beforeResponse = (path) => path === "/v1/users" && Promise.reject(offline);
+  await settle(301_000);
+  device.beforeResponse = () => undefined;
+  expect(await device.wake()).toEqual(["/v1/users"]);
+  expect(device.engine.people.known.get("ben")?.name).toBe("Ben Okafor");
 });
 
 test("a refresh that fails on its second page is completed, even after a restart", async () => {
@@ -263,5 +293,5 @@ test("the first live reply of a connection loads the roots that were followed on
     await settle();
     expect(device.engine.thread(thread.id).followed?.[root]?.unread).toBe(unread);
   }
-  expect(device.requests).toEqual([BLOCKS, "/v1/reply-threads"]);
+  expect(device.requests).toEqual(["/v1/reply-threads"]);
 });

@@ -3,10 +3,11 @@
 // For example, a phone wakes and receives three messages and a read marker. The engine counts them, and no list is requested. If one
 // frame deletes an unread message, its thread is marked as stale, and the thread list is requested after `caught_up`.
 //
-// Owns: the requests for the thread list, the followed reply threads, the partners' profiles and the blocks.
+// Owns: the requests for the thread list, the followed reply threads, the partners' profiles and the blocks, and whether a thread's
+// pins and limits are still current.
 // Must not know: how a frame changes a thread.
 // Invariants: a doubt is stored before its frame is acknowledged, and only a response that was requested after it clears it. Changes
-// that no frame reveals are fetched by a periodic refresh.
+// that no frame reveals are fetched by a periodic refresh. If the server sends no revisions, every connection refreshes.
 
 import type { ThreadPage } from "../../index.js";
 import type { Engine } from "../engine.js";
@@ -25,14 +26,15 @@ const REFRESHED_AT = "refreshed_at";
 
 export class ListSync {
   /** When the last refresh started. It is 0 if every page of the thread list must be requested. */
-  #refreshedAt = 0;
+  refreshedAt = 0;
   /** The first connection always refreshes, which also reveals membership changes that a node did not announce. */
   #isRefreshDue = true;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Whether the profiles were requested since the last refresh. */
   #hasProfiles = false;
-  /** Whether the blocks and the followed reply threads were requested on this connection. */
-  #hasBlocks = false;
+  /** Counts the calls of {@link outdate}. */
+  #outdated = 0;
+  /** Whether the followed reply threads were requested on this connection. */
   #hasFollowed = false;
   /** Whether a reply has arrived while the followed reply threads may be outdated. */
   #hasReply = false;
@@ -42,12 +44,13 @@ export class ListSync {
   constructor(private readonly engine: Engine) {}
 
   async load(): Promise<void> {
-    this.#refreshedAt = (await this.engine.database.value<number>(REFRESHED_AT)) ?? 0;
+    this.refreshedAt = (await this.engine.database.value<number>(REFRESHED_AT)) ?? 0;
   }
 
   connected(): void {
     this.disconnected();
-    this.#hasBlocks = this.#hasFollowed = false;
+    this.#hasFollowed = false;
+    this.#isRefreshDue ||= !this.engine.revisions.isSupported;
     this.#timer = setTimeout(() => {
       this.#isRefreshDue = true;
       this.start();
@@ -78,9 +81,27 @@ export class ListSync {
   }
 
   /** Any thread may be stale or missing. The next connection lists them all. */
-  doubtAll(): Promise<void> {
-    this.#refreshedAt = 0;
-    return this.engine.database.setValue(REFRESHED_AT, 0);
+  async doubtAll(): Promise<void> {
+    const { engine } = this;
+    this.refreshedAt = 0;
+    for (const id of engine.threads.keys()) this.outdate(id);
+    await Promise.all([engine.database.setValue(REFRESHED_AT, 0), engine.save()]);
+  }
+
+  /** A thread's pins and limits may have changed. They are requested when it is next opened. */
+  outdate(id: string): void {
+    this.#outdated++;
+    const thread = this.engine.threads.get(id);
+    if (thread?.hasLoadedPins || thread?.limitsRevision) this.engine.set({ ...thread, hasLoadedPins: false, limitsRevision: undefined });
+  }
+
+  /** Call it before requesting a thread's pins or limits. The result returns whether frames will report every later change. */
+  watch({ channel, members }: StoredThread): () => boolean {
+    const { engine } = this;
+    const outdated = this.#outdated;
+    // The changes that a blocked user makes have no frames.
+    const hasBlocked = engine.blocks.some((user) => channel !== undefined || members.some(({ id }) => id === user));
+    return () => engine.revisions.isSupported && !hasBlocked && outdated === this.#outdated;
   }
 
   close(): void {
@@ -101,40 +122,47 @@ export class ListSync {
 
   async #sync(): Promise<void> {
     const { engine } = this;
-    const { people } = engine;
     const isCaughtUp = engine.connection === "online";
-    if (this.#isRefreshDue || Math.abs(Date.now() - this.#refreshedAt) > REFRESH_MS) await this.#refresh();
+    if (this.#isRefreshDue || Math.abs(Date.now() - this.refreshedAt) > REFRESH_MS) await this.#refresh();
     else if (isCaughtUp && this.#some(({ doubts }) => doubts)) await this.list();
     const hasUnreadReply = this.#some(({ followed = {} }) => Object.values(followed).some(({ unread }) => unread));
     if (isCaughtUp && !this.#hasFollowed && (this.#hasReply || hasUnreadReply)) this.#follow();
+    this.#wantProfiles();
 
-    const recent = [...engine.threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
-    people.want([engine.user, ...recent.flatMap(({ group, members }) => (group ? [] : members.map(({ id }) => id)))], !this.#hasProfiles);
+    if (!isCaughtUp) return;
+    const { blocks, revisions } = engine;
+    await revisions.ifChanged("blocks", revisions.of("account"), () => engine.loadBlocks());
+    if (engine.blocks !== blocks) this.start();
+  }
+
+  #wantProfiles(): void {
+    const { people, threads, user } = this.engine;
+    const recent = [...threads.values()].sort((a, b) => b.active - a.active).slice(0, RENEWED);
+    people.want([user, ...recent.flatMap(({ group, members }) => (group ? [] : members.map(({ id }) => id)))], !this.#hasProfiles);
     people.want(recent.flatMap(({ members }) => members.slice(0, 5).map(({ id }) => id)));
     this.#hasProfiles = true;
-
-    if (this.#hasBlocks) return;
-    const { blocks } = engine;
-    // No frame reports a block that was changed on another device.
-    if ((await engine.loadBlocks()) !== blocks) this.start();
-    this.#hasBlocks = true;
   }
 
   async #refresh(): Promise<void> {
-    const isComplete = this.#refreshedAt === 0;
+    const isComplete = this.refreshedAt === 0;
     this.disconnected();
     this.#isRefreshDue = this.#hasProfiles = false;
     // The time is set first, so that `doubtAll` can reset it while the requests run.
-    this.#refreshedAt = Date.now();
-    await this.list(isComplete).catch((error: unknown) => {
-      this.#refreshedAt = 0;
+    this.refreshedAt = Date.now();
+    // The profiles that the replay needs are requested together with those of the first page.
+    const release = this.engine.people.hold();
+    try {
+      await this.list(isComplete, () => (this.#wantProfiles(), release()));
+    } catch (error) {
+      this.refreshedAt = 0;
+      release();
       throw error;
-    });
-    await this.engine.database.setValue(REFRESHED_AT, this.#refreshedAt);
+    }
+    await this.engine.database.setValue(REFRESHED_AT, this.refreshedAt);
   }
 
   /** Requests the thread list until a page has no news and every stale thread was listed, or all of it if `isComplete` is set. */
-  async list(isComplete = false): Promise<void> {
+  async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
     const { engine } = this;
     const unlisted = new Map([...engine.threads].filter(([, { doubts }]) => doubts));
     /** Returns the next cursor, unless the later pages are not needed. */
@@ -159,6 +187,7 @@ export class ListSync {
       return isKnown && ![...unlisted.values()].some(({ state, left }) => state === "accepted" && !left) ? null : page.next_cursor;
     };
     let cursor = await takePage({});
+    onFirstPage?.();
     while (cursor !== null) cursor = await takePage({ cursor });
     await takePage({ state: "requested" });
     // The server does not list these threads, for example because the user has left them.

@@ -1,7 +1,7 @@
 // What a device knows of its threads, and how events change it. Pure.
 
 import type { KeptMessage, Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "../../index.js";
-import { isMentioned, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
+import { isMentioned, isWrittenBy, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 import { behind, streamed, UNKNOWN } from "../messages/holes.js";
 import { withNote } from "./members.js";
@@ -131,7 +131,7 @@ export function withMentioned(thread: StoredThread): StoredThread {
 export function withUnread(thread: StoredThread, recent: readonly KeptMessage[], me: string): StoredThread {
   const since = unreadSince(thread, me);
   const isEarlier = ({ createdAt, senderDeviceId }: KeptMessage): boolean => Date.parse(createdAt) < since || senderDeviceId === IMPORT_DEVICE;
-  const counted = recent.filter((kept) => kept.id > thread.read && kept.senderId !== me && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
+  const counted = recent.filter((kept) => kept.id > thread.read && !isWrittenBy({ ...kept, sender: kept.senderId }, me) && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
   const held = counted.filter(({ id }) => id <= (thread.seen ?? "")).length;
   return { ...thread, held, unread: counted.length - held };
 }
@@ -170,7 +170,7 @@ export function withExpiry(thread: StoredThread, id: string, at: Millis): Stored
 /** A message came in its place in the stream. */
 export function withMessage(thread: StoredThread, message: Message, me: string): StoredThread {
   const isNews = message.id > thread.newest;
-  const isOwn = message.sender === me;
+  const isOwn = isWrittenBy(message, me);
   const counts = isNews && !isOwn && message.id > thread.read && message.content !== "deleted" && message.rootId === undefined;
   return {
     ...thread,

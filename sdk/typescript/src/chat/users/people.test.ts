@@ -1,5 +1,5 @@
 import type { Api } from "../../index.js";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Database } from "../storage/database.js";
 import { People, unnamed } from "./people.js";
 
@@ -31,4 +31,19 @@ test("a profile that is in flight is not requested again", async () => {
   people.want(["ann", "ben"]);
   requests[0]?.respond({ users: [] });
   await vi.waitFor(() => expect(requests.map(({ ids }) => ids)).toEqual(["ann", "ben"]));
+});
+
+test("the profiles that are wanted during a hold are requested together", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const get = vi.fn(() => Promise.resolve({ users: [] }));
+  const people = new People({ get } as unknown as Api, { put: () => Promise.resolve() } as unknown as Database, () => undefined);
+
+  const release = people.hold();
+  people.want(["ben"]);
+  await vi.runAllTimersAsync();
+  people.want(["ann", "ben"], true);
+  release();
+  await vi.runAllTimersAsync();
+  expect(get.mock.calls).toEqual([["/v1/users", { query: { ids: "ben,ann" } }]]);
 });

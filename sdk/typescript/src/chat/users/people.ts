@@ -1,5 +1,6 @@
 // Names, pictures and presence of people.
 
+import { isRetryable } from "../../errors.js";
 import type { Api, PresenceFrame, User, UserFrame } from "../../index.js";
 import type { Change, Person, Presence } from "../model.js";
 import type { Database } from "../storage/database.js";
@@ -21,6 +22,7 @@ export function personOf(user: User | UserFrame): Person {
     ...(expires ? { statusExpires: Date.parse(expires) } : {}),
     ...(user.deleted ? { deleted: true } : {}),
     ...(bot ? { bot } : {}),
+    ...(user.is_service ? { service: true } : {}),
     ...(user.is_guest ? { guest: true } : {}),
     ...(user.is_deactivated ? { deactivated: true } : {}),
   };
@@ -32,10 +34,15 @@ export const unnamed = (id: string): Person => ({ id, name: id, username: null, 
 export class People {
   readonly known = new Map<string, Person>();
   readonly presence = new Map<string, Presence>();
+  /** The users whose presence this connection has reported, and will keep reporting. */
+  readonly announced = new Set<string>();
+  /** The profiles that were requested since this connection caught up. Frames keep them current. */
+  private current: Set<string> | undefined;
   private readonly wanted = new Set<string>();
   /** The users of the request in flight. */
   private requested: string[] = [];
   private asking: Promise<void> | null = null;
+  private held: Promise<void> | undefined;
 
   constructor(
     private readonly api: Api,
@@ -53,21 +60,37 @@ export class People {
     if (this.wanted.size > 0) this.asking ??= this.ask().finally(() => (this.asking = null));
   }
 
+  /** Requests profiles that may have changed while the device was offline. */
+  renew(users: readonly string[]): void {
+    this.want(users.filter((user) => !this.current?.has(user)), true);
+  }
+
+  /** Delays new requests until the result is called, so that they are combined with one that is about to follow. */
+  hold(): () => void {
+    let release: () => void;
+    this.held = new Promise((resolve) => (release = resolve));
+    return () => release();
+  }
+
   private async ask(): Promise<void> {
     // Those of one burst of frames go into one request.
     await new Promise((resolve) => setTimeout(resolve, 20));
+    await this.held;
     while (this.wanted.size > 0) {
       const ids = (this.requested = [...this.wanted].slice(0, BATCH));
       for (const id of ids) this.wanted.delete(id);
       const before = new Map(ids.map((id) => [id, this.known.get(id)]));
+      const { current } = this;
       try {
         const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(",") } });
         // A profile that changed during the request may be newer than the response, so it is requested again.
         const changed = ids.filter((id) => this.known.get(id) !== before.get(id));
         for (const id of changed) this.wanted.add(id);
         await this.keep(users.map(personOf).filter(({ id }) => !changed.includes(id)));
-      } catch {
-        // They are called by their ids until they are wanted again.
+        for (const id of ids) current?.add(id);
+      } catch (error) {
+        // The next call of `want` requests them again.
+        if (isRetryable(error)) for (const id of ids) this.wanted.add(id);
         return;
       } finally {
         this.requested = [];
@@ -101,8 +124,14 @@ export class People {
     return presence;
   }
 
-  /** While nobody tells, nobody is known to be there. */
+  connected(): void {
+    this.current = new Set();
+  }
+
+  /** Presence is unknown without a connection. */
   disconnected(): void {
+    this.current = undefined;
+    this.announced.clear();
     for (const [user, { status }] of this.presence) if (status !== "offline") this.seen({ user_id: user, status: "offline", last_seen: null });
   }
 }

@@ -82,15 +82,20 @@ export function workspaceHandlers(engine: Engine): Pick<Handlers, WorkspaceCall>
       await people.keep([personOf(saved)]);
       return null;
     },
-    async loadLimits({ thread }) {
-      const before = engine.thread(thread).limits;
+    async loadLimits({ thread, ifChanged }) {
+      const before = engine.thread(thread);
+      const revision = engine.revisions.recent?.limits;
+      if (ifChanged && revision && revision === before.limitsRevision) return null;
+      const isCurrent = engine.lists.watch(before);
       const { effective } = await api.get("/v1/threads/{thread_id}/limits", {
         path: { thread_id: thread },
       });
       const limits = limitsFrom(effective);
+      const limitsRevision = isCurrent() ? revision : undefined;
       // A frame that arrived during the request is newer than the response.
-      if (engine.thread(thread).limits !== before || JSON.stringify(limits) === JSON.stringify(before)) return null;
-      return engine.commit({ ...engine.thread(thread), limits });
+      if (engine.thread(thread).limits !== before.limits) return null;
+      if (!limitsRevision && JSON.stringify(limits) === JSON.stringify(before.limits)) return null;
+      return engine.commit({ ...engine.thread(thread), limits, limitsRevision });
     },
     async loadPreview({ thread }) {
       await historyOf(engine, thread, null);

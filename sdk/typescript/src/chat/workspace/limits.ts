@@ -14,8 +14,9 @@ export function limitsOf(thread: Thread | undefined): Limits {
 
 /** Whether a user sent a message recently enough to edit or delete it. */
 export function mayChange(thread: Thread, message: Message, user: string | undefined, action: "edit" | "delete"): boolean {
-  // An edit of the text would remove the card, and the server rejects an edit of an open stream.
-  if (action === "edit" && (message.card || message.stream === "open")) return false;
+  // An edit of the text would remove the card, and the server rejects an edit of an open stream. An edit would also turn the
+  // post of a webhook into a message of its creator.
+  if (message.system || (action === "edit" && (message.card || message.webhook || message.stream === "open"))) return false;
   const seconds = limitsOf(thread)[`${action}Seconds`];
   // The device's clock may be behind the server's, which makes the age negative.
   return message.sender === user && seconds > 0 && Date.now() - message.at < seconds * 1000;

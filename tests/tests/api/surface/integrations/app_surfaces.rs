@@ -43,6 +43,12 @@ pub async fn all(scene: &Scene) {
         assert_eq!(app.post(&format!("/slack/api/{method}"), &[], &args).await.expect(200)["ok"], true);
         assert_eq!(live.next_of(frame).await["bot_id"], app.user);
     }
+    let prompts = json!({"channel_id": args["channel_id"], "prompts": [{"title": "Help", "message": "Help me"}]});
+    assert_eq!(
+        app.post("/slack/api/assistant.threads.setSuggestedPrompts", &[], &prompts).await.expect(200)["ok"],
+        true
+    );
+    assert_eq!(live.next_of("app_prompts").await["prompts"], prompts["prompts"]);
     assert!(ann.get(&format!("/v1/threads/{thread}/app-home")).await.expect(200)["state"].is_string());
     shortcuts(scene, &ann, &app.user, &receiver).await;
     receiver.respond(HOOK, 200, r#"{"action": "reject"}"#);

@@ -118,9 +118,11 @@ struct InstalledApp<'a> {
     name: &'a str,
     description: Option<&'a str>,
     has_home: bool,
-    /// Whether the app responds to each direct message in a reply thread.
+    /// Whether the app has assistant threads. Unless it is an agent, it responds to each direct message in a reply thread.
     is_assistant: bool,
-    /// The prompts of a new assistant thread, until an `assistant` frame has others.
+    /// Whether the app is an agent, which offers its prompts in the 1:1 itself, and chooses where it responds.
+    is_agent: bool,
+    /// The suggested prompts, until an `assistant` or `app_prompts` frame has others.
     prompts: &'a [SuggestedPrompt],
     shortcuts: &'a [Shortcut],
 }
@@ -128,14 +130,15 @@ struct InstalledApp<'a> {
 impl<'a> InstalledApp<'a> {
     fn of(app: &'a App) -> Self {
         let (manifest, surfaces) = (&app.manifest, app.manifest.surfaces());
-        let assistant = surfaces.assistant.as_ref();
+        let (description, prompts) = surfaces.assistant().unwrap_or_default();
         Self {
             bot_id: &app.bot,
             name: manifest.name(),
-            description: assistant.and_then(|it| it.description.as_deref()).or_else(|| manifest.description()),
+            description: description.or_else(|| manifest.description()),
             has_home: surfaces.has_home(),
-            is_assistant: assistant.is_some(),
-            prompts: assistant.map(|it| it.suggested_prompts.as_slice()).unwrap_or_default(),
+            is_assistant: surfaces.assistant().is_some(),
+            is_agent: surfaces.is_agent(),
+            prompts,
             shortcuts: if manifest.is_interactive() { surfaces.shortcuts.as_slice() } else { &[] },
         }
     }

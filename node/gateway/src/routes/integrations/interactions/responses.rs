@@ -180,6 +180,7 @@ async fn respond(
         callback_id: or_empty(callback_id),
         metadata: or_empty(metadata),
         notify_on_cancel: notify_on_cancel.unwrap_or_default(),
+        name: None,
     });
     let outcome = match action {
         BotAction::UpdateMessage => {
@@ -223,6 +224,7 @@ async fn update_form(
         callback_id: or_empty(callback_id),
         metadata: or_empty(metadata),
         notify_on_cancel: notify_on_cancel.unwrap_or_default(),
+        name: None,
     };
     let sent = Box::pin(state.interactions().update_form(state.actor(&bot), &form_id.0, form)).await?;
     receipt(&state, Some(sent.id))

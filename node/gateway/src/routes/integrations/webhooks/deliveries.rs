@@ -1,10 +1,10 @@
 //! Routes for a webhook's deliveries.
 //!
-//! Owns: the delivery log, dead letters, test events, and the two routes of a listener.
+//! Owns: the delivery log, dead letters, replays, test events, and the two routes of a listener.
 //! Must not know: which shard has a delivery.
 
 use super::input::{self, WebhookPath};
-use super::views::{DeliveryList, DeliveryView, ListenerRequests, QueuedDelivery, ReplayResults};
+use super::views::{DeliveryList, DeliveryView, ListenerRequests, QueuedDelivery, ReplayResults, WebhookView};
 use super::{READS, SIZE, WRITES, manager};
 use crate::GatewayState;
 use crate::parse::cursor::{CursorSeal, List, invalid_cursor};
@@ -43,7 +43,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         query: &[
             Parameter {
                 name: "state",
-                about: "Return only deliveries in this state.",
+                about: "Return only deliveries in this state. Missed events are returned only with `missed`.",
                 shape: Shape::inline(|_| input::state_schema()),
                 is_required: false,
             },
@@ -93,6 +93,19 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             dead letter gets the error `not_found`, so repeating the request sends nothing twice.",
         body: body::<input::Replay>(|| json!({ "delivery_ids": [A_MESSAGE] })),
         successes: &[success::<ReplayResults>(200, "The outcome for each dead letter.")],
+        ..WRITES
+    },
+    Operation {
+        path: "/v1/webhooks/{webhook_id}/replay",
+        handler: |method| on(method, replay_events),
+        id: "replayWebhookEvents",
+        summary: "Replay missed events",
+        about: "Delivers the events that occurred while the webhook was disabled, which are kept for 30 days. They are \
+            queued in the background, until `status.is_replaying` is false. A later request replaces a replay in \
+            progress, and disabling the webhook ends it. Fails with `conflict` if the webhook is disabled.",
+        body: body::<input::EventReplay>(|| json!({ "since": "2026-12-26T14:00:00Z" })),
+        successes: &[success::<WebhookView>(202, "The replay has started.")],
+        errors: OF_QUEUE,
         ..WRITES
     },
     Operation {
@@ -207,6 +220,20 @@ async fn replay(
     let (webhook, ids) = (path.webhook()?, input::dead_letters(&body)?);
     let manager = manager(&state, &who).await?;
     json_done(&state, StatusCode::OK, &ReplayResults::replay(&manager, webhook, ids).await?, SIZE)
+}
+
+/// `POST /v1/webhooks/{id}/replay`
+async fn replay_events(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    path: WebhookPath,
+    request: Request,
+) -> Result<Response, ApiError> {
+    let body = json_body(&state, request).await?;
+    let replay = input::event_replay(path.webhook()?, &body)?;
+    let manager = manager(&state, &who).await?;
+    let view = WebhookView::with_status(&manager, manager.replay_events(replay).await?).await;
+    json_done(&state, StatusCode::ACCEPTED, &view, SIZE)
 }
 
 /// `GET /v1/webhooks/{id}/requests`

@@ -7,14 +7,15 @@ use crate::parse::body::parse_body;
 use crate::parse::extract::idempotency_key;
 use crate::parse::input::{Object, integer, text};
 use crate::parse::read::{FromJson, Wrong, request};
-use crate::parse::values::{Bounded, Change, List};
+use crate::parse::values::{Bounded, Change, List, Time};
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::HeaderMap;
 use axum::http::request::Parts;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::schema::{self, inline_schema};
 use messenger_proto::delivery::{DeliveryId, DeliveryStatus, ERROR_MAX, RESPONSE_MAX};
-use messenger_proto::webhook::{DESCRIPTION_MAX, PayloadVersion, URL_MAX, VersionChange, WebhookId};
+use messenger_proto::ids::Millis;
+use messenger_proto::webhook::{DESCRIPTION_MAX, PayloadVersion, ReplayEvents, URL_MAX, VersionChange, WebhookId};
 use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::integrations::webhooks::management::{
     EventSelector, LISTENER_BATCH_MAX, ListenerResult, NewWebhook, REPLAY_MAX, WebhookChanges,
@@ -25,7 +26,7 @@ use std::convert::Infallible;
 use std::str::FromStr;
 
 /// The complaint about an unknown `state` parameter.
-pub const STATES: &str = "must be one of pending, retrying, delivered, dead";
+pub const STATES: &str = "must be one of pending, retrying, delivered, dead, missed";
 /// The maximum number of names in a subscription.
 const SELECTORS_MAX: usize = 64;
 /// The longest duration that a listener may report: one hour.
@@ -182,6 +183,7 @@ request! {
     /// The settings to change. Omitted settings stay unchanged.
     #[schemars(rename = "WebhookChanges")]
     pub(super) struct Update {
+        /// Changing the URL retries the waiting deliveries immediately.
         url: Option<Bounded<URL_MAX>>,
         events: Option<List<Selector, 1, SELECTORS_MAX>>,
         api_version: Option<ApiVersion>,
@@ -191,7 +193,7 @@ request! {
         payload: Option<IsFat>,
         #[schemars(with = "Option<Bounded<DESCRIPTION_MAX>>")]
         description: Change<Bounded<DESCRIPTION_MAX>>,
-        /// While a webhook is disabled, no events are queued for it.
+        /// A disabled webhook receives nothing. The events that it misses can be replayed for 30 days.
         enabled: Option<bool>,
     }
 }
@@ -201,6 +203,17 @@ request! {
     #[schemars(rename = "DeadLetterSelection")]
     pub(super) struct Replay {
         delivery_ids: List<Delivery, 1, REPLAY_MAX>,
+    }
+}
+
+request! {
+    /// The events to replay. An empty object selects all missed events.
+    #[schemars(rename = "WebhookReplay")]
+    pub(super) struct EventReplay {
+        /// Replays only the deliveries whose `created_at` is at or after this time.
+        since: Option<Time>,
+        /// Also replays the dead letters. The default is false.
+        dead_letters: Option<bool>,
     }
 }
 
@@ -283,7 +296,17 @@ pub fn changes(body: &[u8]) -> Result<WebhookChanges, ApiError> {
     })
 }
 
-/// Parses the body of a replay. An id that is listed twice is returned once.
+/// Parses the body of a replay of missed events.
+///
+/// # Errors
+/// `invalid_request`, which names every bad field.
+pub fn event_replay(webhook: WebhookId, body: &[u8]) -> Result<ReplayEvents, ApiError> {
+    let EventReplay { since, dead_letters } = parse_body(body)?;
+    let since = since.map_or(Millis(0), |Time(since)| since);
+    Ok(ReplayEvents { webhook, since, dead_letters: dead_letters.unwrap_or(false) })
+}
+
+/// Parses the body of a replay of dead letters. An id that is listed twice is returned once.
 ///
 /// # Errors
 /// `invalid_request`, which names every bad field.

@@ -83,7 +83,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, delete),
         id: "deleteWebhook",
         summary: "Delete a webhook",
-        about: "Also deletes its waiting deliveries, its delivery log and its dead letters.",
+        about: "Also deletes its waiting deliveries, its missed events, its delivery log and its dead letters.",
         successes: DONE,
         ..WRITES
     },

@@ -50,7 +50,7 @@ pub struct WebhookView {
     /// The signing secret. Present only when the webhook is created or its secret is rotated.
     #[serde(skip_serializing_if = "Option::is_none")]
     secret: Option<String>,
-    /// Present when the webhook is retrieved or listed.
+    /// Present when the webhook is retrieved or listed, and when a replay is started.
     #[serde(skip_serializing_if = "Option::is_none")]
     status: Option<StatusView>,
 }
@@ -103,8 +103,16 @@ struct StatusView {
     /// When the oldest of them was queued.
     oldest_queued_at: Option<Rfc3339>,
     dead_letters: u64,
-    /// The number of events and dead letters that were dropped because a queue was full.
+    /// The number of events that occurred while the webhook was disabled, and can still be replayed.
+    missed: u64,
+    /// When the oldest of them occurred. Each is kept for 30 days.
+    oldest_missed_at: Option<Rfc3339>,
+    /// Whether a replay has events left to queue.
+    is_replaying: bool,
+    /// The number of events and dead letters that were dropped because a queue was full, and of missed events that
+    /// expired. They cannot be replayed.
     dropped: u64,
+    /// When a full queue last dropped one.
     last_dropped_at: Option<Rfc3339>,
     last_success_at: Option<Rfc3339>,
     /// The number of attempts in about the last hour.
@@ -121,6 +129,9 @@ impl StatusView {
             backlog: status.backlog,
             oldest_queued_at: status.oldest.map(Rfc3339),
             dead_letters: status.dead,
+            missed: status.recovery.missed.into(),
+            oldest_missed_at: status.recovery.oldest_missed.map(Rfc3339),
+            is_replaying: status.recovery.is_replaying,
             dropped: status.dropped,
             last_dropped_at: status.last_dropped_at.map(Rfc3339),
             last_success_at: status.last_success_at.map(Rfc3339),
@@ -165,7 +176,7 @@ pub struct DeliveryView {
     #[serde(rename = "type")]
     kind: &'static str,
     api_version: &'static str,
-    /// `pending`, `retrying`, `delivered` or `dead`.
+    /// `pending`, `retrying`, `delivered`, `dead`, or `missed` if the event occurred while the webhook was disabled.
     state: &'static str,
     /// `rejected`, `exhausted` or `expired`.
     dead_reason: Option<&'static str>,

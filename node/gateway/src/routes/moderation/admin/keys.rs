@@ -98,13 +98,13 @@ struct GrantedScope(KeyScope);
 impl FromJson for GrantedScope {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
         let scope = KeyScope::parse(&text(value)?).filter(|scope| *scope != KeyScope::Act);
-        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, scim".into())
+        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
     }
 }
 
 impl JsonSchema for GrantedScope {
     inline_schema!("GrantedScope", _generator => {
-        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "scim"] })
+        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim"] })
     });
 }
 
@@ -117,7 +117,7 @@ request! {
         /// The purpose of the key.
         name: Option<Bounded<API_KEY_NAME_MAX>>,
         /// `scim` cannot be combined with another scope.
-        scopes: List<GrantedScope, 1, 3>,
+        scopes: List<GrantedScope, 1, 8>,
         /// By default, the key does not expire.
         expires_in_seconds: Option<Count<SECONDS_MAX>>,
     }

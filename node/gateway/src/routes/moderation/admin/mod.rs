@@ -3,7 +3,7 @@
 //! Owns: the role check that every such route starts with, the cursors of their lists, and `GET /v1/admin`.
 //! Must not know: how accounts or roles are stored.
 //! Invariants: the role is read from the account's shard for every request, never from the token. Only a person's own device with
-//! both scopes is admitted, so no API key or app has these rights.
+//! both scopes is admitted, so no API key or app has these rights. The exception is [`ModeratorOrKey`].
 
 pub(crate) mod access_changes;
 pub(crate) mod claims;
@@ -11,13 +11,15 @@ pub(crate) mod compliance;
 pub(crate) mod invites;
 pub(crate) mod keys;
 pub(crate) mod reports;
+pub(crate) mod service_accounts;
 pub(crate) mod storage;
 pub(crate) mod users;
 pub(crate) mod values;
 
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
-use crate::middleware::programs::check_person;
+use crate::middleware::limited::Authorized;
+use crate::middleware::programs::{check_person, is_moderation_key};
 use crate::parse::cursor::{CursorSeal, List, NextCursor, invalid_cursor};
 use crate::parse::extract::{Caller, Params};
 use crate::routes::operation::{Operation, READ, WRITE, success};
@@ -119,6 +121,21 @@ impl FromRequestParts<GatewayState> for Moderator {
 
     async fn from_request_parts(parts: &mut Parts, state: &GatewayState) -> Result<Self, ApiError> {
         Staff::admit(parts, state, ServerRole::Moderator).await.map(Self)
+    }
+}
+
+/// Extracts a [`Moderator`], or an API key with the `moderation` scope.
+pub(crate) struct ModeratorOrKey(pub(crate) Staff);
+
+impl FromRequestParts<GatewayState> for ModeratorOrKey {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, state: &GatewayState) -> Result<Self, ApiError> {
+        if !parts.extensions.get::<Authorized>().is_some_and(|caller| is_moderation_key(&caller.identity)) {
+            return Staff::admit(parts, state, ServerRole::Moderator).await.map(Self);
+        }
+        let Caller(who) = Caller::from_request_parts(parts, state).await?;
+        Ok(Self(Staff { who, role: ServerRole::Moderator, gathered: parts.extensions.get::<Gathered>().cloned() }))
     }
 }
 

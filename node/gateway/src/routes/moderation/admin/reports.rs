@@ -5,10 +5,10 @@
 //! Invariants: resolving never deletes a report, so a moderator cannot hide one from the others.
 
 use super::values::PathParams;
-use super::{ADMIN_WRITE, Moderator};
+use super::{ADMIN_WRITE, ModeratorOrKey};
 use crate::GatewayState;
 use crate::parse::extract::UserPath;
-use crate::routes::operation::{DONE, Operation, Verb};
+use crate::routes::operation::{DONE, Operation, Programs, Verb};
 use crate::routes::respond::no_content;
 use crate::routing::on;
 use axum::extract::State;
@@ -27,9 +27,10 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Put,
         path: PATH,
         handler: |method| on(method, resolve),
+        programs: Programs::ModerationKeys,
         id: "resolveReport",
         summary: "Mark a report as resolved",
-        about: "For admins and moderators. `user_id` is the reporter.",
+        about: "For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.",
         successes: DONE,
         errors: &[E::Forbidden, E::NotFound],
         ..ADMIN_WRITE
@@ -38,9 +39,10 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         verb: Verb::Delete,
         path: PATH,
         handler: |method| on(method, resolve),
+        programs: Programs::ModerationKeys,
         id: "reopenReport",
         summary: "Reopen a report",
-        about: "For admins and moderators. `user_id` is the reporter.",
+        about: "For admins, moderators and API keys with the `moderation` scope. `user_id` is the reporter.",
         successes: DONE,
         errors: &[E::Forbidden, E::NotFound],
         ..ADMIN_WRITE
@@ -50,7 +52,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 /// `PUT` and `DELETE /v1/admin/reports/{user_id}/{report_id}/resolution`
 async fn resolve(
     State(state): State<GatewayState>,
-    Moderator(staff): Moderator,
+    ModeratorOrKey(staff): ModeratorOrKey,
     method: Method,
     reporter: UserPath,
     path: PathParams,

@@ -138,6 +138,8 @@ pub(crate) struct AccountView {
     role: ServerRole,
     /// Whether the account is a bot's, so that admins can create API keys for it.
     is_bot: bool,
+    /// Whether the user is a service account.
+    is_service: bool,
     is_guest: bool,
     /// When the guest is deactivated, or was.
     guest_expires_at: Option<Rfc3339>,
@@ -163,6 +165,7 @@ impl AccountView {
         Self {
             user_id: user,
             is_bot: account.is_bot(&profile),
+            is_service: profile.is_service,
             username: profile.username.map(|name| name.text),
             display_name: profile.display_name.map(|name| name.text),
             role: account.role(),

@@ -83,6 +83,17 @@ pub(super) fn next_page(
 }
 
 impl Place {
+    /// The end of a page that was read in stored order. `now` must be later than all activity, so that the list can continue
+    /// from here even if the account is no longer large.
+    pub(super) fn after(row: &ThreadActivity, now: Millis) -> Self {
+        Self { as_of: now, recent_from: now, last: (row.at, row.thread), shown: Vec::new() }
+    }
+
+    /// The last row that was shown.
+    pub(super) fn last(&self) -> ThreadActivity {
+        ThreadActivity { thread: self.last.1, at: self.last.0 }
+    }
+
     /// The threads of which it must be asked where they were before the recent time.
     pub(super) fn unsure(&self, activity: &[ThreadActivity]) -> Vec<ThreadId> {
         activity.iter().filter(|row| self.is_unsure(row)).map(|row| row.thread).collect()

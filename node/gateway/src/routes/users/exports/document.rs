@@ -205,7 +205,8 @@ impl Document {
         if source.state.router().has(Feature::Later) {
             self.write_later(source).await?;
         }
-        for thread in threads::of_user(source.actor(), &source.who.user).await? {
+        let state = source.state;
+        for thread in threads::all_of(state.router(), &source.who.user, || state.deadline()).await? {
             match self.write_thread(source, thread).await {
                 // It was left meanwhile.
                 Err(Broken::Refused(refusal)) if refusal.code == ErrorCode::NotAMember => {}

@@ -109,6 +109,7 @@ fn article(message: &Message, names: &Names) -> String {
         Some(webhook) => {
             format!("<bdi>{}</bdi> <small>(webhook created by {sender})</small>", Escaped(webhook.label()))
         }
+        None if message.is_system() => format!("System message <small>({sender})</small>"),
         None => sender,
     };
     let mut lines = vec![

@@ -1,4 +1,4 @@
-//! Use cases of the delivery log: listing deliveries, resending them, and sending a test event.
+//! Use cases of the delivery log: listing deliveries, resending and replaying them, and sending a test event.
 //!
 //! Owns: merging the shards' logs into one list, and rendering the request of a logged delivery.
 //! Must not know: how a delivery is stored or attempted.
@@ -13,7 +13,7 @@ use messenger_proto::delivery::{
     DeliveriesQuery, Delivery, DeliveryId, DeliveryStatus, ParcelQuery, QueueTestEvent, Redeliver,
 };
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::webhook::{Webhook, WebhookId};
+use messenger_proto::webhook::{ReplayEvents, Webhook, WebhookId};
 use std::cmp::Reverse;
 
 /// The maximum number of dead letters that one request replays.
@@ -132,6 +132,17 @@ impl WebhookManager<'_> {
             self.redeliver(webhook, id).await
         };
         Ok(stream::iter(ids).map(replay).buffered(CONCURRENCY).collect().await)
+    }
+
+    /// Starts a replay, which the shards execute in the background, and returns the webhook.
+    ///
+    /// # Errors
+    /// As [`Self::get`]; [`ErrorCode::Conflict`] if the webhook is disabled.
+    pub async fn replay_events(&self, replay: ReplayEvents) -> Result<Webhook, Refusal> {
+        let id = replay.webhook;
+        self.get(id).await?;
+        self.router.run(header(Origin::minted(), 0), replay, self.deadline).await?;
+        self.publish(id).await
     }
 
     async fn redeliver(&self, webhook: WebhookId, id: DeliveryId) -> Result<Option<DeliveryId>, Refusal> {

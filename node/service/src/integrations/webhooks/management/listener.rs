@@ -68,7 +68,7 @@ impl ListenerResult {
             None => Some(DeadReason::Exhausted),
         };
         let attempt = Attempt { at: now, duration_ms, status, error };
-        Attempted { id, earlier: 0, attempt, response, retry_at: None, dead }
+        Attempted { id, earlier: 0, attempt, response, retry_at: None, dead, url_revision: None }
     }
 }
 

@@ -210,6 +210,8 @@ impl WebhookManager<'_> {
             password_mark: session.password_mark,
             issuer: session.issuer,
             slack: None,
+            url_revision: None,
+            replay: None,
         };
         let create = CreateWebhook { webhook: Box::new(webhook) };
         let replayed = self.router.run(header(origin, body_hash), create, self.deadline).await?.replayed;

@@ -5,7 +5,7 @@
 
 use super::WebhookManager;
 use crate::integrations::webhooks::statistics;
-use messenger_proto::delivery::QueueStats;
+use messenger_proto::delivery::{QueueStats, RecoveryStats};
 use messenger_proto::ids::Millis;
 use messenger_proto::webhook::WebhookId;
 use std::time::Duration;
@@ -25,9 +25,11 @@ pub struct QueueStatus {
     pub oldest: Option<Millis>,
     /// Dead letters.
     pub dead: u64,
-    /// Events and dead letters that were dropped because a queue was full.
+    /// Missed events, and whether a replay is in progress.
+    pub recovery: RecoveryStats,
+    /// Events and dead letters that were dropped because a queue was full, and missed events that expired.
     pub dropped: u64,
-    /// When one was last dropped.
+    /// When a full queue last dropped one.
     pub last_dropped_at: Option<Millis>,
     /// When a delivery last succeeded.
     pub last_success_at: Option<Millis>,
@@ -45,6 +47,7 @@ impl QueueStatus {
         self.backlog += u64::from(stats.waiting);
         self.oldest = self.oldest.into_iter().chain(stats.oldest).min();
         self.dead += u64::from(stats.dead);
+        self.recovery.include(stats.recovery.unwrap_or_default());
         self.dropped = self.dropped.saturating_add(history.dropped);
         self.last_dropped_at = self.last_dropped_at.max(history.last_dropped_at);
         self.last_success_at = self.last_success_at.max(history.last_success_at);
@@ -84,11 +87,16 @@ mod tests {
             waiting: 2,
             dead: 3,
             oldest: oldest.map(Millis),
+            recovery: oldest.map(|at| RecoveryStats {
+                missed: 5,
+                oldest_missed: Some(Millis(at)),
+                is_replaying: at == 9,
+            }),
             history: QueueHistory {
                 dropped: 4,
                 last_dropped_at: dropped_at.map(Millis),
                 periods: [now.0 - RECENT_MS - 1, now.0 - RECENT_MS]
-                    .map(|from| Period { from: Millis(from), attempts: 5, failures: 1 })
+                    .map(|from| Period { from: Millis(from), attempts: 5, failures: 1, declined: None })
                     .into(),
                 ..QueueHistory::default()
             },
@@ -101,6 +109,7 @@ mod tests {
             backlog: 6,
             oldest: Some(Millis(8)),
             dead: 9,
+            recovery: RecoveryStats { missed: 10, oldest_missed: Some(Millis(8)), is_replaying: true },
             dropped: 12,
             last_dropped_at: Some(Millis(7)),
             recent_attempts: 15,

@@ -62,7 +62,7 @@ pub(super) struct Names {
     pub(super) display_name: Option<String>,
 }
 
-/// The user or the incoming webhook that wrote a version.
+/// The user, the incoming webhook or the back end that wrote a version.
 #[derive(Serialize)]
 pub(super) struct Author<'a> {
     r#type: &'static str,
@@ -83,7 +83,8 @@ impl<'a> Author<'a> {
             return Self { r#type: "incoming_webhook", id: id.as_str(), username: None, name, created_by };
         }
         let (username, name) = (sender.username.as_deref(), sender.display_name.as_deref());
-        Self { r#type: "user", id: message.sender.as_str(), username, name, created_by: None }
+        let r#type = if message.is_system() { "system" } else { "user" };
+        Self { r#type, id: message.sender.as_str(), username, name, created_by: None }
     }
 }
 

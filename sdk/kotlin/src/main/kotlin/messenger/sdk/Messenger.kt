@@ -177,6 +177,10 @@ class Messenger private constructor(private val client: Client) : AutoCloseable 
     suspend fun edit(message: Message, text: String, reason: String? = null): Unit =
         native { client.edit(message.threadId, message.id, text, reason) }
 
+    /** Replaces the metadata of one of the user's messages in a readable thread, without marking it as edited. */
+    suspend fun setMetadata(message: Message, metadataJson: String): Unit =
+        native { client.setMetadata(message.threadId, message.id, metadataJson) }
+
     /** The edit history of a message. */
     suspend fun edits(message: Message): List<MessageVersion> = native { client.edits(message.threadId, message.id) }
 

@@ -1,0 +1,38 @@
+//! The frame that ends a replay.
+//!
+//! Owns: its members and their schema.
+//! Must not know: when it is sent, or how a revision is computed.
+
+use super::Kind;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+frame! {
+    /// The replay of missed events is complete. The frames that follow are live.
+    "caught_up" => CaughtUpFrame {
+        /// Present if you connected with `resume_id`, from cluster version 11.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "RevisionsView")]
+        revisions: Option<RevisionsView>,
+    }
+}
+
+/// Opaque values that change with data that is not replayed. Data that you requested after an earlier `caught_up` is still
+/// current if its value and `resume_id` are unchanged.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[schemars(rename = "Revisions")]
+pub struct RevisionsView {
+    /// Pass it on your next connection. If it differs from the one that you passed, the replay may be incomplete, for example
+    /// because the cluster was restored or another client has used the device. Reload everything then.
+    pub resume_id: String,
+    /// The collections that `changed` frames report.
+    pub collections: String,
+    /// Your account, profile, devices and blocks.
+    pub account: String,
+    /// Your private data.
+    pub private_data: String,
+    /// The cluster's limits, as of at most 10 seconds ago. Omitted if the node has not read them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String")]
+    pub limits: Option<String>,
+}
