@@ -7,7 +7,10 @@ use super::{Cluster, Environment, Size, binary, ports};
 use crate::wait;
 use jiff::Timestamp;
 use serde_json::Value;
+use std::fs;
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
+use std::time::{Duration, SystemTime};
 
 impl Cluster {
     /// Backs the cluster up to a place, a directory or `s3://…`, while it runs; what the command says of it.
@@ -65,6 +68,23 @@ impl Cluster {
         self.nodes().for_each(|node| self.start_node(node));
         self.wait_ready();
         self.wait_shipped(place);
+    }
+
+    /// Kills the node that makes the scheduled backups in the directory `place`.
+    ///
+    /// The node may be pruning, and its lease would then block backups for ten minutes. That lease is backdated, as if they had passed.
+    ///
+    /// # Panics
+    /// If a lease cannot be backdated.
+    pub fn kill_and_expire_lease(&self, node: u16, place: &Path) {
+        self.kill(node);
+        for lease in fs::read_dir(place.join("running")).into_iter().flatten().flatten() {
+            if lease.file_name().to_string_lossy().starts_with("prune-")
+                && let Ok(file) = fs::File::open(lease.path())
+            {
+                file.set_modified(SystemTime::now() - Duration::from_mins(11)).expect("the lease is writable");
+            }
+        }
     }
 
     /// The periods that a location can restore, oldest first.

@@ -270,7 +270,7 @@ async fn a_cluster_backs_itself_up_whatever_fails_and_whichever_node_dies() {
     });
     let status = cluster.status(1);
     let leader = u16::try_from(number(&status["meta"], "leader")).expect("it is small");
-    cluster.kill(leader);
+    cluster.kill_and_expire_lease(leader, &place);
     let newest = listed(&cluster, &place).pop();
     wait::until("another node goes on", wait::PATIENCE, || (listed(&cluster, &place).pop() > newest).then_some(()));
     let other = leader % 3 + 1;

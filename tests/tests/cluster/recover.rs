@@ -137,7 +137,7 @@ async fn a_recovery_counts_cold_messages_without_a_source_and_becomes_the_latest
     let place = home.join("backups").display().to_string();
     old.back_up_continuously(&place, "");
     // The log ends before the first message.
-    old.kill(1);
+    old.kill_and_expire_lease(1, place.as_ref());
     fs::write(old.config(1), config).expect("the configuration is writable");
     old.restart(1);
     let (thread, history) = conversation(&old.device(1, "ann", "phone"), "apple").await;
