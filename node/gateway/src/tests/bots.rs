@@ -99,6 +99,22 @@ async fn a_webhook_posts_as_its_creator_with_the_secret_in_the_url_or_a_header()
 }
 
 #[tokio::test]
+async fn an_edited_post_loses_the_name_of_its_webhook() {
+    let world = world();
+    let ann = world.client("ann");
+    let thread = readable(&ann, &["ben"]).await;
+    let webhook = create(&ann, &thread).await;
+    assert_ok(&post(&world, &webhook, &[], "Disk full").await);
+    let page = ann.get(&format!("/v1/threads/{thread}/messages")).await.expect(200);
+    assert_eq!(page["messages"][0]["incoming_webhook"]["name"], "Alerts");
+
+    let path = format!("/v1/messages/{}", page["messages"][0]["id"].as_str().unwrap());
+    ann.patch(&path, &json!({"content": "Disk fine"})).await.expect(200);
+    let edited = world.client("ben").get(&path).await.expect(200);
+    assert_eq!(edited["incoming_webhook"], json!({"id": webhook["id"], "name": null}));
+}
+
+#[tokio::test]
 async fn an_idempotency_key_is_optional_and_belongs_to_one_webhook() {
     let world = world();
     let ann = world.client("ann");

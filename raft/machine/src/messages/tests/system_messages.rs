@@ -259,3 +259,17 @@ fn the_post_of_an_incoming_webhook_is_incoming_for_its_creator_from_version_11()
         shard.run(delete("bob", post.id)).unwrap();
     }
 }
+
+#[test]
+fn the_creator_of_an_incoming_webhook_cannot_change_the_metadata_of_its_post() {
+    let mut shard = readable(ThreadKind::Group, &["bob"]);
+    let extras = SendExtras { webhook_name: Some("Alerts".into()), ..SendExtras::default() }.if_any();
+    let op = SendMessage { device: device("hook-0000000000000001"), extras, ..text_from("bob", 1) };
+    let id = message(shard.run(op.into())).id;
+    for op in [UpdateMessage { edit: None, ..update("bob", id, false) }, update("bob", id, false)] {
+        assert_eq!(shard.refused(op.into()), ErrorCode::Forbidden);
+    }
+    // Released versions allow an edit, which makes the creator the author.
+    let edited = message(shard.run(UpdateMessage { metadata: None, ..update("bob", id, false) }.into()));
+    assert_eq!((edited.content(), edited.webhook_author()), (Some("edited"), None));
+}
