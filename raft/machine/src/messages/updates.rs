@@ -14,13 +14,14 @@ use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::dedupe::Reference;
 use crate::engine::rule::{Replay, Rule, reused};
-use crate::engine::step::{Step, Stop, refuse_field};
+use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{TableError, Tables};
 use crate::moderation::preserved;
 use crate::threads::rows::member::MemberKey;
 use crate::threads::thread_policy;
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::command::Command;
+use messenger_proto::error::ErrorCode;
 use messenger_proto::event::ThreadEventBody;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, Seq};
@@ -69,6 +70,10 @@ fn authorize(step: &Step<'_>, op: &UpdateMessage) -> Result<(MessageKey, Message
     let (key, row) = message::find(&step.rows, op.id, &op.actor)?;
     access::check(step, key.thread, &op.actor)?;
     changes::check_sender(&row, &op.actor)?;
+    // Metadata has no edit history, so readers would attribute the creator's data to the webhook.
+    if op.metadata.is_some() && row.clone().into_message(key).incoming_webhook().is_some() {
+        return refuse(ErrorCode::Forbidden, "the metadata of an incoming webhook's post cannot be changed");
+    }
     let member = rows::expect(&step.rows, &MemberKey { thread: key.thread, user: op.actor.clone() })?;
     let envelopes = op.edit.as_ref().and_then(|edit| edit.envelopes.as_ref());
     thread_policy::permits_message(step, key.thread, &member, envelopes)?;

@@ -102,7 +102,7 @@ impl<'a> ReactionView<'a> {
 #[schemars(rename = "PostingWebhook")]
 struct PostingWebhookView<'a> {
     id: &'a DeviceId,
-    /// Null if the message is deleted, or was posted before cluster version 10.
+    /// Null if the message is edited or deleted, or was posted before cluster version 10.
     name: Option<&'a str>,
 }
 
@@ -247,6 +247,7 @@ impl<'a> MessageView<'a> {
         let extras = message.extras.as_deref();
         let sent = extras.map(|extras| &extras.sent);
         let (ciphertext, content) = ContentView::split(message.ciphertext.as_deref(), message.readable);
+        let webhook_name = message.webhook_author().and_then(|webhook| webhook.name);
         let closed_stream = message.stream().filter(|stream| !stream.is_open());
         Self {
             id: message.id,
@@ -254,7 +255,7 @@ impl<'a> MessageView<'a> {
             seq: message.seq,
             sender_id: &message.sender,
             sender_device_id: &message.device,
-            incoming_webhook: message.incoming_webhook().map(|it| PostingWebhookView { id: it.id, name: it.name }),
+            incoming_webhook: message.incoming_webhook().map(|it| PostingWebhookView { id: it.id, name: webhook_name }),
             persona: PersonaView::of(message),
             broadcast: message.is_broadcast(),
             client_seq: message.client_seq,
