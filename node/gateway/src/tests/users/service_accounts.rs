@@ -4,9 +4,12 @@ use crate::tests::harness::{Answer, Client, World, world, world_asking, world_li
 use axum::body::Body;
 use axum::http::Method;
 use messenger_base::config::{ClassLimits, RateLimitsConfig};
-use messenger_proto::ids::UserId;
+use messenger_fixtures::{plain, shard_of};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::USER_THREADS_MAX;
+use messenger_proto::member_snapshot::{MemberSnapshot, UpdateMemberSnapshot};
 use messenger_proto::service_accounts::SORTED_THREADS_MAX;
+use messenger_proto::slot::Slot;
 use messenger_service::users::service_accounts;
 use serde_json::{Value, json};
 
@@ -136,4 +139,22 @@ async fn a_large_account_pages_in_stored_order_and_shares_presence_with_any_cust
     ann.get("/v1/users/support/presence").await.expect(200);
     support.get("/v1/users/ann/presence").await.expect(200);
     world.client("eve").get("/v1/users/support/presence").await.problem(403, "forbidden");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_block_of_a_service_account_waits_only_for_shared_threads() {
+    let world = world();
+    let support = world.client("support");
+    designate(&world, true).await;
+    support.pair("ann").await;
+    let lagging: ThreadId = support.pair("bob").await.parse().unwrap();
+    // The thread ignores snapshots with lower versions, as if they had not arrived.
+    let snapshot = MemberSnapshot { version: 1_000, ..MemberSnapshot::default() };
+    let op = UpdateMemberSnapshot { user: UserId::new("support").unwrap(), snapshot, threads: vec![lagging] };
+    let shard = &world.memory.shards[shard_of(Slot::of_thread(lagging)).0 as usize];
+    shard.lock().unwrap().apply(Millis(0), plain(op.into())).0.unwrap();
+
+    put(&support, "/v1/users/me/blocks/ann", &json!({})).await;
+    support.delete("/v1/users/me/blocks/ann").await.expect_empty(204);
+    support.request(Method::PUT, "/v1/users/me/blocks/bob", &[], Body::empty()).await.problem(503, "outcome_unknown");
 }

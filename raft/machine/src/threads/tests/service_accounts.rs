@@ -369,3 +369,16 @@ fn a_send_and_a_page_cost_the_same_with_2000_and_with_100000_threads() {
     assert_eq!(query(&meter.shard, another()).full, [support()]);
     assert_eq!(page(&meter.shard, None)[0], thread(1), "a former service account can still read its list");
 }
+
+#[test]
+fn the_block_of_a_large_account_does_not_wait_for_all_of_its_threads() {
+    for (size, waits) in [(1_000, true), (1_001, false)] {
+        let mut shard = large_account(size);
+        for present in [true, true, false] {
+            let reply = shard.run(SetBlock { user: user(SUPPORT), other: user("c0"), present }.into()).unwrap();
+            let barrier = reply.barrier.expect("a barrier wakes the outbox");
+            assert_eq!(outbox_pending(&shard.tables, &barrier).unwrap(), waits);
+            assert_eq!(member_snapshots_due(&shard.tables, None, 10).unwrap().len(), 1);
+        }
+    }
+}
