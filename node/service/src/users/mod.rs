@@ -154,8 +154,9 @@ pub async fn set_block(
     };
     // Who shares no thread with the user was shown nothing to take back.
     let now_blocked = present && share_a_thread(actor, &other).await.unwrap_or(false);
-    tell(&Ephemeral::Block(BlockChange { user, other, now_blocked, version }));
-    done.map(drop)
+    tell(&Ephemeral::Block(BlockChange { user, other: other.clone(), now_blocked, version }));
+    done?;
+    Box::pin(service_accounts::await_block(actor, &other, present)).await
 }
 
 /// A user's devices, taking nothing.

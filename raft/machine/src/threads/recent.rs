@@ -44,7 +44,7 @@ pub(crate) fn exceeds_recent(user: &UserRow) -> bool {
 }
 
 /// Whether the thread list is read in stored order. After a designation, that waits until the existing threads have reported.
-fn is_large(user: &UserRow) -> bool {
+pub(crate) fn is_large(user: &UserRow) -> bool {
     let is_complete = user.is_tracked && user.ordered >= user.threads;
     (is_complete && user.threads as usize > SORTED_THREADS_MAX) || exceeds_recent(user)
 }

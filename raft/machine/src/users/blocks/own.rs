@@ -10,11 +10,12 @@ use crate::engine::rows;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{TableError, Tables};
-use crate::threads::member_snapshot;
+use crate::threads::{member_snapshot, recent};
 use crate::users::rows::blocks::{BlocksKey, BlocksRow};
 use crate::users::rows::user::UserKey;
-use messenger_proto::command::{Command, SetBlock};
+use messenger_proto::command::{Command, MemberSnapshotBarrier, OutboxBarrier, SetBlock};
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::USER_BLOCKS_MAX;
 use messenger_proto::query::{BlocksAnswer, BlocksQuery};
@@ -25,7 +26,16 @@ impl Rule for SetBlock {
     }
 
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        set(step, self)
+        let outcome = set(step, self)?;
+        let is_large = step.has(Feature::ServiceAccounts)
+            && step.get(&UserKey { user: self.user.clone() })?.as_ref().is_some_and(recent::is_large);
+        if !is_large {
+            return Ok(outcome);
+        }
+        // The snapshot can take minutes to reach every thread, so the caller waits for the shared threads instead.
+        // A barrier for version 0 has always passed, but still wakes the outbox.
+        let passed = MemberSnapshotBarrier { user: self.user.clone(), version: 0 };
+        Ok(Outcome::done(Some(OutboxBarrier::MemberSnapshot(passed))))
     }
 }
 
