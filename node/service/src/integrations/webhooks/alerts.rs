@@ -165,4 +165,12 @@ mod tests {
         let offers_replay = |can_replay| letter(A::Disabled, &webhook, NOW, can_replay).1.contains("/replay");
         assert_eq!([true, false].map(offers_replay), [true, false]);
     }
+
+    #[test]
+    fn the_alerts_about_rejected_events_name_the_cause_and_the_replay() {
+        let text = |kind, can_replay| letter(kind, &webhook("https://crm.example"), NOW, can_replay).1;
+        assert!(text(AlertKind::Rejected, true).contains(r#"/replay {"dead_letters": true}"#));
+        assert!(!text(AlertKind::Rejected, false).contains("/replay"));
+        assert!(text(AlertKind::Overflow, true).contains("dead letters"));
+    }
 }

@@ -183,3 +183,23 @@ fn declined_events_are_counted_apart_from_other_failures() {
         assert_eq!((period.attempts, period.failures, period.declined), (5, 4, declined));
     }
 }
+
+#[test]
+fn an_endpoint_that_rejects_every_event_leaves_bounded_dead_letters_that_one_replay_delivers() {
+    let (mut shard, thread) = watched(PAGES, 4);
+    let mut sent = Vec::new();
+    for number in 1..=6 {
+        shard.now += 1;
+        sent.push(shard.send(thread, "ann", number).id);
+        let outcome = rejected(&due(&shard, 1)[0]);
+        settle(&mut shard, vec![outcome]);
+    }
+    assert_eq!((stats(&shard).dead, stats(&shard).history.dropped), (4, 2));
+    shard.now += MINUTE_MS;
+    shard.run(replay(0, true)).unwrap();
+    for expected in sent[2..].chunks(2) {
+        sweep_all(&mut shard);
+        assert_eq!(deliver(&mut shard, ALL), expected);
+    }
+    assert_eq!((stats(&shard).dead, recovery(&shard).is_replaying), (0, false));
+}
