@@ -83,6 +83,11 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis, can_replay: b
     } else {
         "New events are not queued while it is disabled.".to_owned()
     };
+    let replay_all = if can_replay {
+        format!("\nTo replay all of them: POST {path}/replay {{\"dead_letters\": true}}")
+    } else {
+        String::new()
+    };
     let details = match kind {
         AlertKind::Failing => format!(
             "At least 90% of its recent delivery attempts failed. If it is still failing at {}, it will be disabled.\n\n\
@@ -99,10 +104,10 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis, can_replay: b
         ),
         AlertKind::Rejected => format!(
             "The endpoint returned 400, 401, 403 or 410, so the affected deliveries are not retried. Check that the endpoint \
-             uses the current secret.\n\nTo see the deliveries that you can replay: GET {path}/dead-letters"
+             uses the current secret.\n\nTo see the deliveries that you can replay: GET {path}/dead-letters{replay_all}"
         ),
         AlertKind::Overflow => format!(
-            "The endpoint accepts events more slowly than they occur, or the webhook missed too many while it was disabled. \
+            "The endpoint accepts events more slowly than they occur, or the webhook has too many dead letters or missed events. \
              Dropped events cannot be replayed; read the current state through the API instead.\n\n\
              To see the backlog and the number of dropped events: GET {path}"
         ),
