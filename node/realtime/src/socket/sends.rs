@@ -224,6 +224,17 @@ mod tests {
     }
 
     #[test]
+    fn overload_does_not_leave_sends_unread_behind_the_lowered_limit() {
+        let mut sends = Sends::default();
+        (0..SENDS_MIN).for_each(|_| sends.enter(send(1, 0)));
+        for is_overloaded in [true, false] {
+            sends.adapt(is_overloaded);
+            assert!(sends.has_room());
+            sends.enter(send(1, 0));
+        }
+    }
+
+    #[test]
     fn what_waits_is_bounded() {
         let mut sends = Sends::default();
         for n in 0..SENDS_MAX as u64 {
