@@ -372,6 +372,24 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn pongs_do_not_accumulate_for_a_client_that_does_not_read() {
+        let (mut wire, mut client) = pair().await;
+        wire.trust();
+        for _ in 0..200 {
+            timeout(PATIENCE, client.send(Message::Ping(Bytes::from_static(&[0; 100])))).await.unwrap().unwrap();
+            assert!(poll_fn(|cx| wire.poll(cx, true)).now_or_never().is_none());
+        }
+        wire.hand_over("last");
+        let flushed = async move {
+            assert!(matches!(poll_fn(|cx| wire.poll(cx, false)).await, WireEvent::Flushed));
+            drop(wire);
+        };
+        let received = client.take_while(|message| std::future::ready(message.is_ok())).count();
+        let ((), count) = timeout(PATIENCE, async { tokio::join!(flushed, received) }).await.unwrap();
+        assert!((10..40).contains(&count), "{count} messages");
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn the_reply_to_a_close_follows_the_queued_text() {
         let (mut wire, mut client) = pair().await;
         client.close(None).await.unwrap();
