@@ -29,6 +29,8 @@ const FRAGMENT_MAX: usize = 4 * 1024;
 const HEADER_MAX: usize = 4;
 /// A larger write buffer is freed as soon as it has been written. A smaller one is reused until [`Wire::trim`].
 const WRITE_BUFFER_KEPT: usize = 8 * 1024;
+/// The most bytes of control frames in the library's buffer. Beyond that, only the latest ping gets a pong (RFC 6455, section 5.5.3).
+const CONTROL_BUFFER_MAX: usize = 1024;
 /// Bytes handed over to the socket at a time.
 pub(super) const BURST: usize = 16 * 1024;
 
@@ -171,6 +173,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Wire<S> {
     async fn over(inner: S) -> Self {
         let config = WebSocketConfig::default()
             .read_buffer_size(READ_BUFFER)
+            // The library requires this size to be below the maximum.
+            .write_buffer_size(CONTROL_BUFFER_MAX - 1)
+            .max_write_buffer_size(CONTROL_BUFFER_MAX)
             .max_message_size(Some(MESSAGE_MAX))
             .max_frame_size(Some(MESSAGE_MAX));
         let buffered = Buffered { inner, output: Vec::new(), offset: 0, written: 0, left: Some(STRANGER_MAX) };
