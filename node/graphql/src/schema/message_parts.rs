@@ -10,7 +10,7 @@ use serde::Deserialize;
 #[derive(Debug, Deserialize, SimpleObject)]
 pub(crate) struct PostingWebhook {
     id: ID,
-    /// Null if the message is deleted, or was posted before cluster version 10.
+    /// Null if the message is edited or deleted, or was posted before cluster version 10.
     name: Option<String>,
 }
 

@@ -5,7 +5,7 @@
 //!
 //! Owns: noticing which blocks have changed while a snapshot is due, and the order and retries of those deliveries.
 //! Must not know: how far [`super::member_updates`] has come.
-//! Invariants: nothing depends on these deliveries, because every thread receives the snapshot again and keeps the highest version.
+//! Invariants: a lost delivery only delays the block, because every thread receives the snapshot again and keeps the highest version.
 
 use super::member_updates::{by_shard, tell_in_chunks};
 use super::{CrossShard, NotArrived};
