@@ -38,6 +38,11 @@ class Trial:
         nodes = self.settings["nodes"]
         return cluster(self.binary, self.directory / "cluster", self.port, nodes, "--shards", str(2 * nodes), environment=environment)
 
+    def set_background_percent(self) -> None:
+        """Writes the setting into the nodes' configurations, for their next start."""
+        for path in self.directory.glob("cluster/node-*/node.toml"):
+            path.write_text(path.read_text().replace("[limits]\n", f"[limits]\nbackground_percent = {self.settings['percent']}\n"))
+
     def clients(self, scenario: str, started: Cluster, inject: Callable[[], None] = lambda: None, **extra: object) -> Any:
         """Runs the clients, calls `inject` when they are ready for the fault, and returns their result."""
         servers = [f"http://127.0.0.1:{self.port + at}" for at in range(len(started.pids))]
@@ -76,6 +81,8 @@ def storm(trial: Trial) -> Any:
 
 
 def webhooks(trial: Trial) -> Any:
+    with trial.cluster():
+        trial.set_background_percent()
     with trial.cluster() as started:
         return trial.clients("webhooks", started)
 
@@ -84,12 +91,13 @@ def offloading(trial: Trial) -> Any:
     """The history is written under an earlier clock, so that the measured sends are too new to be offloaded."""
     with trial.cluster(os.environ | bench_cold.days_ago(trial.directory, HISTORY_DAYS)) as started:
         trial.clients("fill", started, days_ago=HISTORY_DAYS)
+        trial.set_background_percent()
     with trial.cluster() as started:
         return trial.clients("offloading", started)
 
 
 OVERLOAD = {"nodes": 1, "share": 0.25, "busy": 10, "quiet": 30, "times": 2.0, "seconds": 15, "transport": "rest"}
-BACKGROUND = {"nodes": 3, "users": 128, "load": 0.5, "seconds": 12}
+BACKGROUND = {"nodes": 3, "users": 128, "load": 0.5, "seconds": 12, "percent": 10}
 PARTS: dict[str, tuple[Callable[[Trial], Any], dict[str, Any]]] = {
     "cut-off": (cut_off, {"nodes": 3, "users": 10, "seconds": 30}),
     "overload-rest": (overload, OVERLOAD),
