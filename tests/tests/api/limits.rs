@@ -327,4 +327,11 @@ fn only_a_listed_balancer_can_name_a_client_with_the_proxy_protocol() {
     assert_eq!(statuses, [401, 429, 401, 429].map(Some), "each client has a separate limit");
     assert_eq!(status(b""), None);
     wait::until("a warning", wait::PATIENCE, || cluster.log(1).contains("no valid PROXY header").then_some(()));
+
+    // A balancer that preserves client addresses sends its headers from unlisted addresses.
+    fs::write(cluster.config(1), config.to_string().replace("127.0.0.0/8", "192.0.2.99/32")).expect("it is writable");
+    process::signal(cluster.pid(1).expect("the node runs"), Signal::SIGHUP);
+    wait::until("plain requests are served", wait::PATIENCE, || status(b""));
+    assert_eq!([text(3), binary(3)].map(|header| status(&header)), [None, None]);
+    wait::until("the cause", wait::PATIENCE, || cluster.log(1).contains("preserves client addresses").then_some(()));
 }

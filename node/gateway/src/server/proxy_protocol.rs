@@ -21,6 +21,10 @@ const HEADER_BYTES_MIN: usize = 15;
 const V1_BYTES_MAX: usize = 107;
 /// The fixed part of a version 2 header. It ends with the length of the rest, which is below 64 KiB.
 const V2_FIXED_BYTES: usize = 16;
+/// How long the first bytes of an unlisted peer are awaited. A balancer sends its header immediately.
+const PEEK_TIME: Duration = Duration::from_secs(1);
+const UNLISTED_SENDER: &str = "a peer that is not in proxies.proxy_protocol sent a PROXY header; list the balancer, or turn the \
+    protocol off if the balancer preserves client addresses";
 
 /// The load balancers in `proxies.proxy_protocol`. The default is none.
 #[derive(Clone, Default)]
@@ -47,7 +51,12 @@ impl Balancers {
         limit: Duration,
         refused: &Refusals,
     ) -> Option<PeerAddress> {
-        if !self.0.as_ref().is_some_and(|rates| rates.expects_proxy_header(peer.ip)) {
+        let Some(rates) = self.0.as_ref().filter(|rates| rates.uses_proxy_protocol()) else { return Some(peer) };
+        if !rates.expects_proxy_header(peer.ip) {
+            if begins_with_header(stream).await {
+                refused.note("proxy_protocol", UNLISTED_SENDER);
+                return None;
+            }
             return Some(peer);
         }
         match timeout(limit, read_source(stream)).await.ok()? {
@@ -61,6 +70,13 @@ impl Balancers {
             }
         }
     }
+}
+
+/// Whether the first bytes are the signature of a header. They are not consumed.
+async fn begins_with_header(stream: &TcpStream) -> bool {
+    let mut bytes = [0; HEADER_BYTES_MIN];
+    let has_arrived = matches!(timeout(PEEK_TIME, stream.peek(&mut bytes)).await, Ok(Ok(_)));
+    has_arrived && (bytes.starts_with(v2::PROTOCOL_PREFIX) || bytes.starts_with(b"PROXY "))
 }
 
 /// Reads one header. It has no source address if the balancer connects on its own behalf.

@@ -19,6 +19,12 @@ impl Rates {
     pub fn expects_proxy_header(&self, peer: IpAddr) -> bool {
         self.0.rules.load().proxies.proxy_protocol.iter().any(|network| network.contains(peer))
     }
+
+    /// Whether any address is expected to send a PROXY protocol header.
+    #[must_use]
+    pub fn uses_proxy_protocol(&self) -> bool {
+        !self.0.rules.load().proxies.proxy_protocol.is_empty()
+    }
 }
 
 /// The client's address: that of the connection's other end, or the one which trusted proxies name.
