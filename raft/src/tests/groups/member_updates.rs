@@ -128,10 +128,10 @@ async fn a_service_account_s_block_reaches_the_shared_thread_while_an_earlier_sn
     join(node, &[0, 1, 2].map(thread)).await;
     for (number, present, blocks) in [(1, true, &["c1"][..]), (2, true, &["c1", "c2"][..]), (1, false, &["c2"][..])] {
         let expected = (vec![thread(number)], blocks.iter().copied().map(user).collect::<Vec<_>>());
-        let arrives = timeout(WITHIN, received.wait_for(|calls| calls.contains(&expected)));
+        let wait = timeout(WITHIN, received.wait_for(|calls| calls.contains(&expected)));
         tokio::select! {
             () = run(node, block(&format!("c{number}"), present)) => panic!("the other threads have not received it"),
-            arrived = arrives => assert!(arrived.is_ok(), "{expected:?} did not arrive"),
+            arrived = wait => assert!(arrived.is_ok(), "{expected:?} did not arrive"),
         }
     }
 }
