@@ -18365,7 +18365,6 @@ export interface operations {
             content: {
                 /**
                  * @example {
-                 *       "dead_letters": true,
                  *       "since": "2026-12-26T14:00:00Z"
                  *     }
                  */
