@@ -276,6 +276,10 @@ async fn the_send_hook_rejects_or_changes_text_on_every_path() {
 }
 
 async fn hook_reviews_poll_options_and_metadata(alice: &Device, thread: &str, receiver: &Receiver) {
+    receiver.respond(HOOK, 200, r#"{"action": "replace", "poll_options": ["*", "* (2)", "* "]}"#);
+    let masked = alice.send_body(thread, json!({"content": "Call?", "poll": {"options": ["1", "2", "3"]}})).await;
+    assert_eq!([0, 1, 2].map(|at| &masked["poll"]["options"][at]["text"]), ["*", "* (2)", "* (3)"]);
+
     receiver.respond(HOOK, 200, r#"{"action": "replace", "poll_options": ["Yes", "****"]}"#);
     let body = json!({"content": "Pay?", "poll": {"options": ["Yes", "4111"]}, "metadata": {"step": 1}});
     let poll = alice.send_body(thread, body).await;

@@ -18,6 +18,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ClientSeq, CommandId, MessageId, ThreadId, UserId};
 use messenger_proto::metadata::Metadata;
 use messenger_proto::model::ContentType;
+use messenger_proto::polls::POLL_OPTIONS_MAX;
 use messenger_proto::query::MessageQuery;
 use messenger_proto::replies::Audience;
 use messenger_proto::send_check::{PlannedSend, SendCheck, SendCheckQuery};
@@ -162,9 +163,27 @@ async fn review_send(
     }
     // The shard validates the options. Treating invalid ones as a failed call could store the originals.
     if let Some((poll, options)) = draft.extras.as_mut().and_then(|extras| extras.poll.as_mut()).zip(poll_options) {
-        poll.options = options;
+        poll.options = number_duplicates(options);
     }
     Ok(())
+}
+
+/// Appends a number to each repeated option, because a hook that masks text can make different options equal.
+fn number_duplicates(options: Vec<String>) -> Vec<String> {
+    // The shard rejects a longer list, whose numbering would take quadratic time.
+    if options.len() > POLL_OPTIONS_MAX {
+        return options;
+    }
+    let mut distinct: Vec<String> = Vec::with_capacity(options.len());
+    for option in options {
+        let (mut text, mut number) = (option.clone(), 1);
+        while distinct.iter().any(|earlier| earlier.trim_ascii() == text.trim_ascii()) {
+            number += 1;
+            text = format!("{} ({number})", option.trim_ascii());
+        }
+        distinct.push(text);
+    }
+    distinct
 }
 
 /// Passes an edit through the hook, together with any new metadata, and returns the content to store.
