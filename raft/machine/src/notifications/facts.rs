@@ -21,6 +21,7 @@ use messenger_proto::decision::{Facts, Level, Reply};
 use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 use messenger_proto::keywords::legacy_words;
 use messenger_proto::message_filter::{built_in_level, term};
+use messenger_proto::wake::Notify;
 use messenger_text::keywords::Text;
 use std::collections::BTreeMap;
 
@@ -93,12 +94,13 @@ impl<'a> Recipient<'a> {
         }))
     }
 
-    /// The facts about a message. `None` if it is a control message or the member's own, or if the member has read it or may not
-    /// see it. A deleted message has facts too, so that its notification can be withdrawn.
+    /// The facts about a message. `None` if it is a control message, a silent system message or the member's own, or if the member has
+    /// read it or may not see it. A deleted message has facts too, so that its notification can be withdrawn.
     pub(crate) fn facts(&self, seq: Seq, meta: &MessageMeta, texts: &mut Texts) -> Result<Option<Facts>, TableError> {
         let (view, user) = (&self.view, self.view.visibility.viewer());
         let is_read = seq <= self.read && meta.root().is_none();
-        if meta.control || is_read || meta.is_written_by(user) || !view.member.sees(seq) {
+        let never_notifies = meta.control || (meta.is_system() && meta.notify == Some(Notify::Silent));
+        if never_notifies || is_read || meta.is_written_by(user) || !view.member.sees(seq) {
             return Ok(None);
         }
         if view.visibility.hides(view.tables, &meta.sender, seq)? {

@@ -2,7 +2,7 @@
 import { freshKey, type Api, type CallOptions } from "../api.js";
 import type { Message, MessageChange, NewMessage } from "../generated/schema.js";
 
-/** The fields of a system message. Set `notify: "silent"` for one that should make no sound. */
+/** The fields of a system message. Set `notify: "silent"` for one that should notify no one. */
 export type SystemMessageInput = Pick<
   NewMessage,
   "content" | "card" | "attachments" | "metadata" | "notify" | "mentions" | "mention_all" | "reply_to_msg_id" | "root_id" | "ttl_seconds"

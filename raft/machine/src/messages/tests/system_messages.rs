@@ -94,7 +94,7 @@ fn notified(shard: &Shard) -> Option<Notify> {
 
 #[test]
 fn a_system_message_reaches_both_users_of_a_direct_thread_from_outside() {
-    for notify in [Notify::Normal, Notify::Silent] {
+    for (notify, expected) in [(Notify::Normal, Some(Notify::Normal)), (Notify::Silent, None)] {
         let mut shard = with_push(readable(ThreadKind::OneToOne, &["bob"]));
         assert_eq!(shard.refused(say("shop", 1)), ErrorCode::NotAMember);
         let sent = message(shard.run(SendMessage { notify: Some(notify), ..system("shop", 1) }.into()));
@@ -103,7 +103,7 @@ fn a_system_message_reaches_both_users_of_a_direct_thread_from_outside() {
             assert!(shard.history(GROUP, name).unwrap()[0].is_system());
             assert_eq!(unread(&shard, name), 1);
         }
-        assert_eq!(notified(&shard), Some(notify));
+        assert_eq!(notified(&shard), expected);
         assert_eq!(shard.thread(GROUP, "shop").unwrap_err().code, ErrorCode::NotAMember);
 
         shard.run(read("bob", sent.id)).unwrap();

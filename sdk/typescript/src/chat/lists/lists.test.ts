@@ -203,6 +203,8 @@ test("a quiet thread counts only with a mention, and each fact reaches the decis
     "none",
     "silent",
   ]);
+  const senders = [{ system: true }, { system: true, notify: "silent" }, { notify: "silent" }];
+  expect(senders.map((sent) => decision(sent, { level: "all" }))).toEqual(["sound", "none", "silent"]);
   expect(decision(mentioned, { state: "requested", channel: {} })).toBe("sound");
   expect([{}, { readable: false }, { mutedUntil: now + 1 }].map((settings) => decision({}, settings, keywords))).toEqual([
     "sound",

@@ -16,6 +16,7 @@ export function notificationOf(
   preferences: Preferences,
   now: Millis = Date.now(),
 ): NotificationDecision {
+  if (message.system && message.notify === "silent") return "none";
   const kind = kindOfThread(thread);
   const mentioned = isMentioned(message, user);
   const searched = [message, ...(message.poll?.options ?? [])].map(({ text }) => text).join("\n");
