@@ -28,6 +28,7 @@ pub use leadership::{balance, fitness, leader_liveness};
 mod backfill;
 mod caller;
 mod disk_pressure;
+mod divergence;
 mod erase;
 mod hook;
 mod pace;

@@ -4,6 +4,7 @@
 //! Must not know: how calls arrive.
 //! Invariants: the core hears of nothing that could change the log or who leads before the replica's timers run.
 
+use super::divergence::{self, ProtectedStream};
 use super::leader_liveness::LeaderLiveness;
 use super::proposer::Raft;
 use super::quiescence::Quiescence;
@@ -12,7 +13,7 @@ use crate::store::{LeaderCommit, StateMachine};
 use crate::transport::{Append, AppendResult, RaftPort};
 use crate::types::{SnapshotMeta, TypeConfig, Vote};
 use futures_util::stream::BoxStream;
-use futures_util::{Stream, StreamExt};
+use futures_util::{Stream, StreamExt, TryStreamExt};
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{
@@ -20,6 +21,7 @@ use openraft::raft::{
     VoteResponse,
 };
 use openraft::storage::RaftStateMachine;
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// A replica as its peers reach it.
 #[derive(Clone)]
@@ -84,17 +86,25 @@ impl RaftPort for Port {
             }
         };
         let (leader_commit, mut is_first) = (self.leader_commit.clone(), true);
-        let input = input.inspect(move |append| {
-            quiescence.appended(append);
+        let protected = Arc::new(Mutex::new(ProtectedStream::default()));
+        let (metrics, incoming) = (self.raft.metrics(), Arc::clone(&protected));
+        let input = input.map(move |mut append| {
+            quiescence.appended(&append);
+            let committed = metrics.borrow_watched().local_committed;
+            incoming.lock().unwrap_or_else(PoisonError::into_inner).on_append(&mut append, committed);
             // The first append can be a probe, whose sync the leader waits for.
             leader_commit.set(append.leader_commit.filter(|_| !is_first));
             is_first = false;
+            append
         });
-        RaftPort::append_stream(&self.raft, input).inspect(taken).boxed()
+        let restore = move |result| protected.lock().unwrap_or_else(PoisonError::into_inner).on_result(result);
+        RaftPort::append_stream(&self.raft, input).map_ok(restore).inspect(taken).boxed()
     }
 
-    async fn append(&self, request: Append) -> Result<AppendEntriesResponse<TypeConfig>, String> {
+    async fn append(&self, mut request: Append) -> Result<AppendEntriesResponse<TypeConfig>, String> {
         self.quiescence.appended(&request);
+        // A successful response covers the whole request, so it needs no position.
+        divergence::protect(&mut request, self.with_metrics(|metrics| metrics.local_committed));
         let answer = RaftPort::append(&self.raft, request).await?;
         if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
             self.liveness.note();

@@ -4,6 +4,7 @@
 //! Must not know: routers, gateways.
 
 mod bundles;
+mod divergence;
 pub(crate) mod fixture;
 mod jobs;
 mod leadership;
