@@ -4,6 +4,7 @@
 //! Must not know: how diverged replicas are found and reported.
 //! Invariants: the commit index never decreases. The core compares positions by term first, so a later leader with a shorter log would
 //! otherwise lower it, and then truncate applied entries. Only a node that ran on an old copy of its data can elect such a leader.
+//! The append of a deposed leader can look the same, but the core rejects its vote.
 
 use crate::entry::LogId;
 use crate::transport::{Append, AppendResult};

@@ -66,8 +66,9 @@ export async function notifyOf(changed: readonly Message[]): Promise<void> {
     const isNews = message.at > Date.now() - NEWS_MS && !message.key.startsWith(IMPORTED) && !isWrittenBy(message, user) && !told.has(message.id);
     if (thread === undefined || !isNews || !isSaid(message)) continue;
     const decision = notificationOf(message, thread, user, wanted);
+    // A later change of a silent message lacks `notify`, so it must not be decided again.
+    if (decision !== "none" || message.notify === "silent") told.add(message.id);
     if (decision === "none") continue;
-    told.add(message.id);
     show({ ...describe(thread, message), silent: decision === "silent" }).catch(() => undefined);
   }
 }

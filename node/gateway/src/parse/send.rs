@@ -54,8 +54,8 @@ request! {
         reply_to_msg_id: Option<MessageId>,
         /// The message disappears after this many seconds.
         ttl_seconds: Option<Ttl>,
-        /// How devices that are not connected are notified. `silent` shows a notification without sound. `urgent`
-        /// notifies even if the thread is muted; use it for calls.
+        /// How devices that are not connected are notified. `silent` shows a notification without sound, or none for a
+        /// system message. `urgent` notifies even if the thread is muted; use it for calls.
         notify: Option<Notify>,
         /// Makes the message a reply in the reply thread under this message, which must not be such a reply itself.
         root_id: Option<MessageId>,
