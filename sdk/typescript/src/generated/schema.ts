@@ -5256,7 +5256,7 @@ export interface components {
             envelopes?: components["schemas"]["Envelopes"] | null;
             forwarded?: boolean | null;
             group_mentions?: components["schemas"]["GroupId"][] | null;
-            idempotency_key?: string;
+            idempotency_key: string;
             mention_all?: boolean | null;
             mentions?: components["schemas"]["UserId"][] | null;
             metadata?: {

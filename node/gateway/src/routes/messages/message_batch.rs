@@ -104,7 +104,7 @@ impl JsonSchema for BatchMessage {
         if let Some(Value::Object(properties)) = schema.get_mut("properties") {
             properties.insert(KEY.into(), generator.subschema_for::<IdempotencyKey>().into());
         }
-        if let Some(Value::Array(required)) = schema.get_mut("required") {
+        if let Value::Array(required) = schema.ensure_object().entry("required").or_insert_with(|| json!([])) {
             required.push(KEY.into());
         }
         schema
