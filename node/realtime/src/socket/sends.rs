@@ -21,8 +21,6 @@ const SENDS_MAX: usize = 64;
 const SENDS_MIN: usize = 16;
 /// Bytes of them, at most, and one more.
 const BYTES_MAX: usize = 256 * 1024;
-/// The most sends beyond a reduced limit that are read and rejected after each run. It bounds the cost of a flooding client.
-const EXCESS_MAX: usize = 256;
 
 /// Bytes of those that begin together, unless it is one alone.
 const RUN_BYTES_MAX: usize = 64 * 1024;
@@ -69,42 +67,19 @@ pub(super) struct Sends {
     count: usize,
     /// The part of [`SENDS_MAX`] that is unavailable because of overload.
     withheld: usize,
-    /// The number of sends beyond the reduced limit that may still be read before the next run ends.
-    excess_left: usize,
     bytes: usize,
 }
 
 impl Sends {
-    /// Whether the socket may be read.
+    /// Whether another one may come.
     pub(super) fn has_room(&self) -> bool {
-        self.count < SENDS_MAX && self.bytes < BYTES_MAX && (!self.is_at_limit() || self.excess_left > 0)
+        self.count + self.withheld < SENDS_MAX && self.bytes < BYTES_MAX
     }
 
-    fn is_at_limit(&self) -> bool {
-        self.count + self.withheld >= SENDS_MAX
-    }
-
-    /// Adapts the limit to the outcome of a run. Unread sends have no deadline, so those beyond a reduced limit are now read and
-    /// rejected. This happens once per run, because rejecting a single frame costs almost as much as executing it.
+    /// Adapts the limit to the outcome of a run. Rejecting a frame costs almost as much as executing it, so an overloaded node leaves
+    /// a flooding client's frames unread.
     pub(super) fn adapt(&mut self, is_overloaded: bool) {
         self.withheld = if is_overloaded { SENDS_MAX - SENDS_MIN } else { self.withheld.saturating_sub(1) };
-        self.excess_left = EXCESS_MAX;
-    }
-
-    /// Decides whether the next send may enter. Beyond the limit, `check_node` decides: if the node has recovered, this send
-    /// enters, and the following ones wait unread.
-    pub(super) fn admit<E>(&mut self, check_node: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
-        if !self.is_at_limit() {
-            return Ok(());
-        }
-        let outcome = check_node();
-        self.excess_left = if outcome.is_ok() { 0 } else { self.excess_left.saturating_sub(1) };
-        outcome
-    }
-
-    /// Records that the socket has no unread frames. Later sends beyond the limit wait for the end of the next run.
-    pub(super) fn drained(&mut self) {
-        self.excess_left = 0;
     }
 
     /// Takes a send in.
@@ -241,47 +216,10 @@ mod tests {
         sends.adapt(true);
         for (successes, limit) in [(0, SENDS_MIN), (1, SENDS_MIN + 1), (100, SENDS_MAX)] {
             (0..successes).for_each(|_| sends.adapt(false));
-            sends.drained();
             while sends.has_room() {
                 sends.enter(send(1, 0));
             }
             assert_eq!(sends.count, limit);
-        }
-    }
-
-    #[test]
-    fn overload_does_not_leave_sends_unread_behind_the_lowered_limit() {
-        let mut sends = Sends::default();
-        (0..SENDS_MIN).for_each(|_| sends.enter(send(1, 0)));
-        for is_overloaded in [true, false] {
-            sends.adapt(is_overloaded);
-            assert!(sends.has_room());
-            sends.enter(send(1, 0));
-        }
-    }
-
-    /// Offers sends for as long as the socket is read, and returns the number of rejections.
-    fn flood(sends: &mut Sends, node: Result<(), ()>) -> usize {
-        let mut rejected = 0;
-        while sends.has_room() {
-            match sends.admit(|| node) {
-                Ok(()) => sends.enter(send(1, 0)),
-                Err(()) => rejected += 1,
-            }
-        }
-        rejected
-    }
-
-    #[test]
-    fn excess_sends_are_rejected_only_after_a_rejected_run_and_while_the_node_is_overloaded() {
-        for (was_rejected, node, expected) in [
-            (true, Err(()), (EXCESS_MAX, SENDS_MIN)),
-            (true, Ok(()), (0, SENDS_MIN + 1)),
-            (false, Err(()), (0, SENDS_MAX)),
-        ] {
-            let mut sends = Sends::default();
-            sends.adapt(was_rejected);
-            assert_eq!((flood(&mut sends, node), sends.count), expected);
         }
     }
 

@@ -29,12 +29,7 @@ impl Connection {
         self.heard(first).await?;
         for _ in 0..TOGETHER_MAX {
             let listens = self.listens();
-            let Some(next) = poll_fn(|cx| Poll::Ready(self.wire.heard_already(cx, listens))).await else {
-                if listens {
-                    self.sends.drained();
-                }
-                break;
-            };
+            let Some(next) = poll_fn(|cx| Poll::Ready(self.wire.heard_already(cx, listens))).await else { break };
             self.assure().await?;
             // Nothing more is taken from one that is to be closed.
             if self.mailbox.closing().is_some() {

@@ -121,11 +121,6 @@ impl Connection {
             self.record_refused("send", Some(payload), Some(thread), code);
             return;
         }
-        if let Err(error) = self.sends.admit(|| self.node.rates().check_excess_send(&self.identity)) {
-            self.refuse(&request_id, &error);
-            self.record_refused("send", Some(payload), Some(thread), error.code());
-            return;
-        }
         let (bytes, until) = (request.size(), self.until());
         let draft = request.numbered(&self.identity.user, thread, key.as_ref()).into_draft();
         self.sends.enter(Send {

@@ -59,15 +59,6 @@ impl Rates {
         if rejects { Err(self.rejection(priority)) } else { Ok(()) }
     }
 
-    /// Checks a send that exceeds its socket's reduced limit. It is rejected while the node is queuing or rejecting requests.
-    ///
-    /// # Errors
-    /// [`ErrorCode::Overloaded`].
-    pub fn check_excess_send(&self, identity: &Identity) -> Result<(), ApiError> {
-        let rejects = self.0.admission.rejects_excess(identity.user.as_str().as_bytes());
-        if rejects { Err(self.rejection(Priority::Send)) } else { Ok(()) }
-    }
-
     /// Slows this background work while requests are delayed.
     pub fn govern(&self, background: Background) {
         self.0.admission.govern(background);

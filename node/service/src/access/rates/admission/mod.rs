@@ -156,11 +156,6 @@ impl Admission {
         state.queue.rejects(request(priority, client, 1), is_crowded, now)
     }
 
-    pub(super) fn rejects_excess(&self, client: &[u8]) -> bool {
-        let (mut state, now) = self.lock();
-        state.queue.rejects_excess(request(Priority::Send, client, 1), now)
-    }
-
     fn turn(&self, grant: Grant) -> Turn {
         Turn { admission: self.clone(), grant, is_measured: true, has_waited: false }
     }

@@ -5,8 +5,8 @@
 //!
 //! Owns: the waiting and running requests.
 //! Must not know: the clock, tasks, or what a request does.
-//! Invariants: only a connection's excess is rejected until shedding starts or the node is crowded. Every waiting request gets one
-//! decision, unless it leaves. The limits on requests in flight and on connections bound the queue before it sheds.
+//! Invariants: nothing is rejected until shedding starts or the node is crowded. Every waiting request gets one decision,
+//! unless it leaves. The limits on requests in flight and on connections bound the queue before it sheds.
 
 use super::lag::Lag;
 use super::resumes::Resumes;
@@ -184,16 +184,6 @@ impl<W> Queue<W> {
         if rejects {
             self.usage.set(client, level);
             self.sheds_until = now + SHEDDING_TIME;
-        }
-        rejects
-    }
-
-    /// Whether a request beyond its connection's reduced limit is rejected. It then counts as usage, but does not prolong shedding,
-    /// which one pipelining client could otherwise sustain on an idle node.
-    pub(super) fn rejects_excess(&mut self, request: Request, now: Duration) -> bool {
-        let rejects = self.is_shedding(now) || !self.requests.is_empty();
-        if rejects {
-            self.add_usage(request, now);
         }
         rejects
     }

@@ -85,15 +85,3 @@ async fn background_work_slows_when_sends_take_longer_than_usual() {
         assert_eq!(size, share, "{took} ms");
     }
 }
-
-#[tokio::test(start_paused = true)]
-async fn rejecting_excess_sends_does_not_prolong_shedding() {
-    let node = node();
-    node.add_usage(Priority::Send, b"ann", 100);
-    assert!(!node.rejects_excess(b"ann"));
-    assert!(node.rejects(Priority::Send, b"ann", true));
-    for is_rejected in [true, false] {
-        tokio::time::advance(2_000 * MS).await;
-        assert_eq!(node.rejects_excess(b"ann"), is_rejected);
-    }
-}
