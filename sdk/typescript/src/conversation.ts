@@ -13,7 +13,7 @@ import type { Files, FileToSend, UploadOptions } from "./files/files.js";
 import { forwardedFile } from "./files/forward.js";
 import { rangeOf, reactionsOf, versionsOf, type HistoryRange, type MessageVersion, type TimedReaction } from "./messages/history.js";
 import { mismatch, requirePlain, throwIfAborted, type Kinds } from "./messages/kinds.js";
-import { hasMentions } from "./messages/marks.js";
+import { hasMentions } from "./messages/mentions.js";
 import { writeMetadata, type MetadataUpdate } from "./messages/metadata.js";
 import type { Outbox } from "./messages/outbox.js";
 import { listOf, queryOf, stateOf, type ReplyThreadList, type ReplyThreadListOptions, type ReplyThreadState } from "./messages/replies.js";

@@ -8,7 +8,8 @@ import { Api } from "./api.js";
 import type { DeviceNews, Encryption, EncryptionOptions, KeptMessage, QueuedMessage } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import { Contents, type ContentsOptions } from "./messages/contents.js";
-import { SendFields } from "./messages/marks.js";
+import { SendFields } from "./messages/fields.js";
+import type { MarkedContent, Notes } from "./messages/marked.js";
 import { Outbox, type OutboxOptions } from "./messages/outbox.js";
 import { GapReader } from "./realtime/gap.js";
 import { Live, type LiveFrame, type LiveOptions, type LiveState } from "./realtime/live.js";
@@ -16,7 +17,7 @@ import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Typing } from "./realtime/typing.js";
 import type { Servers } from "./servers.js";
 import type { TokenSource } from "./token.js";
-import { Upkeep, type UpkeepHandlers } from "./upkeep.js";
+import type { Upkeep, UpkeepHandlers } from "./upkeep.js";
 
 export interface Identity {
   readonly userId: string;
@@ -67,7 +68,17 @@ export async function openAccess<E extends Encryption>(
   return { userId, deviceId, tokens, api: new Api({ servers, tokens }), sending, sends, encryption };
 }
 
-export interface CoreOptions extends Omit<ContentsOptions, keyof Access>, Pick<OutboxOptions, "onFailed" | "onHeld">, UpkeepHandlers {
+/** The classes that only a device with encryption needs. The owner supplies them, so that it can load them on demand. */
+export interface EncryptionClasses {
+  readonly MarkedContent: typeof MarkedContent;
+  readonly Upkeep: typeof Upkeep;
+}
+
+export interface CoreOptions
+  extends Omit<ContentsOptions, "api" | "encrypted">, Pick<OutboxOptions, "onFailed" | "onHeld">, UpkeepHandlers {
+  /** Required if the device has encryption. */
+  readonly classes: EncryptionClasses | undefined;
+  readonly notes: Notes;
   readonly sendOverSocket?: boolean | undefined;
   /** Makes one attempt to send, with `Contents.deliver`. */
   readonly deliver: (message: QueuedMessage) => Promise<KeptMessage | null>;
@@ -101,10 +112,17 @@ export class Core {
     this.#access = access;
     this.#options = options;
     this.gaps = new GapReader(api);
-    this.contents = new Contents({ ...options, api: sending, sends, encryption });
-    this.upkeep =
-      encryption &&
-      new Upkeep(encryption, { ...options, onReadable: async (taken) => options.onReadable(await this.contents.converted(taken)) });
+    let encrypted: MarkedContent | undefined;
+    if (encryption) {
+      const { classes, notes } = options;
+      if (!classes) throw new TypeError("the encryption classes are missing");
+      encrypted = new classes.MarkedContent(encryption, notes, sends);
+      this.upkeep = new classes.Upkeep(encryption, {
+        ...options,
+        onReadable: async (taken) => options.onReadable(await this.contents.converted(taken)),
+      });
+    }
+    this.contents = new Contents({ ...options, api: sending, encrypted });
     this.outbox = new Outbox({
       deliver: options.deliver,
       limitedFor: () => sending.limitedFor,

@@ -15,6 +15,7 @@ import { MessengerError } from "./errors.js";
 import { Events, type EventName, type Handler } from "./events.js";
 import { capabilitiesOf, Kinds, mismatch, reportedKind, requirePlain } from "./messages/kinds.js";
 import type { LiveFrame, LiveState } from "./realtime/live.js";
+import { MarkedContent, storedNotes } from "./messages/marked.js";
 import { unmarked } from "./messages/marks.js";
 import { Members } from "./members.js";
 import { problemFrom } from "./problem.js";
@@ -27,6 +28,7 @@ import { explainFullLog, membershipOf, SIGNED, signingApi, type Membership, type
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
 import { tokensOf, type TokenSource } from "./token.js";
+import { Upkeep } from "./upkeep.js";
 import { Files } from "./files/files.js";
 
 /** Messages remembered against repeats. */
@@ -111,7 +113,9 @@ export class Messenger {
     this.#kinds = new Kinds({ api, storage, encryption, allowReadable: options.allowReadable === true });
     this.#members = new Members(api, access.userId, encryption, this.#kinds);
     this.#core = new Core(access, {
+      classes: { MarkedContent, Upkeep },
       storage,
+      notes: storedNotes(storage),
       kinds: this.#kinds,
       members: this.#members,
       sendOverSocket: options.sendOverSocket,

@@ -1,5 +1,6 @@
 // Runs the SDK's chat for an account of this browser, and adds what happens when its session ends.
 
+import { encryptionClasses } from "#sdk/chat/encryption-classes";
 import { Retry } from "#sdk/chat/retry";
 import { startEngine } from "#sdk/chat/start";
 import { isDeactivation } from "#sdk/chat/failure";
@@ -84,6 +85,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     },
     holdForVerified: true,
     openEncryption: (options) => openEncryption({ ...options, startWorker }),
+    loadEncryptionClasses: () => encryptionClasses,
     forgetEncryption: async (...ids) => (await import("#sdk/encryption/keep")).forgetKeptDevice(...ids),
     onState(state) {
       // Unsent messages are most likely without a connection, when this module could not be loaded.

@@ -1,6 +1,7 @@
 // Sign-out and storage, with a real engine whose socket never opens.
 
 import { expect, onTestFinished, test, vi } from "vitest";
+import { EncryptionError } from "../encryption/types.js";
 import { memoryStorage } from "../storage/memory.js";
 import { createChat, type ChatOptions } from "./create.js";
 
@@ -24,6 +25,16 @@ test("sign-out deletes the data of the chat's user, even if the token function n
   await chat.close();
   await chat.signOut();
   expect((await storage.entries("messenger.")).map(([key]) => key)).toEqual([keys[1]]);
+});
+
+test("a chat whose key store cannot be opened still reports its stored key warnings", async () => {
+  const storage = memoryStorage();
+  const notice = { kind: "new_device", user: "ben", device: "laptop", at: 1 };
+  await storage.write([["messenger.chat:ann:d:cache/values/key_news", JSON.stringify([notice])]]);
+  const damaged = new EncryptionError({ code: "store", message: "damaged", retryable: false, inStore: true });
+  const encryption = () => Promise.resolve({ openEncryption: () => Promise.reject(damaged) });
+  const snapshot = await chatWith({ storage, token: () => jwt("ann"), encryption }).call("snapshot", {});
+  expect(snapshot).toMatchObject({ keyStoreError: "damaged", keyNews: [notice] });
 });
 
 test("sign-out rejects if the user is unknown", async () => {

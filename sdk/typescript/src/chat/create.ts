@@ -101,6 +101,7 @@ export function createChat({ server, token, session, user, encryption, holdForVe
           database: new Database(databases, accountOf(own)),
           isInMemory,
           openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
+          loadEncryptionClasses: encryption && (async () => (await import("./encryption-classes.js")).encryptionClasses),
           forgetEncryption,
           holdForVerified,
           // Only encrypted history, which cannot be fetched again, justifies a prompt.

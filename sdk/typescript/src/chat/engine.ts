@@ -12,8 +12,9 @@ import { successorOf } from "../messages/ids.js";
 import { storageIn } from "../storage/tables.js";
 import type { Bots } from "./bots/index.js";
 import type { Backup } from "./devices/backup.js";
-import { KeyWarnings } from "./devices/key-warnings.js";
-import { OwnDevices } from "./devices/own-devices.js";
+import type { KeyWarnings } from "./devices/key-warnings.js";
+import type { OwnDevices } from "./devices/own-devices.js";
+import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import type { DeviceFiles } from "./files/index.js";
 import { HiddenMessages } from "./messages/hidden.js";
 import { between, END, streamed, UNKNOWN } from "./messages/holes.js";
@@ -88,7 +89,8 @@ export class Engine {
   keyStoreError: string | null = null;
   sections: OwnSection[] | undefined;
   private durability: Durability = "durable";
-  readonly keys: KeyWarnings;
+  /** Exists if the chat is configured with encryption, even if the key store could not be opened. */
+  readonly keys: KeyWarnings | undefined;
   hasFiles = false;
   private opening: Promise<DeviceFiles> | undefined;
   /** The same, once they are open. */
@@ -129,6 +131,7 @@ export class Engine {
 
   constructor(
     access: Access<FullEncryption>,
+    classes: EngineEncryptionClasses | undefined,
     readonly database: Database,
     private readonly publish: (changes: Change[]) => void,
     onState?: (state: LiveState) => void,
@@ -141,11 +144,12 @@ export class Engine {
     this.encryption = encryption;
     this.people = new People(api, database, push);
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
-    this.ownDevices = encryption && new OwnDevices(api, database, encryption, push);
-    this.keys = new KeyWarnings(this, encryption);
+    this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
+    this.keys = classes && new classes.KeyWarnings(this, encryption);
     this.pinning = new Pinning(encryption);
     this.cache = new ReadableCache(database);
     this.core = new Core(access, {
+      classes,
       storage: storageIn(this.cache.tables),
       cache: this.cache,
       kinds: this.kinds,
@@ -258,7 +262,7 @@ export class Engine {
       this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
       this.hidden.load().then(() => this.loadPreviews()),
       this.ownDevices?.load(),
-      this.keys.load(),
+      this.keys?.load(),
       this.lists.load(),
       this.revisions.load(),
     ]);
@@ -548,15 +552,15 @@ export class Engine {
     if (news.type === "joined") return;
     if (news.type === "device_signed") this.core.release();
     if (news.userId === this.user) this.ownDevices?.heard(news);
-    else this.keys.heard(news);
+    else this.keys?.heard(news);
   }
 
   get keyNews(): KeyNews[] {
-    return this.keys.news;
+    return this.keys?.news ?? [];
   }
 
-  dismissKeys(user: string, ids?: readonly string[]): Promise<void> {
-    return this.keys.dismiss(user, ids);
+  async dismissKeys(user: string, ids?: readonly string[]): Promise<void> {
+    await this.keys?.dismiss(user, ids);
   }
 
   /** Retries the work that waits for a contact's keys to be accepted, or for a member to be approved. */
@@ -799,7 +803,7 @@ export class Engine {
   /** Earlier messages are on this device now, and so may be the account key. */
   async restored(): Promise<void> {
     this.ownDevices?.check();
-    this.keys.refresh();
+    this.keys?.refresh();
     this.continuing.start();
     // The device can now sign what it could not while it was unlinked.
     for (const { id, members } of this.threads.values()) if (members.some((it) => it.admin && it.id === this.user)) this.core.upkeep?.checkGroup(id);

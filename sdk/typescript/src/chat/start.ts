@@ -5,6 +5,7 @@
 import { sleep } from "../backoff.js";
 import { openAccess, type Identity } from "../core.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption, type LiveState, type Servers } from "../index.js";
+import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import { Engine } from "./engine.js";
 import { UNKNOWN } from "./messages/holes.js";
 import type { Change, Durability } from "./model.js";
@@ -24,6 +25,8 @@ export interface StartOptions {
   /** Whether `database` is in memory. */
   isInMemory: boolean;
   openEncryption: Open | undefined;
+  /** Required with `openEncryption`. It runs while the key store is being opened. */
+  loadEncryptionClasses: (() => EngineEncryptionClasses | Promise<EngineEncryptionClasses>) | undefined;
   holdForVerified?: boolean | undefined;
   forgetEncryption?(userId: string, deviceId: string): Promise<void>;
   /** Resolves with whether the platform has agreed not to evict the data. */
@@ -97,9 +100,12 @@ async function load(options: StartOptions): Promise<Engine> {
   const opened = opening.catch(() => undefined);
   try {
     // The list does not wait for the encryption, which adds only the last messages.
-    const known = await database.known();
-    push([{ t: "known", me: known.people.find(({ id }) => id === identity.userId) ?? unnamed(identity.userId), ...known }]);
-    engine = new Engine(await opening, database, push, options.onState);
+    const listing = database.known().then((known) => {
+      push([{ t: "known", me: known.people.find(({ id }) => id === identity.userId) ?? unnamed(identity.userId), ...known }]);
+      return known;
+    });
+    const [known, classes] = await Promise.all([listing, options.loadEncryptionClasses?.()]);
+    engine = new Engine(await opening, classes, database, push, options.onState);
     await engine.load(known);
     void durabilityOf(engine, options).then((durability) => engine?.setDurability(durability));
     return engine;

@@ -9,7 +9,7 @@ import { attachmentOf, filesOf } from "../files/attachments.js";
 import type { Message, Poll, PollFrame } from "../generated/schema.js";
 import { hasContent, mismatch, requirePlain, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
-import { fieldsOf } from "./marks.js";
+import { fieldsOf } from "./fields.js";
 import type { Storage } from "../storage/types.js";
 
 export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | "link_previews" | "metadata" }> | PollChange;

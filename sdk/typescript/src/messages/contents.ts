@@ -6,12 +6,11 @@
  */
 import type { Api } from "../api.js";
 import { ClearText, NOTHING, READABLE_FIRST, type HistoryFilter, type PlainCache } from "./cleartext.js";
-import type { Encryption, KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
+import type { KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
 import type { Message } from "../generated/schema.js";
 import { hasContent, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
-import { MarkedContent, storedNotes, type Notes } from "./marked.js";
-import type { SendFields } from "./marks.js";
+import type { MarkedContent } from "./marked.js";
 import type { Members } from "../members.js";
 import type { Storage } from "../storage/types.js";
 import { successorOf } from "./ids.js";
@@ -19,14 +18,11 @@ import { successorOf } from "./ids.js";
 export interface ContentsOptions {
   readonly api: Api;
   readonly storage: Storage;
-  readonly encryption: Encryption | undefined;
+  readonly encrypted: MarkedContent | undefined;
   readonly kinds: KindRules;
   readonly members: Pick<Members, "of">;
-  readonly sends: SendFields;
   /** With a cache, plain text is used only in readable threads, even without encryption. */
   readonly cache?: PlainCache;
-  /** Default: notes in `storage`. */
-  readonly notes?: Notes;
 }
 
 function merged(first: Taken, second: Taken): Taken {
@@ -40,9 +36,9 @@ export class Contents {
   readonly #kinds: KindRules;
   readonly #members: Pick<Members, "of">;
 
-  constructor({ api, storage, encryption, kinds, members, sends, cache, notes = storedNotes(storage) }: ContentsOptions) {
-    this.plain = new ClearText({ api, storage, kinds, cache, isReadableOnly: (encryption ?? cache) !== undefined });
-    this.encrypted = encryption && new MarkedContent(encryption, notes, sends);
+  constructor({ api, storage, encrypted, kinds, members, cache }: ContentsOptions) {
+    this.plain = new ClearText({ api, storage, kinds, cache, isReadableOnly: (encrypted ?? cache) !== undefined });
+    this.encrypted = encrypted;
     this.#kinds = kinds;
     this.#members = members;
   }
@@ -87,7 +83,7 @@ export class Contents {
 
   async deliver(message: QueuedMessage): Promise<KeptMessage | null> {
     const queue = await this.#queueOf(message.clientSeq);
-    return queue instanceof MarkedContent ? queue.send(message, await this.#members.of(message.threadId)) : queue.deliver(message.clientSeq, message.ttlSeconds);
+    return queue instanceof ClearText ? queue.deliver(message.clientSeq, message.ttlSeconds) : queue.send(message, await this.#members.of(message.threadId));
   }
 
   /** An encrypted edit can add mentions only if the original has some, or `parseMentions` is set. */
@@ -135,7 +131,7 @@ export class Contents {
 
   async giveUp(clientSeq: number): Promise<void> {
     const queue = await this.#queueOf(clientSeq);
-    await (queue instanceof MarkedContent ? queue.module : queue).giveUp(clientSeq);
+    await (queue instanceof ClearText ? queue : queue.module).giveUp(clientSeq);
   }
 
   async close(): Promise<void> {

@@ -6,8 +6,9 @@
  */
 import type { Encryption, KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
 import { MessengerError } from "../errors.js";
+import type { SendFields } from "./fields.js";
 import { successorOf } from "./ids.js";
-import { marked, unmarked, type SendFields } from "./marks.js";
+import { marked, unmarked } from "./marks.js";
 import type { Storage } from "../storage/types.js";
 import type { LiveFrame } from "../realtime/live.js";
 

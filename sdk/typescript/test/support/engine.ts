@@ -1,11 +1,12 @@
 /** A chat engine with a scripted server and a scripted encrypted store. */
 import { onTestFinished } from "vitest";
 import type { Api } from "../../src/api.js";
+import { encryptionClasses } from "../../src/chat/encryption-classes.js";
 import { Engine } from "../../src/chat/engine.js";
 import type { Change } from "../../src/chat/model.js";
 import { Database } from "../../src/chat/storage/database.js";
 import type { FullEncryption } from "../../src/encryption/types.js";
-import { SendFields } from "../../src/messages/marks.js";
+import { SendFields } from "../../src/messages/fields.js";
 import { SendingApi } from "../../src/realtime/sending.js";
 import { databasesIn } from "../../src/storage/json-tables.js";
 import { memoryStorage } from "../../src/storage/memory.js";
@@ -33,7 +34,7 @@ export function engineOf({ api = {}, answer, encryption, databases = inMemory(),
     sends: new SendFields(),
     encryption: encryption as FullEncryption | undefined,
   };
-  const engine = new Engine(access, new Database(databases, "test"), push);
+  const engine = new Engine(access, encryptionClasses, new Database(databases, "test"), push);
   onTestFinished(() => engine.close());
   return engine;
 }

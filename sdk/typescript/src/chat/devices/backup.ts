@@ -119,7 +119,7 @@ export class Backup {
       throw error;
     } finally {
       // An upload also merges the warnings and decisions of the user's other devices.
-      this.engine.keys.refresh();
+      this.engine.keys?.refresh();
     }
   }
 

@@ -31,7 +31,7 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     },
     async verified({ user: other, number }) {
       await encryption.setVerified(other, number);
-      await engine.keys.decided();
+      await engine.keys?.decided();
       return null;
     },
 

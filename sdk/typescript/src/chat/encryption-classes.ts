@@ -1,0 +1,12 @@
+// The parts of the engine that only a chat with encryption needs. `createChat` loads them together with the encryption module.
+//
+// Invariant: the engine imports only the types of these modules, so that they are not in an application's initial bundle.
+
+import { MarkedContent } from "../messages/marked.js";
+import { Upkeep } from "../upkeep.js";
+import { KeyWarnings } from "./devices/key-warnings.js";
+import { OwnDevices } from "./devices/own-devices.js";
+
+export const encryptionClasses = { KeyWarnings, MarkedContent, OwnDevices, Upkeep };
+
+export type EngineEncryptionClasses = typeof encryptionClasses;
