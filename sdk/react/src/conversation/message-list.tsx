@@ -2,7 +2,7 @@
 
 import { isPending, isWrittenBy, joinedLate, place, replyCounts, rowsOf, unreadSince, withPrivate } from "messenger-sdk/chat";
 import { useEffect, useMemo, useRef, useState } from "react";
-import { membershipChunk, menusChunk } from "../chunks.js";
+import { membershipChunk } from "../chunks.js";
 import { useStore } from "../hooks/store.js";
 import { handlersIn, type MessageActions, type MessageHandlers } from "../message/actions.js";
 import { PrivateRow, usePrivateMessages } from "../message/bots.js";
@@ -58,7 +58,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
 export const Messages = /* @__PURE__ */ replaceable(
   "MessageList",
   function Messages({ thread, root, onRootChange, jumpTo, onJump, selection, ...handlers }) {
-    const { chat, t, me, isOnline, explain } = useUi();
+    const { chat, t, me, explain } = useUi();
     const { id } = thread;
     const pane = paneOf(chat, id);
     const { timeline, lineage, notes } = useHistory(thread);
@@ -77,8 +77,6 @@ export const Messages = /* @__PURE__ */ replaceable(
     const jump = useJump(id, onRootChange);
     const { list, view, isViewed, attributes } = useListPane(pane, jump);
     const lit = useTarget(pane, stored, list);
-    // Reacting needs the menu, which could not be fetched once the device is offline.
-    useEffect(() => void (isOnline && menusChunk.load().catch(() => undefined)), [isOnline]);
     const wasOpened = useRef(false);
     useEffect(() => {
       if (!isReady || !view.isOnScreen || wasOpened.current) return;

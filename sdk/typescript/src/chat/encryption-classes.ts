@@ -6,7 +6,8 @@ import { MarkedContent } from "../messages/marked.js";
 import { Upkeep } from "../upkeep.js";
 import { KeyWarnings } from "./devices/key-warnings.js";
 import { OwnDevices } from "./devices/own-devices.js";
+import { Pinning } from "./threads/pinning.js";
 
-export const encryptionClasses = { KeyWarnings, MarkedContent, OwnDevices, Upkeep };
+export const encryptionClasses = { KeyWarnings, MarkedContent, OwnDevices, Pinning, Upkeep };
 
 export type EngineEncryptionClasses = typeof encryptionClasses;

@@ -31,7 +31,8 @@ import { CallError } from "./tabs/calls.js";
 import { countReply, takeReplyThread } from "./threads/followed.js";
 import { ListedKinds, withKind } from "./threads/kinds.js";
 import { ListSync } from "./threads/list-sync.js";
-import { Pinning, reconciled, withRecipient } from "./threads/members.js";
+import { reconciled, withRecipient } from "./threads/members.js";
+import type { Pinning } from "./threads/pinning.js";
 import { mayContinue, threadOf, withDoubt, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withReadElsewhere, withSettings, withUnread } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, personOf, unnamed } from "./users/people.js";
@@ -97,7 +98,7 @@ export class Engine {
   private opened: DeviceFiles | undefined;
   private openingPictures: Promise<Pictures> | undefined;
   private readonly cache: ReadableCache;
-  private readonly pinning: Pinning;
+  private readonly pinning: Pinning | undefined;
   connection: Connection = "connecting";
   private changes: Change[] = [];
   private lastFlush = 0;
@@ -146,7 +147,7 @@ export class Engine {
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
     this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
-    this.pinning = new Pinning(encryption);
+    this.pinning = encryption && classes && new classes.Pinning(encryption);
     this.cache = new ReadableCache(database);
     this.core = new Core(access, {
       classes,
@@ -282,9 +283,8 @@ export class Engine {
 
   /** Pictures of people and groups; what keeps them is loaded with the first. */
   pictures(): Promise<Pictures> {
-    const isNamed = (id: string): boolean => [...this.people.known.values(), ...this.threads.values()].some(({ picture }) => picture?.endsWith(id) === true);
     this.openingPictures ??= import("./users/pictures.js")
-      .then(({ Pictures }) => Pictures.open(this.database, this.api, isNamed))
+      .then(({ openPictures }) => openPictures(this))
       .catch((error: unknown) => {
         this.openingPictures = undefined;
         throw error;
@@ -474,13 +474,13 @@ export class Engine {
 
   /** Returns the displayed members of a thread, for a send or an edit. */
   async recipients(id: string): Promise<string[]> {
-    await this.pinning.ensure(this.threads.get(id));
+    await this.pinning?.ensure(this.threads.get(id));
     return this.threads.get(id)?.members.map((member) => member.id) ?? [];
   }
 
   /** Pins a thread before its messages are decrypted. If the store has other users for it, that pin applies, and frames must not stall. */
   private async pin(id: string): Promise<void> {
-    await this.pinning.ensure(this.threads.get(id)).catch((error: unknown) => {
+    await this.pinning?.ensure(this.threads.get(id)).catch((error: unknown) => {
       if (!(error instanceof EncryptionError && error.code === "unexpected_recipient")) throw error;
     });
   }

@@ -1,19 +1,6 @@
-// Finds and replaces text outside code, addresses and mentions. Pure.
+// Replaces text outside code, addresses and mentions. Pure.
 
 import { tokensIn } from "../index.js";
-
-/** Whether the character at an offset is outside code, addresses and mentions. */
-export function isProse(text: string, at: number): boolean {
-  for (const { start, end } of tokensIn(text)) if (end > at) return start > at;
-  return true;
-}
-
-/** Whether a text has a bare or labelled web link outside code, as `has:link` requires. */
-export function hasLink(text: string): boolean {
-  const code = [...tokensIn(text)].filter((token) => token.code !== undefined);
-  const links = [...text.matchAll(/(?<![a-z\d])https?:\/\/[\p{L}\p{N}[]/giu)];
-  return links.some(({ index }) => !code.some(({ start, end }) => start <= index && index < end));
-}
 
 /** Calls `change` for each match of a global pattern that starts in prose. It returns the new text and the length that it replaces. */
 export function replacedInProse(

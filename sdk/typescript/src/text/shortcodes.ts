@@ -1,6 +1,7 @@
 // Converts emoji names such as `:tada:`, and finds what the user is completing. Pure.
 
-import { isProse, replacedInProse } from "./prose.js";
+import { tokensIn } from "../index.js";
+import { replacedInProse } from "./prose.js";
 
 /** One or more names in a row. A time such as `10:100:` and a path such as `std::key::Id` contain none. */
 const NAMES = /(?<![\p{L}\p{N}@/\\:])(?::[a-z\d_+-]{1,64}:)+(?![\p{L}\p{N}:])/gu;
@@ -30,4 +31,10 @@ export function completionAt(text: string, caret: number): Completion | undefine
   const query = match[2] ?? match[4] ?? "";
   const start = caret - query.length - 1;
   return isProse(text, start) ? { kind: match[1] ? "emoji" : "channel", query, start } : undefined;
+}
+
+/** Whether the character at an offset is outside code, addresses and mentions. */
+function isProse(text: string, at: number): boolean {
+  for (const { start, end } of tokensIn(text)) if (end > at) return start > at;
+  return true;
 }

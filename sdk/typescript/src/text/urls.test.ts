@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { tokensIn } from "../index.js";
+import { hasLink } from "./has-link.js";
 import { inline } from "./inline.js";
-import { hasLink } from "./prose.js";
 
 const cases = JSON.parse(readFileSync(new URL("urls.json", import.meta.url), "utf8")) as string[][];
 

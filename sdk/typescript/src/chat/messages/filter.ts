@@ -1,7 +1,7 @@
 // Applies a search filter on the device, and converts it for the server. Pure.
 
 import type { KeptMessage } from "../../index.js";
-import { hasLink } from "../../text/prose.js";
+import { hasLink } from "../../text/has-link.js";
 import type { SearchFilter } from "../tabs/calls.js";
 
 export function passes({ senderId, createdAt, text, files = [] }: KeptMessage, filter: SearchFilter): boolean {

@@ -4,7 +4,6 @@
 // Must not know: how a store keeps a message.
 // Invariant: a thread's `erased` count advances only after the copies are erased, so a crash repeats the work.
 
-import { deletedSince } from "../../messages/deletions.js";
 import type { Notes } from "../../messages/marked.js";
 import type { Engine } from "../engine.js";
 
@@ -63,6 +62,7 @@ export class HiddenMessages {
     const { engine } = this;
     for (const { id, left, erased = 0, deletedForMe = 0 } of [...engine.threads.values()]) {
       if (left || erased >= deletedForMe) continue;
+      const { deletedSince } = await import("../../messages/deletions.js");
       for await (const page of deletedSince(engine.api, id, erased, deletedForMe)) {
         await this.erase(id, page.message_ids);
         await engine.commit({ ...engine.thread(id), erased: page.count });

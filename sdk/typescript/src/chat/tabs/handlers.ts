@@ -1,6 +1,6 @@
 // Answers what pages ask of the engine.
 
-import { draftOf, type Mark } from "../model.js";
+import { draftOf } from "../model.js";
 import type { Handlers } from "./calls.js";
 import { listHandlers } from "./list-handlers.js";
 import type { Engine } from "../engine.js";
@@ -18,7 +18,7 @@ const DEVICES = [
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "continueGroup", "revokeGrant", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
 const MESSAGING = ["forward", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
-const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "loadLimits", "loadPreview"] as const;
+const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "members", "recipients", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["hasPolls", "sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
 export type EmbedCall = (typeof EMBEDS)[number];
@@ -36,7 +36,7 @@ export function onDemand<H, N extends keyof H>(names: readonly N[], load: () => 
 }
 
 export function handlersOf(engine: Engine): Handlers {
-  const { api, contents, core, people, pending, user } = engine;
+  const { api, contents, core, pending } = engine;
   const handlers: Handlers = {
     ...listHandlers(engine),
     ...onDemand(BOTS, async () => (await engine.loadBots()).handlers),
@@ -107,28 +107,7 @@ export function handlersOf(engine: Engine): Handlers {
       engine.flush();
       return null;
     },
-    async members({ thread }) {
-      // Requests the profiles, blocks, pins and receipts that frames may not have reported.
-      const before = engine.thread(thread);
-      const ids = before.members.map((member) => member.id);
-      people.want(ids);
-      if (!before.group) people.renew(ids.filter((id) => id !== user));
-      if (!before.group && !engine.revisions.recent) void engine.loadBlocks().catch(() => undefined);
-      if (before.left || before.state !== "accepted") return before.members;
-      // Every new pin has a frame, but a pin can end without one, for example with its message.
-      if (!before.hasLoadedPins || before.pins.length > 0) {
-        const isCurrent = engine.lists.watch(before);
-        const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
-        engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
-      }
-      const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
-      const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
-      if (own !== undefined && before.channel === undefined && !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))) await handlers.recipients({ thread, id: own.id });
-      await engine.save();
-      return before.members;
-    },
     prepareSignOut: async ({ send }) => (await import("../devices/sign-out.js")).prepareSignOut(engine, send),
-    recipients: async ({ thread, id }) => (await import("../messages/recipients.js")).loadRecipients(engine, thread, id),
   };
 
   const sends = new Sends(engine.database, contents, engine.device);

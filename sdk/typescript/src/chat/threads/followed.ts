@@ -4,21 +4,17 @@
 // Must not know: the text of a reply.
 // Invariant: counting a reply causes a request only on the devices of users who start following because of it.
 
-import { isInaccessible, MessengerError } from "../../errors.js";
+import { isInaccessible } from "../../errors.js";
 import type { MsgFrame, ReplyThread, ReplyThreadChange } from "../../generated/schema.js";
 import type { Engine } from "../engine.js";
-import { failureOf } from "../failure.js";
 import type { Followed } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 
 const ROUTE = "/v1/messages/{message_id}/reply-thread";
-const PAGE = 100;
-/** Pages of the most recently active reply threads that are loaded. An older one is loaded when it is opened. */
-const PAGES_MAX = 5;
 /** Reply threads that one conversation remembers. */
 const KEPT_MAX = 500;
 
-function setFollowed(engine: Engine, id: string, root: string, state: Followed | undefined): void {
+export function setFollowed(engine: Engine, id: string, root: string, state: Followed | undefined): void {
   const thread = engine.threads.get(id);
   if (thread === undefined || JSON.stringify(thread.followed?.[root]) === JSON.stringify(state)) return;
   const entries = Object.entries(thread.followed ?? {}).filter(([other]) => other !== root);
@@ -90,31 +86,4 @@ export async function countReply(engine: Engine, { id, thread_id: thread, root_i
     if (isNamed) engine.set(withOrphan(known, root, id));
     setFollowed(engine, thread, root, undefined);
   });
-}
-
-/** Replaces the followed reply threads with the server's list. No frame reports the changes made while this device was offline. */
-export async function loadFollowed(engine: Engine): Promise<void> {
-  const known = [...engine.threads.values()].flatMap(({ id, followed = {} }) => Object.entries(followed).map(([root, state]) => ({ id, root, state })));
-  const listed: ReplyThread[] = [];
-  try {
-    for (let pages = 0, hasMore = true; hasMore && pages < PAGES_MAX; pages++) {
-      const before = listed.at(-1)?.last_reply_id;
-      const page = await engine.api.get("/v1/reply-threads", { query: { page_size: PAGE, ...(before && { before }) } });
-      listed.push(...page.reply_threads);
-      hasMore = page.has_more;
-    }
-  } catch (error) {
-    // The cluster has no reply threads yet.
-    if ((error instanceof MessengerError && error.status === 404) || failureOf(error).code === "not_activated") return;
-    throw error;
-  }
-  const counts = (): string => JSON.stringify([...engine.threads.values()].map(({ followed }) => followed));
-  const before = counts();
-  for (const { id, root, state } of known) {
-    if (engine.threads.get(id)?.followed?.[root] === state && !listed.some(({ root_id }) => root_id === root)) setFollowed(engine, id, root, undefined);
-  }
-  for (const wire of listed) takeReplyThread(engine, wire);
-  // The inbox has the replies of followed roots.
-  if (counts() !== before) engine.push({ t: "changed", what: "inbox" });
-  await engine.save();
 }

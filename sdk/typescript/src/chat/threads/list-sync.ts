@@ -13,7 +13,6 @@ import type { ThreadPage } from "../../index.js";
 import type { Engine } from "../engine.js";
 import { Retry } from "../retry.js";
 import type { StoredThread } from "../storage/database.js";
-import { loadFollowed } from "./followed.js";
 import { summaryOf, withDoubt } from "./threads.js";
 
 /** A connection starts with a refresh if the last one is older than this. */
@@ -39,7 +38,7 @@ export class ListSync {
   /** Whether a reply has arrived while the followed reply threads may be outdated. */
   #hasReply = false;
   readonly #syncing = new Retry(() => this.#sync());
-  readonly #following = new Retry(() => loadFollowed(this.engine));
+  readonly #following = new Retry(async () => (await import("./followed-list.js")).loadFollowed(this.engine));
 
   constructor(private readonly engine: Engine) {}
 

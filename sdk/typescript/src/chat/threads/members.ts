@@ -1,10 +1,9 @@
 // Keeps the members that a conversation displays consistent with the users that its messages are encrypted for.
 //
-// Owns: the notes for membership changes, and pinning the displayed members in the encryption's store.
+// Owns: the notes for membership changes.
 // Must not know: where a member list came from.
 // Invariants: a thread never changes its type; a direct thread keeps its first two users; every change of a group's members leaves a note.
 
-import type { FullEncryption } from "../../index.js";
 import type { Member, Note } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 
@@ -71,17 +70,4 @@ export function withRecipient(thread: StoredThread, user: string, isRecipient: b
   const isMember = others.length < thread.members.length;
   if (isMember === isRecipient) return thread;
   return { ...thread, members: isRecipient ? [...others, { id: user, admin: false, joined: Date.now() }] : others };
-}
-
-/** Pins a thread's members before the encryption first handles the thread. Pinning all threads at once would cost a write for each. */
-export class Pinning {
-  private readonly pinned = new Set<string>();
-
-  constructor(private readonly keep: FullEncryption | undefined) {}
-
-  async ensure(thread: StoredThread | undefined): Promise<void> {
-    if (thread === undefined || thread.readable || this.pinned.has(thread.id)) return;
-    await this.keep?.pinMembers(thread.id, thread.members.map(({ id }) => id), !thread.group);
-    this.pinned.add(thread.id);
-  }
 }

@@ -3,6 +3,7 @@
 // Owns: where such a picture comes from, and how many are kept. It is loaded when the first one is shown or chosen.
 
 import { safeType, upload, type Api } from "../../index.js";
+import type { Engine } from "../engine.js";
 import { dataUrl, isClear, square, withImage } from "../files/pixels.js";
 import type { Tables } from "../../storage/tables.js";
 import type { Database } from "../storage/database.js";
@@ -104,4 +105,10 @@ export class Pictures {
   close(): void {
     this.tables.close();
   }
+}
+
+/** Opens the pictures of an engine's people and threads. */
+export function openPictures(engine: Engine): Pictures {
+  const isNamed = (id: string): boolean => [...engine.people.known.values(), ...engine.threads.values()].some(({ picture }) => picture?.endsWith(id) === true);
+  return Pictures.open(engine.database, engine.api, isNamed);
 }

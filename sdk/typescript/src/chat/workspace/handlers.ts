@@ -1,4 +1,5 @@
-// Handles the calls for the sidebar, the people directory, the user's status and a thread's limits. Loaded on demand.
+// Handles the calls for the sidebar, the people directory, the user's status and a thread's members, receipts and limits.
+// Loaded on demand.
 //
 // Owns: the device's copy of the user's sections.
 // Must not know: how sections are displayed.
@@ -9,10 +10,12 @@ import type { Engine } from "../engine.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
 import { historyOf } from "../messages/history.js";
+import { loadRecipients } from "../messages/recipients.js";
 import type { OwnSection } from "../model.js";
 import { SECTIONS } from "../storage/database.js";
 import type { Handlers } from "../tabs/calls.js";
 import type { WorkspaceCall } from "../tabs/handlers.js";
+import { loadDetails } from "../threads/details.js";
 import { limitsFrom } from "../threads/threads.js";
 import { personOf } from "../users/people.js";
 import { withEdit } from "./edits.js";
@@ -82,6 +85,8 @@ export function workspaceHandlers(engine: Engine): Pick<Handlers, WorkspaceCall>
       await people.keep([personOf(saved)]);
       return null;
     },
+    members: ({ thread }) => loadDetails(engine, thread),
+    recipients: ({ thread, id }) => loadRecipients(engine, thread, id),
     async loadLimits({ thread, ifChanged }) {
       const before = engine.thread(thread);
       const revision = engine.revisions.recent?.limits;

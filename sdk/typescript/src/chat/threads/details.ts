@@ -1,0 +1,32 @@
+// Fetches the details of a thread that the user has opened. Loaded on demand.
+
+import type { Engine } from "../engine.js";
+import { loadRecipients } from "../messages/recipients.js";
+import type { Mark, Member } from "../model.js";
+
+/** Requests the profiles, blocks, pins and receipts that frames may not have reported. Returns the thread's members. */
+export async function loadDetails(engine: Engine, thread: string): Promise<Member[]> {
+  const { api, contents, people, user } = engine;
+  const before = engine.thread(thread);
+  const ids = before.members.map((member) => member.id);
+  people.want(ids);
+  if (!before.group) people.renew(ids.filter((id) => id !== user));
+  if (!before.group && !engine.revisions.recent) void engine.loadBlocks().catch(() => undefined);
+  if (before.left || before.state !== "accepted") return before.members;
+  // Every new pin has a frame, but a pin can end without one, for example with its message.
+  if (!before.hasLoadedPins || before.pins.length > 0) {
+    const isCurrent = engine.lists.watch(before);
+    const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
+    engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
+  }
+  const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
+  const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
+  if (
+    own !== undefined &&
+    before.channel === undefined &&
+    !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))
+  )
+    await loadRecipients(engine, thread, own.id);
+  await engine.save();
+  return before.members;
+}
