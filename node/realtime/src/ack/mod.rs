@@ -173,14 +173,14 @@ async fn write_all(shared: Arc<Shared>) {
         for (shard, batch) in batches {
             under_way.push(shared.write(shard, batch));
         }
-        // The fallback notices that the last handle is gone.
-        let due = next.unwrap_or(now + Duration::from_secs(1));
+        // The fallback notices that the last handle is gone. It uses the runtime's clock, or it would spin while a test has paused that.
+        let due = next.map_or_else(|| tokio::time::Instant::now() + Duration::from_secs(1), Into::into);
         tokio::select! {
             () = shared.wake.notified() => {}
             // Entries under a parent shard could no longer be found when their device leaves.
             _ = slots.changed() => shared.hasten_all(),
             Some(()) = under_way.next() => {}
-            () = tokio::time::sleep_until(due.into()) => {}
+            () = tokio::time::sleep_until(due) => {}
         }
     }
 }
