@@ -9,3 +9,5 @@
 pub mod boot;
 mod control;
 mod jobs;
+#[cfg(test)]
+mod tests;

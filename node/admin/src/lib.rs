@@ -44,6 +44,7 @@ mod webhooks;
 pub use auth::AdminAuth;
 pub use backup::READS;
 pub use comparison::Comparison;
+pub use routes::paths;
 
 use answer::Problem;
 use axum::extract::State;

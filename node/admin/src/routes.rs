@@ -86,6 +86,11 @@ const FEATURES: &[&[Route]] = &[
     super::signing_secret::ROUTES,
 ];
 
+/// The paths of the routes that require a credential.
+pub fn paths() -> impl Iterator<Item = &'static str> {
+    FEATURES.iter().copied().flatten().map(|route| route.path)
+}
+
 /// The routes that take a credential.
 pub(super) fn guarded(shared: &Shared) -> Router<Shared> {
     let add = |router: Router<Shared>, Route { path, methods, role, recorded }: &'static Route| {

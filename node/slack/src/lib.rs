@@ -21,6 +21,8 @@ mod render;
 mod socket;
 mod source;
 
+pub use api::writing_methods;
+
 use axum::Extension;
 use axum::http::Uri;
 use messenger_gateway::GatewayState;

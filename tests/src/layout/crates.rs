@@ -36,7 +36,7 @@ pub(super) const CRATES: &[(&str, &str, &[&str])] = &[
     (
         "node/fixtures",
         "messenger_fixtures",
-        &["messenger_proto", "messenger_machine", "messenger_base", "messenger_missing"],
+        &["messenger_proto", "messenger_router", "messenger_machine", "messenger_base", "messenger_missing"],
     ),
     (
         "node/service",

@@ -105,6 +105,11 @@ const METHODS: &[Method] = methods! {
     POST "views.update", Token::Bot("editMessage"), &[], surfaces::update_view;
 };
 
+/// The names of the methods that have effects.
+pub fn writing_methods() -> impl Iterator<Item = &'static str> {
+    METHODS.iter().filter(|method| method.writes).map(|method| method.name)
+}
+
 pub(super) fn find(name: &str) -> Result<&'static Method, SlackError> {
     METHODS.iter().find(|method| method.name == name).ok_or_else(|| {
         let name: String = name.chars().take(100).collect();

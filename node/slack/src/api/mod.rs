@@ -29,6 +29,7 @@ pub(crate) use crate::error::SlackError;
 pub(crate) use args::Args;
 pub(crate) use http::routes;
 pub(crate) use lookup::history_scope;
+pub use methods::writing_methods;
 
 use crate::Slack;
 use crate::auth::Caller;

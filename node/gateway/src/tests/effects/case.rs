@@ -1,11 +1,11 @@
 //! The requests in `cases.json`, and the state that each one leaves for later ones.
 
-use super::cluster::Cluster;
 use crate::routes::operation::{A_MESSAGE, Key, Operation};
-use crate::tests::harness::Answer;
+use crate::tests::harness::{Answer, START};
 use axum::extract::Request;
 use hmac::{Hmac, KeyInit, Mac};
 use messenger_base::auth::{Grant, Scopes};
+use messenger_fixtures::faults::Cluster;
 use messenger_fixtures::{cluster_state, keys, plain, shard_of};
 use messenger_proto::accounts::{Account, AccountQuery, CreateAccount, ServerRole};
 use messenger_proto::command::Op;
@@ -90,7 +90,7 @@ pub(super) struct Scene {
 impl Scene {
     /// The admin `root`, and the users `bob` and `eve` of an external provider. A variable of each name holds a token.
     pub(super) fn new() -> Self {
-        let (mut cluster, user) = (Cluster::new(), UserId::new("root").unwrap());
+        let (mut cluster, user) = (Cluster::new(Millis(START)), UserId::new("root").unwrap());
         let account = Account { role: Some(ServerRole::Admin), ..Account::default() }.into();
         let shard = shard_of(Slot::of_user(&user));
         let create = CreateAccount { user, account, profile: Box::default() };

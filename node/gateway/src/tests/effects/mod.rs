@@ -9,16 +9,14 @@ use super::harness::Answer;
 use crate::routes::operation::{Access, Key, Operation, Verb};
 use crate::routes::{self, organization::scim};
 use case::{Case, Scene};
-use cluster::{Cluster, Fault};
+use cluster::serve;
+use messenger_fixtures::faults::{Fault, RESERVATION_MS};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
 const OK: &str = "ok";
-/// A request without a key is retried after this time, when the names that its first attempt reserved are free again.
-const RESERVATION_MS: u64 = 11_000;
 
 fn operations() -> impl Iterator<Item = &'static Operation> {
-    // Other crates have the handlers of `Access::Later`.
     routes::all().chain(scim::OPERATIONS).filter(|operation| operation.access != Access::Later)
 }
 
@@ -48,7 +46,7 @@ fn outcome(answer: &Answer) -> String {
 
 /// Sends a request with a fault, retries it, and returns the promise that was broken, if any.
 fn violation(case: &Case, operation: &'static Operation, scene: &Scene, fault: Fault) -> Option<String> {
-    let (answer, mut cluster) = scene.cluster.serve(operation, case.request(operation, scene), Some(fault));
+    let (answer, mut cluster) = serve(&scene.cluster, operation, case.request(operation, scene), Some(fault));
     if answer.status == 503 && answer.header("retry-after").is_none() {
         return Some("Retry-After is missing".into());
     }
@@ -61,17 +59,17 @@ fn violation(case: &Case, operation: &'static Operation, scene: &Scene, fault: F
         return Some(format!("{first} after the writes {:?}", cluster.writes));
     }
     cluster.now.0 += if operation.key == Key::Unused { RESERVATION_MS } else { 1_000 };
-    let retried = outcome(&cluster.serve(operation, case.request(operation, scene), None).0);
+    let retried = outcome(&serve(&cluster, operation, case.request(operation, scene), None).0);
     let is_repeated = case.repeated.as_ref() == Some(&retried) && cluster.writes.len() >= case.repeated_after;
     let is_finished = retried == OK || case.lacks.is_some() || is_repeated;
     (!is_finished).then(|| format!("the retry returned {retried} after the writes {:?}", cluster.writes))
 }
 
-/// The faults for a request that left this cluster when nothing failed.
-fn faults(cluster: &Cluster) -> impl Iterator<Item = Fault> {
-    let after_write = cluster.writes.first().map_or(cluster.calls, |first| first + 1);
-    let rejections = (0..cluster.calls).map(Fault::Overloaded).chain((after_write..cluster.calls).map(Fault::Outage));
-    rejections.chain(cluster.writes.iter().copied().map(Fault::Lost))
+/// Other crates have the handlers of these operations, so `node/src/tests/effects` tests them.
+#[test]
+fn every_operation_that_is_skipped_here_is_tested_in_the_node() {
+    let skipped = routes::all().filter(|operation| operation.access == Access::Later).map(|operation| operation.id);
+    assert_eq!(skipped.collect::<Vec<_>>(), ["connect", "queryGraphql", "executeGraphql"]);
 }
 
 #[test]
@@ -81,13 +79,13 @@ fn a_write_that_fails_at_any_step_does_not_deny_its_effect_and_can_be_retried() 
         let name = &case.name;
         let operation = operations().find(|operation| case.is_for(operation)).expect(name);
         let scene = case.after.as_ref().map_or(&shared, |earlier| scenes.get(earlier).expect(earlier));
-        let (answer, cluster) = scene.cluster.serve(operation, case.request(operation, scene), None);
+        let (answer, cluster) = serve(&scene.cluster, operation, case.request(operation, scene), None);
         println!("{name}: {}, {} calls, writes {:?}", outcome(&answer), cluster.calls, cluster.writes);
         if !case.setup {
             if (outcome(&answer) == OK) == case.lacks.is_some() {
                 violations.push(format!("{name} without a fault: {} {:?}", answer.status, answer.body));
             }
-            for fault in faults(&cluster) {
+            for fault in cluster.faults() {
                 violations
                     .extend(violation(&case, operation, scene, fault).map(|what| format!("{name}, {fault:?}: {what}")));
             }
