@@ -254,12 +254,11 @@ def background(results: Any) -> str:
         return [
             ("Send p99, against none", "2 times", verdict(f"{times:.2f} times", times <= 2) if is_valid else "invalid: sends failed with none"),
             ("Send p50, p99 with none", "", percentiles(of["without"])),
-            ("The same, only before the work", "", percentiles(of["before"])),
             ("Send p50, p99 during the work", "", percentiles(of["during"])),
             ("Sends during the work", "", f"{of['during']['sent']:,} at {of['rate']:,.0f} a second"),
             ("Failed sends", "", codes(of["during"])),
             ("Backlog when the sends end", "", f"{of['backlog']:,} of {of['total']:,}"),
-            ("Time to drain it", "", finished(of["drained_s"])),
+            ("Longest time to drain it", "", finished(of["drained_s"])),
         ]
 
     return against_targets({key.capitalize(): column(results[key]) for key in ("webhooks", "offloading") if key in results})

@@ -24,6 +24,12 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 HISTORY_DAYS = 3
 
 
+def addresses(started: Cluster) -> dict[str, object]:
+    """The cluster, as the clients expect it."""
+    servers = [f"http://127.0.0.1:{started.port + at}" for at in range(len(started.pids))]
+    return {"servers": servers, "admin": f"http://127.0.0.1:{started.port + 200}", "data": str(started.directory)}
+
+
 @dataclasses.dataclass
 class Trial:
     """One measurement on a new cluster."""
@@ -45,9 +51,7 @@ class Trial:
 
     def clients(self, scenario: str, started: Cluster, inject: Callable[[], None] = lambda: None, **extra: object) -> Any:
         """Runs the clients, calls `inject` when they are ready for the fault, and returns their result."""
-        servers = [f"http://127.0.0.1:{self.port + at}" for at in range(len(started.pids))]
-        target = {"servers": servers, "admin": f"http://127.0.0.1:{self.port + 200}", "data": str(started.directory)}
-        command = ["node", str(ROOT / "sdk/typescript/scripts/pressure/main.js"), scenario, json.dumps(self.settings | target | extra)]
+        command = ["node", str(ROOT / "sdk/typescript/scripts/pressure/main.js"), scenario, json.dumps(self.settings | addresses(started) | extra)]
         with running(command, stdout=subprocess.PIPE) as child:
             for line in child.stdout or ():
                 if (result := json.loads(line)) != "ready":
@@ -62,16 +66,19 @@ def cut_off(trial: Trial) -> Any:
 
 
 def overload(trial: Trial) -> Any:
-    with trial.cluster() as started, contextlib.ExitStack() as restrictions:
+    """A second cluster with the same restriction measures the capacity."""
+    second = dataclasses.replace(trial, directory=trial.directory / "reference", port=trial.port + 10)
+    second.directory.mkdir()
+    with trial.cluster() as started, second.cluster() as reference, contextlib.ExitStack() as restrictions:
         began = used = 0.0
 
         def restrict() -> None:
             nonlocal began, used
-            for pid in started.pids:
+            for pid in started.pids + reference.pids:
                 restrictions.enter_context(throttle.restricted(pid, trial.settings["share"]))
             began, used = time.monotonic(), processor_seconds(started.pids)
 
-        result = trial.clients("overload", started, restrict)
+        result = trial.clients("overload", started, restrict, reference=addresses(reference))
         return result | {"cores": (processor_seconds(started.pids) - used) / (time.monotonic() - began)}
 
 
@@ -104,10 +111,10 @@ PARTS: dict[str, tuple[Callable[[Trial], Any], dict[str, Any]]] = {
     "overload-socket": (overload, OVERLOAD | {"transport": "socket"}),
     "overload-many": (overload, OVERLOAD | {"busy": 100}),
     "storm": (storm, {"nodes": 3, "devices": 400, "users": 20, "threads": 100, "seconds": 5}),
-    "webhooks": (webhooks, BACKGROUND),
+    "webhooks": (webhooks, BACKGROUND | {"seconds": 6, "rounds": 4}),
     "offloading": (offloading, BACKGROUND | {"threads": 24, "messages": 512}),
 }
-QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2}
+QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2, "rounds": 1}
 
 
 def setting(text: str) -> tuple[str, float]:

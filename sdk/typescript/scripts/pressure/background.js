@@ -1,4 +1,4 @@
-/** Sends at a fixed rate before, during and after background work. */
+/** Sends at a fixed rate with and without background work. */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,25 +17,35 @@ const FILL_IN_FLIGHT = 32;
  * @property {() => Promise<unknown>} [stop]
  */
 
-/** @param {Work} work */
+/**
+ * Alternates between sends without and with the work, so that a change in the machine's speed affects both.
+ * @param {Work} work
+ */
 async function compare(settings, work) {
-  const { seconds, users, load } = settings;
+  const { seconds, users, load, rounds = 1 } = settings;
   const devices = await senders(settings, "sender", users);
   await closedLoop(devices, users, 1);
-  const rate = load * (await closedLoop(devices, users, seconds / 4));
-  const withoutWork = async () => (await openLoop(devices, rate, after(1 + seconds / 2))).slice(Math.floor(rate));
+  const rate = load * (await closedLoop(devices, users, 3));
+  // The first second after a pause has the new connections.
+  const withoutRamp = (sends) => sends.slice(Math.min(Math.floor(rate), sends.length >> 1));
+  const withoutWork = async (length) => withoutRamp(await openLoop(devices, rate, after(1 + length)));
 
-  const before = await withoutWork();
-  await work.start();
-  const isLate = after(seconds);
-  const during = summarize(await openLoop(devices, rate, () => isLate() || work.completed() >= (work.total ?? Infinity)));
-  const total = work.total ?? during.accepted;
-  const backlog = Math.max(0, total - work.completed());
-  const drained = await secondsUntil(() => work.completed() >= total, DRAIN_SECONDS);
-  await work.stop?.();
-  // Unfinished work would slow the reference, and improve the ratio.
-  const later = drained === null ? [] : await withoutWork();
-  return { rate, before: summarize(before), without: summarize([...before, ...later]), during, total, backlog, drained_s: drained };
+  const [without, during] = [await withoutWork(seconds / 2), []];
+  let [total, backlog, drained] = [0, 0, 0];
+  for (let round = 1; round <= rounds && drained !== null; round++) {
+    await work.start();
+    const isLate = after(1 + seconds);
+    const sends = await openLoop(devices, rate, () => isLate() || work.completed() >= (work.total ?? Infinity));
+    during.push(...withoutRamp(sends));
+    total += work.total ?? summarize(sends).accepted;
+    backlog += Math.max(0, total - work.completed());
+    const took = await secondsUntil(() => work.completed() >= total, DRAIN_SECONDS);
+    drained = took === null ? null : Math.max(drained, took);
+    await work.stop?.();
+    // Unfinished work would slow the reference, and improve the ratio.
+    if (drained !== null) without.push(...(await withoutWork(round === rounds ? seconds / 2 : seconds)));
+  }
+  return { rate, without: summarize(without), during: summarize(during), total, backlog, drained_s: drained };
 }
 
 /** One endpoint accepts every event, and the other never responds. */
@@ -60,7 +70,7 @@ export async function webhooks(settings) {
   return compare(settings, {
     start: () => create("healthy").then(() => create("dead")),
     completed: () => events.size,
-    stop: () => Promise.all(created.map(({ id }) => admin.call("DELETE", `/admin/webhooks/${id}`))),
+    stop: () => Promise.all(created.splice(0).map(({ id }) => admin.call("DELETE", `/admin/webhooks/${id}`))),
   });
 }
 

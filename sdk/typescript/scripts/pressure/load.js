@@ -39,30 +39,31 @@ export async function inParallel(count, work, concurrency = SETUP_CONCURRENCY) {
   return results;
 }
 
-/** Keeps a number of sends in flight, and returns how many were accepted per second. */
-export async function closedLoop(devices, inFlight, seconds) {
+/** Keeps a number of sends in flight, and returns how many were accepted per second. `accepted` receives the time of each. */
+export async function closedLoop(devices, inFlight, seconds, accepted = []) {
   const [began, isOver] = [now(), after(seconds)];
-  let [sent, accepted, lastAccepted] = [0, 0, began];
+  let sent = 0;
   const worker = async () => {
     while (!isOver()) {
       const { error } = await devices[sent++ % devices.length].send();
       // Immediate retries would overload the node, and understate its capacity.
       if (error) await sleep(1000);
-      else [accepted, lastAccepted] = [accepted + 1, now()];
+      else accepted.push(now());
     }
   };
   await Promise.all(Array.from({ length: inFlight }, worker));
-  if (accepted === 0) throw new Error("the cluster accepted no message");
-  return accepted / Math.max(seconds, (lastAccepted - began) / 1000);
+  if (accepted.length === 0) throw new Error("the cluster accepted no message");
+  return accepted.length / Math.max(seconds, (accepted.at(-1) - began) / 1000);
 }
 
 /**
  * Sends `rate` messages a second from the devices in turn, regardless of responses, and then waits for the remaining responses.
+ * @param {number | (() => number)} rate
  * @returns {Promise<Sample[]>}
  */
 export async function openLoop(devices, rate, isOver) {
   const samples = [];
-  for (let due = now(); !isOver(); due += 1000 / rate) {
+  for (let due = now(); !isOver(); due += 1000 / (typeof rate === "function" ? rate() : rate)) {
     while (due > now()) await sleep(Math.ceil(due - now()));
     samples.push(devices[samples.length % devices.length].send().then((outcome) => ({ ...outcome, due, ended: now() })));
   }

@@ -1,8 +1,12 @@
-/** Busy users offer a multiple of the capacity, while quiet users send occasionally. */
+/**
+ * Busy users offer a multiple of the capacity, while quiet users send occasionally. The capacity is the rate of a second, saturated
+ * cluster at the same time, because the machine's speed changes within seconds.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
 import { senders } from "./clients.js";
 import { after, closedLoop, now, openLoop, summarize } from "./load.js";
 
-/** Capacity is the best rate with these numbers of sends in flight. Sockets need more to fill their batches. */
+/** The reference is saturated with the better of these numbers of sends in flight. Sockets need more to fill their batches. */
 const IN_FLIGHT = { rest: [32, 128], socket: [128, 512] };
 /** A quiet user sends once a second, but at no more than this part of an equal share of the capacity. */
 const QUIET_SHARE = 1 / 3;
@@ -11,22 +15,33 @@ const RAMP = 0.2;
 
 export async function overload(settings, restrictNodes) {
   const { transport, seconds, times } = settings;
-  const busy = await senders(settings, "busy", settings.busy, transport);
+  const [busy, saturating] = await Promise.all(
+    [settings, settings.reference].map((cluster) => senders(cluster, "busy", settings.busy, transport)),
+  );
   const quiet = await senders(settings, "quiet", settings.quiet, transport);
   restrictNodes();
-  await closedLoop(busy, IN_FLIGHT[transport][0], 1);
-  let capacity = 0;
-  for (const inFlight of IN_FLIGHT[transport]) capacity = Math.max(capacity, await closedLoop(busy, inFlight, seconds / 5));
+  const [[few, many], rampSeconds] = [IN_FLIGHT[transport], RAMP * seconds];
+  await Promise.all([busy, saturating].map((devices) => closedLoop(devices, few, 1)));
+  const [ofFew, ofMany] = await Promise.all([closedLoop(busy, few, rampSeconds), closedLoop(saturating, many, rampSeconds)]);
 
-  const quietRate = quiet.length * Math.min(1, (QUIET_SHARE * capacity) / (busy.length + quiet.length));
+  const completions = [];
+  const reference = closedLoop(saturating, ofFew > ofMany ? few : many, rampSeconds + seconds, completions);
+  await sleep(rampSeconds * 1000);
+  const since = (time) => completions.length - 1 - completions.findLastIndex((ended) => ended < time);
+  const capacity = () => Math.max(1, since(now() - rampSeconds * 1000) / rampSeconds);
+  const quietRate = () => quiet.length * Math.min(1, (QUIET_SHARE * capacity()) / (busy.length + quiet.length));
   const [began, isOver] = [now(), after(seconds)];
-  const [ofBusy, ofQuiet] = await Promise.all([openLoop(busy, times * capacity, isOver), openLoop(quiet, quietRate, isOver)]);
-  const [from, to] = [began + RAMP * seconds * 1000, began + seconds * 1000];
-  const accepted = [...ofBusy, ...ofQuiet].filter(({ error, ended }) => !error && ended >= from && ended < to);
+  const [ofBusy, ofQuiet] = await Promise.all([
+    openLoop(busy, () => times * capacity(), isOver),
+    openLoop(quiet, quietRate, isOver),
+    reference,
+  ]);
+  const [from, to] = [began + rampSeconds * 1000, began + seconds * 1000];
+  const perSecond = (moments) => (1000 * moments.filter((moment) => moment >= from && moment < to).length) / (to - from);
   return {
-    capacity_per_s: capacity,
-    offered_per_s: ofBusy.length / seconds,
-    accepted_per_s: (1000 * accepted.length) / (to - from),
+    capacity_per_s: perSecond(completions),
+    offered_per_s: perSecond(ofBusy.map(({ due }) => due)),
+    accepted_per_s: perSecond([...ofBusy, ...ofQuiet].filter(({ error }) => !error).map(({ ended }) => ended)),
     busy: summarize(ofBusy),
     quiet: summarize(ofQuiet),
   };
