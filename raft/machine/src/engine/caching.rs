@@ -8,6 +8,8 @@ use super::rows::dedupe::DedupeKey;
 use super::rows::expiry::ExpiryKey;
 use super::rows::key::Key;
 use super::rows::shard::ShardKey;
+use crate::integrations::rows::delivery_queue::DeliveryQueueKey;
+use crate::integrations::rows::webhook_filters::WebhookFiltersKey;
 use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::messages::rows::history::HistoryKey;
 use crate::messages::rows::message::MessageKey;
@@ -56,6 +58,7 @@ impl AccessPattern {
 /// Whether a family has [`AccessPattern::Decoded`]. Sends and acknowledgements read these families.
 pub(crate) const fn is_decoded(tag: u8) -> bool {
     matches!(tag, ShardKey::TAG | HeadKey::TAG | MemberKey::TAG | WatermarkKey::TAG | PositionKey::TAG)
+        || matches!(tag, WebhookFiltersKey::TAG | DeliveryQueueKey::TAG)
 }
 
 /// The start of an encoded row, through the end of field 1. `None` unless the row starts with that field and the field is
