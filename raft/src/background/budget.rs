@@ -6,6 +6,7 @@
 //! between the kinds that are in debt, and none of it is lost while one is.
 
 use super::WorkKind;
+use super::cores::Cores;
 use std::time::Duration;
 
 /// The interval at which the share changes.
@@ -68,9 +69,14 @@ impl Budget {
         }
     }
 
+    /// The share of these cores, in percent of a hundredth of a core.
+    fn rate(&self, cores: Cores) -> u32 {
+        cores.0.saturating_mul(self.share)
+    }
+
     /// Accounts for the time and the sends since the previous call.
-    pub(super) fn advance(&mut self, elapsed: Duration, sends: SendCounts, cores: u32) {
-        self.repay(elapsed.saturating_mul(cores.saturating_mul(self.share)) / FULL);
+    pub(super) fn advance(&mut self, elapsed: Duration, sends: SendCounts, cores: Cores) {
+        self.repay(elapsed.saturating_mul(self.rate(cores)) / (FULL * Cores::ONE.0));
         self.age = self.age.saturating_add(elapsed);
         self.sends.all += sends.all;
         self.sends.delayed += sends.delayed;
@@ -105,12 +111,12 @@ impl Budget {
     }
 
     /// Zero if a step may start. Otherwise, the time until that can next be the case.
-    pub(super) fn wait(&self, kind: WorkKind, cores: u32) -> Duration {
+    pub(super) fn wait(&self, kind: WorkKind, cores: Cores) -> Duration {
         let excess = self.debts[kind as usize].saturating_sub(ALLOWANCE);
         if excess.is_zero() {
             return Duration::ZERO;
         }
-        (excess * FULL / cores.saturating_mul(self.share).max(1)).clamp(Duration::from_millis(1), PERIOD)
+        (excess * (FULL * Cores::ONE.0) / self.rate(cores).max(1)).clamp(Duration::from_millis(1), PERIOD)
     }
 }
 
@@ -132,9 +138,9 @@ mod tests {
     fn simulate(budget: &mut Budget, steps_ms: &[u32], sends: SendCounts, ticks: u32) -> Vec<u32> {
         let (mut left, mut worked) = (vec![0; steps_ms.len()], vec![0; steps_ms.len()]);
         for _ in 0..ticks {
-            budget.advance(TICK, sends, 1);
+            budget.advance(TICK, sends, Cores::ONE);
             for (index, (kind, step)) in WorkKind::ALL.into_iter().zip(steps_ms).enumerate() {
-                if left[index] == 0 && budget.wait(kind, 1).is_zero() {
+                if left[index] == 0 && budget.wait(kind, Cores::ONE).is_zero() {
                     left[index] = *step;
                 }
                 if left[index] > 0 {
@@ -152,7 +158,7 @@ mod tests {
     fn the_share_halves_under_pressure_and_recovers_within_two_seconds() {
         let mut budget = budget(10);
         let mut after = |elapsed, sends| {
-            budget.advance(elapsed, sends, 1);
+            budget.advance(elapsed, sends, Cores::ONE);
             budget.share()
         };
         assert_eq!([(); 5].map(|()| after(PERIOD, PRESSURE)), [50, 25, 12, 10, 10]);
@@ -163,7 +169,7 @@ mod tests {
 
     #[test]
     fn more_cores_repay_a_debt_sooner_and_a_stalled_step_is_not_charged_in_full() {
-        for (cores, periods) in [(1, 100), (20, 5)] {
+        for (cores, periods) in [(Cores(50), 200), (Cores::ONE, 100), (Cores(2_000), 5)] {
             let mut budget = budget(10);
             budget.advance(PERIOD * 10, PRESSURE, cores);
             budget.charge(WorkKind::Import, Duration::from_hours(1));
@@ -190,7 +196,7 @@ mod tests {
             minimum in 5..=20_u32,
         ) {
             let mut budget = budget(minimum);
-            budget.advance(PERIOD * 10, PRESSURE, 1);
+            budget.advance(PERIOD * 10, PRESSURE, Cores::ONE);
             let worked = simulate(&mut budget, &steps_ms, PRESSURE, 20_000);
             let (total, fair) = (200 * minimum, 200 * minimum / steps_ms.len() as u32);
             // A kind is not in debt during its own step, which takes up to `minimum` percent of the time.
@@ -206,9 +212,9 @@ mod tests {
         ) {
             let mut budget = budget(minimum);
             for (elapsed_ms, delayed, kind, cost_ms) in steps {
-                budget.advance(Duration::from_millis(elapsed_ms), SendCounts { all: 50, delayed }, 2);
+                budget.advance(Duration::from_millis(elapsed_ms), SendCounts { all: 50, delayed }, Cores(200));
                 budget.charge(WorkKind::ALL[kind], Duration::from_millis(cost_ms));
-                let wait = budget.wait(WorkKind::ALL[kind], 2);
+                let wait = budget.wait(WorkKind::ALL[kind], Cores(200));
                 prop_assert!((minimum..=FULL).contains(&budget.share()) && wait <= PERIOD);
                 prop_assert!(budget.share() < FULL || wait.is_zero());
             }

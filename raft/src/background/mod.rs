@@ -5,18 +5,20 @@
 //! background work to a minimum. An import, for example, passes each command to [`Background::run`], which waits until imports are
 //! within their budget, runs it, and charges the time that it took.
 //!
-//! Owns: the counters of sends, waiting for the budget, and the metrics.
+//! Owns: the reported state of the node's load, waiting for the budget, and the metrics.
 //! Must not know: what the work does, or which shard it concerns.
 //! Invariants: reporting sends takes no lock and allocates nothing. A step waits up to [`WAIT_MAX`], and admission reserves
 //! nothing, so a step that is stuck or canceled blocks no other. There is no task and no timer while nothing waits.
 
 mod budget;
+mod cores;
 
 use crate::blocking;
 use crate::metric_names::{BACKGROUND_SHARE, BACKGROUND_WAIT_SECONDS, BACKGROUND_WORK_SECONDS, KIND};
 use budget::{Budget, FULL, SendCounts};
+use cores::{AvailableCores, Cores};
 use metrics::{gauge, histogram};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -85,19 +87,21 @@ pub struct Background(Arc<Shared>);
 struct Shared {
     sends: AtomicU64,
     delayed_sends: AtomicU64,
+    is_overloaded: AtomicBool,
     state: Mutex<State>,
 }
 
 #[derive(Debug)]
 struct State {
     budget: Budget,
+    cores: AvailableCores,
     updated_at: Option<Instant>,
     transit: Duration,
 }
 
 impl Default for State {
     fn default() -> Self {
-        Self { budget: Budget::new(), updated_at: None, transit: Duration::ZERO }
+        Self { budget: Budget::new(), cores: AvailableCores::default(), updated_at: None, transit: Duration::ZERO }
     }
 }
 
@@ -126,14 +130,10 @@ pub async fn measured<T>(work: impl Future<Output = T>) -> (T, Duration) {
     (output, spent)
 }
 
-fn cores() -> u32 {
-    u32::try_from(blocking::cores()).unwrap_or(u32::MAX)
-}
-
 impl Background {
-    /// Sets the percentage of the node's cores that background work gets even while sends are delayed.
+    /// Sets the percentage of the node's [available cores](cores) that background work gets even while sends are delayed.
     pub fn set_minimum_share(&self, percent: u32) {
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner).budget.set_minimum(percent);
+        self.with_budget(|budget, _| budget.set_minimum(percent));
     }
 
     /// Sets the time that a command spends between regions, which [`Self::run`] does not charge.
@@ -158,21 +158,33 @@ impl Background {
         self.0.delayed_sends.fetch_add(is_delayed.into(), Ordering::Relaxed);
     }
 
-    /// Brings the budget up to date, and passes it to `act`.
-    fn with_budget<T>(&self, act: impl FnOnce(&mut Budget) -> T) -> T {
+    /// Reports whether client requests wait or are rejected because the node's threads are saturated.
+    pub fn set_overloaded(&self, is_overloaded: bool) {
+        self.0.is_overloaded.store(is_overloaded, Ordering::Relaxed);
+    }
+
+    /// The last value that was passed to [`Self::set_overloaded`].
+    #[must_use]
+    pub fn is_overloaded(&self) -> bool {
+        self.0.is_overloaded.load(Ordering::Relaxed)
+    }
+
+    /// Brings the budget up to date, and passes it to `act` with the available cores.
+    fn with_budget<T>(&self, act: impl FnOnce(&mut Budget, Cores) -> T) -> T {
         let mut state = self.0.state.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
         let elapsed = state.updated_at.replace(now).map_or(Duration::ZERO, |at| now.saturating_duration_since(at));
         let [all, delayed] = [&self.0.sends, &self.0.delayed_sends].map(|count| count.swap(0, Ordering::Relaxed));
-        state.budget.advance(elapsed, SendCounts { all, delayed }, cores());
-        act(&mut state.budget)
+        let cores = state.cores.measure(now);
+        state.budget.advance(elapsed, SendCounts { all, delayed }, cores);
+        act(&mut state.budget, cores)
     }
 
     /// Waits until a step may start, for up to [`WAIT_MAX`]. Pass its cost to [`Self::charge`] afterward.
     pub async fn admit(&self, kind: WorkKind) {
         let began = Instant::now();
         loop {
-            let (wait, share) = self.with_budget(|budget| (budget.wait(kind, cores()), budget.share()));
+            let (wait, share) = self.with_budget(|budget, cores| (budget.wait(kind, cores), budget.share()));
             let now = Instant::now();
             if wait.is_zero() || now >= began + WAIT_MAX {
                 gauge!(BACKGROUND_SHARE).set(f64::from(share) / f64::from(FULL));
@@ -185,7 +197,7 @@ impl Background {
 
     /// Records the cost of a step, as the time for which it kept one processor busy.
     pub fn charge(&self, kind: WorkKind, cost: Duration) {
-        self.with_budget(|budget| budget.charge(kind, cost));
+        self.with_budget(|budget, _| budget.charge(kind, cost));
         histogram!(BACKGROUND_WORK_SECONDS, KIND => kind.label()).record(cost);
     }
 
@@ -200,11 +212,17 @@ impl Background {
         result
     }
 
+    /// Whether requests are delayed, or were delayed within about two seconds.
+    #[must_use]
+    pub fn is_limited(&self) -> bool {
+        self.with_budget(|budget, _| budget.share() < FULL)
+    }
+
     /// The number of items for the next step, from `most` at the full share down to 1. Sends wait behind a large command however
     /// rare it is, so commands also become smaller.
     #[must_use]
     pub fn batch_size(&self, most: usize) -> usize {
-        let share = self.with_budget(|budget| budget.share());
+        let share = self.with_budget(|budget, _| budget.share());
         (most.saturating_mul(share as usize) / FULL as usize).max(1)
     }
 }

@@ -12,10 +12,12 @@
 //! shard there is little to save, so they leave immediately, unless they are *holdable*. No request waits for holdable
 //! acknowledgements, so they wait for the next other command even on a quiet shard.
 //!
+//! While the node is overloaded, its processor time is worth more than latency, so small batches leave at long intervals.
+//!
 //! Owns: the rule.
 //! Must not know: what is batched, how time passes.
 //! Invariants: while no batch is in flight, a command waits up to [`PATIENCE`], a deferrable one up to [`DEFER_MAX`], and a holdable one
-//! up to [`HOLD_MAX`].
+//! up to [`HOLD_MAX`]. Under overload, any command can wait up to [`OVERLOAD_SPACING`].
 
 use std::time::{Duration, Instant};
 
@@ -37,6 +39,11 @@ const PROMPT_EVERY: Duration = Duration::from_secs(1);
 /// The burst limit for such batches.
 const PROMPT_BURST: u32 = 16;
 
+/// The shortest interval between a batch and the next small one under overload.
+const OVERLOAD_SPACING: Duration = Duration::from_millis(100);
+/// A batch with this many commands is not small, because they cost much more than its log entry.
+const OVERLOAD_BATCH: usize = 16;
+
 /// Batches per round trip between regions.
 const PIPELINED: u32 = 4;
 
@@ -49,6 +56,8 @@ pub(crate) struct Gathering {
     pub(crate) bytes: usize,
     /// When the oldest command arrived, if all commands are holdable.
     pub(crate) held_since: Option<Instant>,
+    /// See [`crate::background::Background::is_overloaded`].
+    pub(crate) is_overloaded: bool,
 }
 
 /// What to do with it.
@@ -126,6 +135,10 @@ impl Pace {
         if let Some(until) = hold_ends.filter(|until| next.bytes < WORTH_A_BATCH && now < *until) {
             return Advice::WaitUntil(until);
         }
+        let is_small = next.is_overloaded && next.commands < OVERLOAD_BATCH && next.bytes < WORTH_A_BATCH;
+        if let Some(until) = self.left_at.map(|at| at + OVERLOAD_SPACING).filter(|until| is_small && now < *until) {
+            return Advice::WaitUntil(until);
+        }
         let may_defer = next.commands == 0 && next.bytes < WORTH_A_BATCH && !self.is_quiet(now);
         if let Some(until) = self.left_at.map(|at| at + DEFER_MAX).filter(|until| may_defer && now < *until) {
             return Advice::WaitUntil(until);
@@ -147,6 +160,21 @@ mod tests {
 
     fn of(commands: usize, bytes: usize) -> Gathering {
         Gathering { commands, bytes, ..Gathering::default() }
+    }
+
+    #[test]
+    fn under_overload_small_batches_leave_at_long_intervals() {
+        let (mut pace, began) = (Pace::default(), Instant::now());
+        let overloaded = |commands, bytes| Gathering { is_overloaded: true, ..of(commands, bytes) };
+        assert_eq!(pace.advise(overloaded(1, 1), began), Advice::Go);
+        pace.left(1, began);
+        pace.answered(0, began);
+        let (now, later) = (began + PATIENCE, began + OVERLOAD_SPACING);
+        assert_eq!(pace.advise(overloaded(OVERLOAD_BATCH - 1, 1), now), Advice::WaitUntil(later));
+        for next in [of(1, 1), overloaded(OVERLOAD_BATCH, 1), overloaded(1, WORTH_A_BATCH)] {
+            assert_eq!(pace.advise(next, now), Advice::Go, "{next:?}");
+        }
+        assert_eq!(pace.advise(overloaded(1, 1), later), Advice::Go);
     }
 
     #[test]

@@ -227,7 +227,13 @@ impl Gathered {
         let Self { commands, deferrable, bytes } = self;
         let is_held = commands.iter().all(|waiting| waiting.is_holdable);
         let held_since = commands.first().filter(|_| is_held).map(|oldest| oldest.queued);
-        Gathering { commands: commands.len() - deferrable, deferrable: *deferrable, bytes: *bytes, held_since }
+        Gathering {
+            commands: commands.len() - deferrable,
+            deferrable: *deferrable,
+            bytes: *bytes,
+            held_since,
+            is_overloaded: false,
+        }
     }
 
     /// Records how long the sends have waited, and returns their number.
@@ -306,7 +312,8 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
             if is_answered {
                 self.pace.answered(gathered.size().commands, Instant::now());
             }
-            let advice = self.pace.advise(gathered.size(), Instant::now());
+            let next = Gathering { is_overloaded: self.background.is_overloaded(), ..gathered.size() };
+            let advice = self.pace.advise(next, Instant::now());
             waits = false;
             if let Advice::WaitUntil(until) = advice {
                 if patience.deadline() != until.into() {

@@ -45,10 +45,14 @@ const BATCH_EVERY: Duration = Duration::from_millis(250);
 const BATCH_EVERY_MIN: Duration = Duration::from_millis(20);
 /// The batch size that a busy shard aims for. Sends wait while a batch's outcomes are applied, so a batch should be small.
 const BATCH_TARGET: u32 = 32;
+/// The batch size while sends are delayed. The threads that serve sends must compete with all attempts of a batch at once.
+const LIMITED_BATCH: usize = 8;
 /// Fewer events than this are no measure of their rate.
 const RATE_SAMPLE_MIN: u32 = 4;
 /// While work is under way, changes to the queues cause one look in this many milliseconds instead of one per log entry.
 const LOOK_EVERY_MS: u64 = 50;
+/// The same while sends are delayed.
+const LIMITED_LOOK_EVERY_MS: u64 = 250;
 /// The longest wait before the webhook is read again, since it may have been changed.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -72,7 +76,8 @@ impl Queue for Deliveries<'_> {
 
     fn look(&self, now: Millis, under_way: &[Work]) -> Result<Look<Work>, TableError> {
         let mut looked = self.looked.lock().unwrap_or_else(PoisonError::into_inner);
-        let again = Millis(looked.0.0.saturating_add(LOOK_EVERY_MS));
+        let is_limited = !under_way.is_empty() && self.background.is_limited();
+        let again = Millis(looked.0.0.saturating_add(if is_limited { LIMITED_LOOK_EVERY_MS } else { LOOK_EVERY_MS }));
         if !under_way.is_empty() && under_way.len() == looked.1 && (looked.0..again).contains(&now) {
             return Ok(Look { due: Vec::new(), next: Some(again) });
         }
@@ -117,7 +122,7 @@ fn batch_interval(count: usize, elapsed: Duration) -> Duration {
 /// sent in full batches while sends are delayed. New events and retries each get half of a read, and all deliveries in flight can be
 /// in the same half.
 fn read_limit(background: &Background, in_flight: usize) -> usize {
-    (background.batch_size(BATCH_MAX).max(BATCH_TARGET as usize) + 2 * in_flight).min(BATCH_MAX)
+    (background.batch_size(BATCH_MAX).max(LIMITED_BATCH) + 2 * in_flight).min(BATCH_MAX)
 }
 
 impl Deliveries<'_> {
@@ -251,7 +256,7 @@ mod tests {
         assert_eq!(limits(), [128, 128]);
         background.record_sends([(second, 1)].into_iter(), Duration::ZERO);
         sleep(second).await;
-        assert_eq!(limits(), [32, 112]);
+        assert_eq!(limits(), [12, 92]);
         assert!((0..BATCH_MAX / 2).all(|in_flight| read_limit(&background, in_flight) / 2 > in_flight));
         sleep(2 * second).await;
         assert_eq!(limits(), [128, 128]);
