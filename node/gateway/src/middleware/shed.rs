@@ -50,6 +50,12 @@ impl Recent {
         let problem = problem.to_string().strip_suffix('}')?.to_owned();
         Some(Self { identities: BTreeMap::new(), until: Instant::now() + LIFETIME, headers, problem })
     }
+
+    fn insert(&mut self, credential: u128, identity: Arc<Identity>) {
+        if self.identities.len() < CREDENTIALS_MAX {
+            self.identities.insert(credential, identity);
+        }
+    }
 }
 
 /// The credentials that admission control has rejected recently.
@@ -78,8 +84,8 @@ pub(super) fn remember(state: &GatewayState, headers: &HeaderMap, identity: Arc<
     if recent.is_none() {
         *recent = Recent::new(state, error);
     }
-    if let Some(recent) = recent.as_mut().filter(|recent| recent.identities.len() < CREDENTIALS_MAX) {
-        recent.identities.insert(credential, identity);
+    if let Some(recent) = recent.as_mut() {
+        recent.insert(credential, identity);
         state.rejected().is_active.store(true, Ordering::Relaxed);
     }
 }
@@ -124,10 +130,16 @@ impl Shedder {
         if guard.take_if(|recent| recent.until <= Instant::now()).is_some() {
             state.rejected().is_active.store(false, Ordering::Relaxed);
         }
-        let recent = guard.as_ref()?;
-        let recall = || state.bearers().recall_token(bearer_of(request.headers()).ok()?);
-        let identity = recent.identities.get(&credential).cloned().or_else(recall)?;
-        state.rates().check_load(priority, &identity, state.admission().is_crowded()).err()?;
+        let recent = guard.as_mut()?;
+        let check =
+            |identity: &Identity| state.rates().check_load(priority, identity, state.admission().is_crowded()).err();
+        if let Some(identity) = recent.identities.get(&credential) {
+            check(identity)?;
+        } else {
+            let identity = state.bearers().recall_token(bearer_of(request.headers()).ok()?)?;
+            check(&identity)?;
+            recent.insert(credential, identity);
+        }
         let (path, trace, now) = (request.uri().path(), TraceId::of(request.headers()), Rfc3339(state.now()));
         let body = format!(r#"{},"instance":"{path}","trace_id":"{trace}","timestamp":"{now}"}}"#, recent.problem);
         let mut headers = recent.headers.clone();

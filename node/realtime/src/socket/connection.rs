@@ -408,9 +408,9 @@ impl Connection {
             Done::Noted { request_id, outcome: Err(error) } => self.refuse(&request_id, &error),
             Done::Renewed { request_id, number, outcome } => self.renewed(&request_id, number, outcome),
             Done::Appended { at, request_ids, outcome } => self.appended(at, &request_ids, outcome),
-            Done::Sent { thread, bytes, request_ids, outcomes } => {
+            Done::Sent { thread, bytes, request_ids, outcomes, admitted } => {
                 self.sends.ended(thread, outcomes.len(), bytes);
-                self.sends.adapt(matches!(outcomes.last(), Some(Err(why)) if why.code == ErrorCode::Overloaded));
+                self.sends.adapt(admitted);
                 for (request_id, outcome) in request_ids.iter().zip(outcomes) {
                     self.answer_send(request_id, outcome);
                 }

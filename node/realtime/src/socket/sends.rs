@@ -15,10 +15,10 @@ use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Sends of one socket that wait or are under way, at most.
-const SENDS_MAX: usize = 64;
+/// The most sends of one socket that wait or are in flight.
+pub(super) const SENDS_MAX: usize = 64;
 /// The lowest value to which overload reduces that limit.
-const SENDS_MIN: usize = 16;
+const SENDS_MIN: usize = 4;
 /// Bytes of them, at most, and one more.
 const BYTES_MAX: usize = 256 * 1024;
 
@@ -49,6 +49,15 @@ impl Send {
     }
 }
 
+/// The result of a run's wait for admission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Admitted {
+    InTime,
+    /// It used more than half of the time after which it would have been rejected.
+    Late,
+    Rejected,
+}
+
 /// A thread's sends.
 #[derive(Debug, Default)]
 struct Thread {
@@ -67,25 +76,35 @@ pub(super) struct Sends {
     count: usize,
     /// The part of [`SENDS_MAX`] that is unavailable because of overload.
     withheld: usize,
+    /// Whether the reduced limit was reached. The socket is then read only after all sends have ended, so that the next ones form
+    /// one run, which costs much less than several short ones.
+    is_draining: bool,
     bytes: usize,
 }
 
 impl Sends {
     /// Whether another one may come.
     pub(super) fn has_room(&self) -> bool {
-        self.count + self.withheld < SENDS_MAX && self.bytes < BYTES_MAX
+        self.count + self.withheld < SENDS_MAX && self.bytes < BYTES_MAX && !self.is_draining
     }
 
-    /// Adapts the limit to the outcome of a run. Rejecting a frame costs almost as much as executing it, so an overloaded node leaves
-    /// a flooding client's frames unread.
-    pub(super) fn adapt(&mut self, is_overloaded: bool) {
-        self.withheld = if is_overloaded { SENDS_MAX - SENDS_MIN } else { self.withheld.saturating_sub(1) };
+    /// Adapts the limit to the admission of a run. Rejecting a frame costs almost as much as executing it, so an overloaded node
+    /// leaves a flooding client's frames unread, and lowers the limit before it has to reject any.
+    pub(super) fn adapt(&mut self, admitted: Admitted) {
+        let limit = SENDS_MAX - self.withheld;
+        let limit = match admitted {
+            Admitted::InTime => limit + 1,
+            Admitted::Late => limit * 7 / 8,
+            Admitted::Rejected => limit / 2,
+        };
+        self.withheld = SENDS_MAX - limit.clamp(SENDS_MIN, SENDS_MAX);
     }
 
     /// Takes a send in.
     pub(super) fn enter(&mut self, send: Send) {
         self.count += 1;
         self.bytes += send.bytes;
+        self.is_draining |= self.withheld > 0 && self.count + self.withheld >= SENDS_MAX;
         let id = send.thread;
         let thread = self.threads.entry(id).or_default();
         if thread.waiting.is_empty() && !thread.under_way {
@@ -118,6 +137,7 @@ impl Sends {
     pub(super) fn ended(&mut self, id: ThreadId, count: usize, bytes: usize) {
         self.count = self.count.saturating_sub(count);
         self.bytes = self.bytes.saturating_sub(bytes);
+        self.is_draining &= self.count > 0;
         match self.threads.get_mut(&id) {
             Some(thread) if !thread.waiting.is_empty() => {
                 thread.under_way = false;
@@ -210,17 +230,42 @@ mod tests {
         }
     }
 
-    #[test]
-    fn overload_lowers_the_limit_until_sends_succeed_again() {
-        let mut sends = Sends::default();
-        sends.adapt(true);
-        for (successes, limit) in [(0, SENDS_MIN), (1, SENDS_MIN + 1), (100, SENDS_MAX)] {
-            (0..successes).for_each(|_| sends.adapt(false));
-            while sends.has_room() {
-                sends.enter(send(1, 0));
-            }
-            assert_eq!(sends.count, limit);
+    /// Reads a flooding client for as long as there is capacity, and returns the number of sends.
+    fn flood(sends: &mut Sends) -> usize {
+        let before = sends.count;
+        while sends.has_room() {
+            sends.enter(send(1, 0));
         }
+        sends.count - before
+    }
+
+    #[test]
+    fn overload_lowers_the_limit_until_sends_are_admitted_in_time_again() {
+        let mut sends = Sends::default();
+        for (admitted, times, limit) in [
+            (Admitted::Late, 1, 56),
+            (Admitted::Rejected, 1, 28),
+            (Admitted::Late, 100, SENDS_MIN),
+            (Admitted::InTime, 1, SENDS_MIN + 1),
+            (Admitted::InTime, 100, SENDS_MAX),
+        ] {
+            (0..times).for_each(|_| sends.adapt(admitted));
+            assert_eq!((flood(&mut sends), begun(&mut sends).unwrap().len()), (limit, limit));
+            sends.ended(ThreadId([1; 16]), limit, limit * 1_000);
+        }
+    }
+
+    #[test]
+    fn under_overload_only_a_flooding_client_is_read_in_whole_runs() {
+        let mut sends = Sends::default();
+        sends.adapt(Admitted::Rejected);
+        sends.enter(send(1, 0));
+        sends.begin();
+        assert_eq!(flood(&mut sends), 31, "one send in flight does not stop the reading");
+        sends.ended(ThreadId([1; 16]), 1, 1_000);
+        assert_eq!((begun(&mut sends).unwrap().len(), flood(&mut sends)), (31, 0));
+        sends.ended(ThreadId([1; 16]), 31, 31_000);
+        assert_eq!(flood(&mut sends), 32);
     }
 
     #[test]

@@ -5,6 +5,7 @@
 
 use super::inbound::RequestId;
 use super::replay::Answered;
+use super::sends::Admitted;
 use crate::presence::greeting::Found;
 use futures_util::stream::FuturesUnordered;
 use messenger_base::api::error::ApiError;
@@ -45,7 +46,7 @@ pub(super) enum Done {
     /// The node has admitted the next step of the replay.
     Turn(Turn),
     /// Sends to a thread have ended that were begun together.
-    Sent { thread: ThreadId, bytes: usize, request_ids: Vec<RequestId>, outcomes: Vec<SendOutcome> },
+    Sent { thread: ThreadId, bytes: usize, request_ids: Vec<RequestId>, outcomes: Vec<SendOutcome>, admitted: Admitted },
     /// Append frames of one stream were executed together.
     Appended { at: (ThreadId, MessageId), request_ids: Vec<RequestId>, outcome: Result<Appended, Refusal> },
     /// Who is there was found out for the so manieth time.

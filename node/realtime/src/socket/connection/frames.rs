@@ -7,6 +7,7 @@ use super::{Connection, Over};
 use crate::session::FrameSeq;
 use crate::socket::inbound;
 use crate::socket::inbound::{Inbound, RequestId};
+use crate::socket::sends::SENDS_MAX;
 use crate::socket::wire::{Close, Heard};
 use messenger_base::api::error::ApiError;
 use messenger_base::metric_names as names;
@@ -18,8 +19,8 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Instant;
 
-/// Frames that are taken with another one before anything else is done.
-const TOGETHER_MAX: usize = 32;
+/// The most frames that are read after another one before anything else is done. They can form one run of sends.
+const TOGETHER_MAX: usize = SENDS_MAX - 1;
 /// Malformed frames in a row beyond which the connection is closed; one is forgiven a second.
 const STRIKES_MAX: u32 = 20;
 

@@ -6,7 +6,7 @@
 //! order.
 
 use super::super::inbound::RequestId;
-use super::super::sends::Send;
+use super::super::sends::{Admitted, Send};
 use super::super::work::{Done, SendOutcome};
 use super::Connection;
 use super::Over;
@@ -23,7 +23,7 @@ use messenger_gateway::parse::send::SendRequest;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_router::effects;
-use messenger_service::access::rates::Class;
+use messenger_service::access::rates::{Class, Priority};
 use messenger_service::actor::idempotency::{IdempotencyKey, Origin};
 use messenger_service::messages;
 use messenger_service::moderation::audit::Payload;
@@ -38,23 +38,29 @@ const LEAST: Duration = Duration::from_millis(50);
 const REJECTION_DELAY: Duration = Duration::from_secs(1);
 
 /// Executes sends to one thread in their order, and returns one outcome for each.
-async fn execute(node: &Realtime, identity: &Identity, thread: ThreadId, mut run: Vec<Send>) -> Vec<SendOutcome> {
+async fn execute(
+    node: &Realtime,
+    identity: &Identity,
+    thread: ThreadId,
+    mut run: Vec<Send>,
+) -> (Vec<SendOutcome>, Admitted) {
     let least = tokio::time::Instant::now() + LEAST;
     // Deadlines increase along a run.
     let late = run.iter().take_while(|send| send.until < least).count();
     let timed_out = |_| Err(Refusal::new(ErrorCode::Unavailable, "the request timed out behind earlier sends"));
     let mut outcomes = Vec::with_capacity(run.len());
     outcomes.extend(run.drain(..late).map(timed_out));
-    let Some(first) = run.first() else { return outcomes };
+    let Some(first) = run.first() else { return (outcomes, Admitted::InTime) };
     let (actor, rates, hook) = (node.actor(identity, first.until), node.rates(), node.send_hook());
     let turn = match rates.enter_sends(identity, run.len(), first.arrived).await {
         Ok(turn) => turn,
         Err(overloaded) => {
             Box::pin(tokio::time::sleep(REJECTION_DELAY)).await;
             outcomes.extend(run.iter().map(|_| Err(overloaded.clone())));
-            return outcomes;
+            return (outcomes, Admitted::Rejected);
         }
     };
+    let is_late = turn.has_waited() && first.arrived.elapsed() > Priority::Send.wait_max() / 2;
     if run.len() == 1 {
         let Send { key, draft, .. } = run.remove(0);
         outcomes.push(effects::guard(|| messages::send(actor, rates, hook, key.as_ref(), thread, draft)).await);
@@ -62,11 +68,17 @@ async fn execute(node: &Realtime, identity: &Identity, thread: ThreadId, mut run
         let drafts = run.into_iter().map(|send| (send.key, send.draft)).collect();
         outcomes.extend(Box::pin(messages::send_each(actor, rates, hook, thread, drafts)).await);
     }
+    let failure = outcomes.last().and_then(|outcome| Some(outcome.as_ref().err()?.code));
     // These sends waited for a leader, which is not a sign of load.
-    if matches!(outcomes.last(), Some(Err(refusal)) if refusal.code == ErrorCode::Unavailable) {
+    if failure == Some(ErrorCode::Unavailable) {
         turn.release();
     }
-    outcomes
+    let admitted = match failure {
+        Some(ErrorCode::Overloaded) => Admitted::Rejected,
+        _ if is_late => Admitted::Late,
+        _ => Admitted::InTime,
+    };
+    (outcomes, admitted)
 }
 
 impl Connection {
@@ -152,17 +164,18 @@ impl Connection {
         // On a task of its own: they are sent also when their device has left meanwhile.
         let sending = self.node.tasks().spawn(boxed(async move {
             let (trace, context) = traces::enter(&HeaderMap::new(), || "send".to_owned());
-            let outcomes = execute(&node, &identity, thread, run).with_context(context).await;
+            let (outcomes, admitted) = execute(&node, &identity, thread, run).with_context(context).await;
             for (record, outcome) in records.into_iter().zip(&outcomes) {
                 let (ending, message) = ending_of_send(outcome);
                 record.end(node.now(), ending, |record| (record.target.message, record.trace) = (message, trace));
             }
-            outcomes
+            (outcomes, admitted)
         }));
         self.work.push(Box::pin(async move {
             let panicked = || Err(Refusal::new(ErrorCode::OutcomeUnknown, "a send's task panicked"));
-            let outcomes = sending.await.unwrap_or_else(|_| request_ids.iter().map(|_| panicked()).collect());
-            Done::Sent { thread, bytes, request_ids, outcomes }
+            let (outcomes, admitted) =
+                sending.await.unwrap_or_else(|_| (request_ids.iter().map(|_| panicked()).collect(), Admitted::InTime));
+            Done::Sent { thread, bytes, request_ids, outcomes, admitted }
         }));
     }
 

@@ -90,7 +90,7 @@ impl Rates {
         }
         let turn = self.enter(class.priority(), identity).await?;
         // Queued requests are not charged yet, so a whole burst can have passed the first check.
-        if turn.has_waited {
+        if turn.has_waited() {
             self.pace(class, Some(identity), None).await;
         }
         Ok(turn)
@@ -101,7 +101,7 @@ impl Rates {
     /// # Errors
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_user(&self, priority: Priority, user: &UserId) -> Result<Turn, ApiError> {
-        let turn = self.0.admission.enter(priority, user.as_str().as_bytes(), 1, Instant::now()).await;
+        let turn = self.0.admission.enter(priority, user.as_str().as_bytes()).await;
         turn.ok_or_else(|| self.rejection(priority))
     }
 
@@ -111,16 +111,16 @@ impl Rates {
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_from(&self, priority: Priority, address: Option<IpAddr>) -> Result<Turn, ApiError> {
         let network = address.map(network_of).unwrap_or_default();
-        self.0.admission.enter(priority, &network, 1, Instant::now()).await.ok_or_else(|| self.rejection(priority))
+        self.0.admission.enter(priority, &network).await.ok_or_else(|| self.rejection(priority))
     }
 
-    /// Like [`Self::enter`], for `count` sends that run together and have been waiting since `since`.
+    /// Like [`Self::enter`], for `count` sends from a socket that run together and have been waiting since `since`.
     ///
     /// # Errors
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_sends(&self, identity: &Identity, count: usize, since: Instant) -> Result<Turn, Refusal> {
         let count = u32::from(u16::try_from(count).unwrap_or(u16::MAX));
-        let turn = self.0.admission.enter(Priority::Send, identity.user.as_str().as_bytes(), count, since).await;
+        let turn = self.0.admission.enter_sends(identity.user.as_str().as_bytes(), count, since).await;
         turn.ok_or_else(|| {
             self.count_rejected(Priority::Send, count);
             Refusal::new(ErrorCode::Overloaded, OVERLOADED)

@@ -11,6 +11,8 @@ use std::time::Duration;
 
 /// A probe that takes longer shows a backlog.
 const SLOW: Duration = Duration::from_millis(150);
+/// A probe that takes longer shows that the threads cannot even keep up with the requests that are rejected.
+const SWAMPED: Duration = Duration::from_millis(600);
 /// Consecutive slow probes that take this long in total show a lasting backlog.
 const LASTING: Duration = Duration::from_secs(1);
 /// The number of requests between two probes, without and with signs of overload.
@@ -27,9 +29,9 @@ pub(super) struct Lag {
 }
 
 impl Lag {
-    /// Counts a request, and returns whether the caller must start a probe.
-    pub(super) fn starts_probe(&mut self, is_shedding: bool, now: Duration) -> bool {
-        self.requests = self.requests.saturating_add(1);
+    /// Counts requests, and returns whether the caller must start a probe.
+    pub(super) fn starts_probe(&mut self, count: u32, is_shedding: bool, now: Duration) -> bool {
+        self.requests = self.requests.saturating_add(count);
         let interval = if is_shedding || !self.slow_total.is_zero() { DENSE } else { SPARSE };
         let starts = self.started.is_none() && self.requests >= interval;
         if starts {
@@ -53,6 +55,10 @@ impl Lag {
     /// Whether the request that is being handled has waited long for its thread.
     pub(super) fn is_slow(&self, now: Duration) -> bool {
         self.age(now) > SLOW
+    }
+
+    pub(super) fn is_swamped(&self, now: Duration) -> bool {
+        self.age(now) > SWAMPED
     }
 
     pub(super) fn is_lasting(&self, now: Duration) -> bool {

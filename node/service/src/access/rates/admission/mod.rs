@@ -1,7 +1,8 @@
 //! Admission control: the node's single queue for client work.
 //!
 //! Every request, socket send and resume holds a [`Turn`] while it runs. Without overload it gets one immediately. Otherwise it waits
-//! in the [`queue`], and background work slows to its minimum share.
+//! in the [`queue`], and background work slows to its minimum share. If the threads are saturated too, shard leaders write fewer
+//! log entries.
 //!
 //! Owns: waiting for a turn, the measurement of the wait before a handler, and the reports to background work.
 //! Must not know: routes, frames or rate limits.
@@ -62,11 +63,16 @@ pub struct Turn {
     admission: Admission,
     grant: Grant,
     is_measured: bool,
-    /// Whether the request was queued before it got this turn.
-    pub(super) has_waited: bool,
+    has_waited: bool,
 }
 
 impl Turn {
+    /// Whether the request was queued before it got this turn.
+    #[must_use]
+    pub fn has_waited(&self) -> bool {
+        self.has_waited
+    }
+
     /// Ends the turn without measuring it. Use this if the request does not run, or if its client determines its duration.
     pub fn release(mut self) {
         self.is_measured = false;
@@ -97,7 +103,7 @@ impl Drop for Place<'_> {
 }
 
 fn request(priority: Priority, client: &[u8], count: u32) -> Request {
-    Request { priority, client: xxh3_64_with_seed(client, priority as u64), count }
+    Request { priority, client: xxh3_64_with_seed(client, priority as u64), count, is_paced: false }
 }
 
 impl Admission {
@@ -140,12 +146,21 @@ impl Admission {
         state.background.set_transit(2 * round_trip);
     }
 
-    /// Waits for a turn for `count` requests that arrived at `since`. Returns `None` if they are rejected.
-    pub(super) async fn enter(&self, priority: Priority, client: &[u8], count: u32, since: Instant) -> Option<Turn> {
-        match self.arrive(request(priority, client, count)) {
+    /// Waits for a turn for a request. Returns `None` if it is rejected.
+    pub(super) fn enter(&self, priority: Priority, client: &[u8]) -> impl Future<Output = Option<Turn>> {
+        self.enter_since(request(priority, client, 1), Instant::now())
+    }
+
+    /// Like [`Self::enter`], for `count` sends from a socket that arrived at `since`.
+    pub(super) fn enter_sends(&self, client: &[u8], count: u32, since: Instant) -> impl Future<Output = Option<Turn>> {
+        self.enter_since(Request { is_paced: true, ..request(Priority::Send, client, count) }, since)
+    }
+
+    async fn enter_since(&self, request: Request, since: Instant) -> Option<Turn> {
+        match self.arrive(request) {
             (Arrival::Started(grant), _) => Some(self.turn(grant)),
             (Arrival::Waiting(ticket), Some(granted)) => {
-                Box::pin(self.wait(ticket, granted, since + priority.wait_max())).await
+                Box::pin(self.wait(ticket, granted, since + request.priority.wait_max())).await
             }
             _ => None,
         }
@@ -174,9 +189,10 @@ impl Admission {
         if !matches!(arrival, Arrival::Started(_)) {
             state.background.record_request(true);
         }
-        let starts_ticking = granted.is_some() && !std::mem::replace(&mut state.is_ticking, true);
+        let must_tick = granted.is_some() || state.queue.is_shedding(now);
+        let starts_ticking = must_tick && !std::mem::replace(&mut state.is_ticking, true);
         // Tasks take no time in a simulation.
-        let probes = !blocking::is_here() && state.queue.starts_probe(now);
+        let probes = !blocking::is_here() && state.queue.starts_probe(request.count, now);
         drop(state);
         if starts_ticking {
             messenger_erased::spawn(self.clone().tick());
@@ -218,7 +234,8 @@ impl Admission {
         loop {
             sleep(TICK).await;
             let (mut state, now) = self.lock();
-            if state.queue.is_empty() {
+            state.background.set_overloaded(state.queue.is_overloaded(now));
+            if state.queue.is_empty() && !state.queue.is_shedding(now) {
                 state.is_ticking = false;
                 return;
             }

@@ -23,7 +23,9 @@ const SHEDDING_TIME: Duration = Duration::from_secs(3);
 const LAGGING_REQUESTS_MIN: u32 = 64;
 /// A client with fewer recent requests is never heavy.
 const HEAVY_REQUESTS_MIN: u32 = 3;
-const SHEDDING_LENGTH_MIN: usize = 16;
+const SHEDDING_LENGTH_MIN: f64 = 16.0;
+/// Waiting requests are rejected only if the queue is this many times too long, because rejecting one on arrival costs less.
+const OVERFULL: f64 = 2.0;
 /// A request is light if its rank is lower than the highest by this much. Ranks are logarithms, so this is a factor of 4.
 const LIGHT: f64 = 2.0 * std::f64::consts::LN_2;
 /// A request replaces the last one in a full queue if its rank is lower by this much, which is half of the usage.
@@ -50,7 +52,8 @@ impl Priority {
     }
 
     /// The longest wait for admission.
-    pub(super) fn wait_max(self) -> Duration {
+    #[must_use]
+    pub fn wait_max(self) -> Duration {
         Duration::from_secs(if self == Self::Resume { 5 } else { 2 })
     }
 }
@@ -62,6 +65,8 @@ pub(super) struct Request {
     /// A hash of the client and the priority.
     pub(super) client: u64,
     pub(super) count: u32,
+    /// Whether the requests come from a socket, which is read more slowly when they wait.
+    pub(super) is_paced: bool,
 }
 
 /// A place in the queue.
@@ -127,13 +132,18 @@ impl<W> Queue<W> {
         self.requests.is_empty() && self.resuming.is_empty()
     }
 
-    fn is_shedding(&self, now: Duration) -> bool {
+    pub(super) fn is_shedding(&self, now: Duration) -> bool {
         now < self.sheds_until
     }
 
-    /// Counts a request, and returns whether the caller must start a probe of the wait for a thread.
-    pub(super) fn starts_probe(&mut self, now: Duration) -> bool {
-        self.lag.starts_probe(self.is_shedding(now), now)
+    /// Whether requests wait or are rejected while the threads are busy.
+    pub(super) fn is_overloaded(&self, now: Duration) -> bool {
+        (self.waiting > 0 || self.is_shedding(now)) && self.window.is_busy()
+    }
+
+    /// Counts requests, and returns whether the caller must start a probe of the wait for a thread.
+    pub(super) fn starts_probe(&mut self, count: u32, now: Duration) -> bool {
+        self.lag.starts_probe(count, self.is_shedding(now), now)
     }
 
     /// Starts, queues or rejects a request. `waiter` is called only if it is queued.
@@ -164,7 +174,7 @@ impl<W> Queue<W> {
     /// Whether a request is rejected on arrival. It then still counts toward its client's usage.
     pub(super) fn rejects(
         &mut self,
-        Request { priority, client, count }: Request,
+        Request { priority, client, count, is_paced }: Request,
         is_crowded: bool,
         now: Duration,
     ) -> bool {
@@ -179,8 +189,12 @@ impl<W> Queue<W> {
         let is_heavy = level > level_of(HEAVY_REQUESTS_MIN, now) && rank + LIGHT >= self.highest_rank;
         // A slightly lower rank does not replace the last request, because rejecting one that has been queued costs more.
         let is_last = |last: &Ticket| rank + REPLACES > f64::from_bits(last.rank);
-        let rejects = (is_heavy && (is_crowded || self.lag.is_slow(now)))
-            || (self.is_full(count, now) && self.requests.keys().next_back().is_some_and(is_last));
+        // A request that must wait adds no work yet. It starts with others, and they share the cost of a log entry.
+        let adds_work = f64::from(self.running) < self.window.limit(now);
+        // A paced request has already been parsed, so rejecting it would save the threads little.
+        let is_lagging = !is_paced && (self.lag.is_swamped(now) || (adds_work && self.lag.is_slow(now)));
+        let rejects = (is_heavy && (is_crowded || is_lagging))
+            || (self.is_full(count, 1.0, now) && self.requests.keys().next_back().is_some_and(is_last));
         if rejects {
             self.usage.set(client, level);
             self.sheds_until = now + SHEDDING_TIME;
@@ -194,10 +208,11 @@ impl<W> Queue<W> {
         }
     }
 
-    fn is_full(&self, more: u32, now: Duration) -> bool {
+    /// Whether the queue, with `more` requests, would exceed its length for shedding times `factor`.
+    fn is_full(&self, more: u32, factor: f64, now: Duration) -> bool {
         self.is_shedding(now)
-            && self.requests.len() + usize::from(more > 0) > SHEDDING_LENGTH_MIN
-            && f64::from(self.waiting + more) > self.window.completed_in(SHEDDING_BACKLOG)
+            && (self.requests.len() + usize::from(more > 0)) as f64 > factor * SHEDDING_LENGTH_MIN
+            && f64::from(self.waiting + more) > factor * self.window.completed_in(SHEDDING_BACKLOG)
     }
 
     /// The waiting request that is next to start.
@@ -228,7 +243,7 @@ impl<W> Queue<W> {
             let (request, waiter) = self.leave(first)?;
             return Some((waiter, Some(self.start(request, now))));
         }
-        if !self.is_full(0, now) {
+        if !self.is_full(0, OVERFULL, now) {
             return None;
         }
         let last = *self.requests.keys().next_back()?;

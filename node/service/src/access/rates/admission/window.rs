@@ -15,7 +15,7 @@ use std::time::Duration;
 const QUEUE_TARGET: Duration = Duration::from_millis(250);
 const DOUBLING_TIME: Duration = Duration::from_secs(2);
 const LIMIT_MIN: u32 = 16;
-/// A request that starts beside at most this many measures the latency without load.
+/// A request that starts beside at most this many measures the latency without load, unless the threads are busy.
 const UNLOADED: u32 = 2 * LIMIT_MIN;
 const UNLOADED_LATENCY_MAX: Duration = Duration::from_secs(1);
 /// The minimum length of a measurement, which also needs [`LIMIT_MIN`] requests.
@@ -67,6 +67,11 @@ impl Window {
         self.reduced.map_or(f64::INFINITY, grown)
     }
 
+    /// Whether the node's threads are saturated.
+    pub(super) fn is_busy(&self) -> bool {
+        self.lag >= BUSY_LAG
+    }
+
     /// The number of requests that complete in this time.
     pub(super) fn completed_in(&self, time: Duration) -> f64 {
         self.throughput * time.as_secs_f64()
@@ -74,10 +79,10 @@ impl Window {
 
     /// Records completed requests. `demand` is the number that are running or waiting.
     pub(super) fn record(&mut self, Sample { count, took, running }: Sample, demand: u32, now: Duration) {
-        if took > STUCK && self.lag < BUSY_LAG {
+        if took > STUCK && !self.is_busy() {
             return;
         }
-        if running <= UNLOADED {
+        if running <= UNLOADED && !self.is_busy() {
             self.unloaded_latency = (self.unloaded_latency * 7 + took.min(UNLOADED_LATENCY_MAX)) / 8;
         }
         if now.saturating_sub(self.interval.since) > INTERVAL_MAX {
@@ -92,8 +97,9 @@ impl Window {
         let ended = std::mem::replace(&mut self.interval, Interval { since: now, ..Interval::default() });
         self.throughput = self.throughput.midpoint(f64::from(ended.count) / length.as_secs_f64());
         let target = QUEUE_TARGET + self.unloaded_latency.max(self.transit);
-        let is_late =
-            ended.total / ended.count > target && f64::from(demand) > self.completed_in(target + QUEUE_TARGET);
+        // The demand omits requests that have not been read yet, but those delay the threads.
+        let has_backlog = f64::from(demand) > self.completed_in(target + QUEUE_TARGET) || self.lag > QUEUE_TARGET;
+        let is_late = ended.total / ended.count > target && has_backlog;
         if std::mem::replace(&mut self.was_late, is_late) && is_late {
             self.reduced = Some((self.completed_in(target).max(f64::from(LIMIT_MIN)), now));
         }

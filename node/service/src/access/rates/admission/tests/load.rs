@@ -1,6 +1,7 @@
 //! Tests of the queue in front of a model of a node, with generated arrivals.
 
 use super::super::queue::{Arrival, Grant, Priority, Queue, Request, Ticket};
+use super::super::window::{Sample, Window};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -63,10 +64,11 @@ impl Node {
             for (index, crowd) in crowds.iter().enumerate() {
                 for _ in 0..(crowd.rate + self.below(1_000)) / 1_000 {
                     let client = 1 + index as u64 * 100_000 + self.below(crowd.users);
-                    match self
-                        .queue
-                        .arrive(Request { priority: crowd.priority, client, count: 1 }, now, || (index, now))
-                    {
+                    match self.queue.arrive(
+                        Request { priority: crowd.priority, client, count: 1, is_paced: false },
+                        now,
+                        || (index, now),
+                    ) {
                         Arrival::Started(grant) => {
                             self.running[usize::from(crowd.is_stuck)].push_back(((index, now), grant));
                         }
@@ -182,17 +184,43 @@ fn a_shard_without_a_leader_delays_no_other_request() {
 #[test]
 fn a_lasting_wait_for_a_thread_rejects_heavy_users_but_one_pause_does_not() {
     let mut queue = Queue::new(2);
-    let [heavy, quiet] = [1, 2].map(|client| Request { priority: Priority::Send, client, count: 1 });
+    let [heavy, quiet] = [1, 2].map(|client| Request { priority: Priority::Send, client, count: 1, is_paced: false });
     let mut now = Duration::ZERO;
     for (wait_ms, is_rejected) in
         [(2_000, false), (1, false), (400, false), (400, false), (400, true), (1, false), (200, true)]
     {
         for _ in 0..100 {
             assert!(matches!(queue.arrive(heavy, now, || ()), Arrival::Started(_)));
-            queue.starts_probe(now);
+            queue.starts_probe(1, now);
         }
         now += wait_ms * MS;
         assert_eq!([heavy, quiet].map(|request| queue.rejects(request, false, now)), [is_rejected, false], "{now:?}");
+        assert!(!queue.rejects(Request { is_paced: true, ..heavy }, false, now), "a socket is slowed instead");
         queue.lag.end_probe(now);
+    }
+}
+
+#[test]
+fn busy_threads_do_not_pass_for_latency_without_load() {
+    let mut node = Node::new(50, MS, 1);
+    node.queue.window.lag = 50 * MS;
+    let crowds = [senders(10, 100), senders(30, 10)];
+    node.run(crowds, 15);
+    let [busy, quiet] = node.run(crowds, 20);
+    assert!(
+        busy.served + quiet.served > 950 && quiet.rejected == 0 && quiet.slowest < 1_000 * MS,
+        "{busy:?} {quiet:?}"
+    );
+}
+
+#[test]
+fn a_backlog_before_the_handlers_limits_the_running_requests() {
+    for (lag_ms, is_limited) in [(100, false), (400, true)] {
+        let mut window = Window::default();
+        window.lag = lag_ms * MS;
+        for tick in 1..=10 {
+            window.record(Sample { count: 64, took: 300 * MS, running: 128 }, 128, tick * 100 * MS);
+        }
+        assert_eq!(window.limit(1_000 * MS).is_finite(), is_limited, "{lag_ms} ms");
     }
 }
