@@ -46,6 +46,8 @@ SCRIPTS = pathlib.Path(__file__).resolve().parent
 PAIRS_ONLY = ["--groups", "0", "--no-read"]
 # Beyond half of the default range of local ports, Linux takes much longer to find a free one for the same address.
 SOCKETS_PER_NODE = 14_000
+# The default range has 28,232 ports.
+THREADED_SOCKETS_MAX = 25_000
 # A user's first request to each node verifies the token and reads the device's status. This is long enough for most of those requests.
 WARMUP_SECONDS = 8
 
@@ -207,7 +209,7 @@ def day(run: Run) -> None:
             reports = {build: pool.submit(run.report, *command) for build, command in commands.items()}
             return {build: report.result() for build, report in reports.items()}
 
-    run.results["day"] = {"mixed": measure()}
+    run.results["day"] = {"mixed": measure("--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
     for threads in (10, run.size(100, 20)):
         run.results["day"].setdefault("groups", []).append(measure("--threads", threads, "--groups-only", "--rounds", 0))
 
@@ -479,6 +481,17 @@ def sockets(run: Run) -> None:
         run.results["sockets"] = result
 
 
+def threaded_sockets(run: Run) -> None:
+    """Holds sockets on one node: some with many threads, and as many as its open files allow with few."""
+    most = min(THREADED_SOCKETS_MAX, resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 2_000)
+    reports = run.results["threaded-sockets"] = []
+    for count, threads in [(run.size(2_000, 4), 100), (run.size(most, 60), 10)]:
+        with run.cluster(1, "--shards", "2") as started:
+            # The cores are measured in the second half, which covers one ping per socket.
+            load = ["--count", count, "--threads", threads, "--seconds", run.seconds(60)]
+            reports.append(run.report("idle-sockets", *started.target(), *pids(started.pids), *load) | {"threads": threads})
+
+
 def logs(run: Run) -> None:
     clients = str(run.size(256, 4))
     settings = {"CLIENTS": clients, "SOCKETS": clients, "ROUNDS": "1", "SECONDS_EACH": run.seconds(4), "WARMUP": "1"}
@@ -529,6 +542,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "scale": (scale, 150),
     "planner": (planner, 90),
     "sockets": (sockets, 410),
+    "threaded-sockets": (threaded_sockets, 1500),
     "logs": (logs, 120),
     "features": (features, 150),
 }

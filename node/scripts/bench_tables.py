@@ -14,12 +14,15 @@ from typing import Any
 DOCUMENTS = ["BENCHMARKS.md", "docs/operating/capacity.md"]
 GIB = 1 << 30
 
-# The assumptions of docs/operating/capacity.md: name, sockets, peak messages per second, cores per node, sockets per node.
+# The assumptions of docs/operating/capacity.md: name, users, cores per node, sockets per node.
 CLUSTERS = [
-    ("10,000 users", 2_000, 25, 2, 100_000),
-    ("1 million users", 200_000, 2_500, 8, 100_000),
-    ("100 million sockets", 100_000_000, 5_000_000, 32, 250_000),
+    ("10,000 users", 10_000, 2, 100_000),
+    ("1 million users", 1_000_000, 8, 100_000),
+    ("100 million sockets", 500_000_000, 64, 250_000),
 ]
+ONLINE, MESSAGES_PER_DAY, HISTORY_DAYS, SHARD_BYTES, SHARDS_MAX = 0.2, 40, 30, 8 * GIB, 4_096
+# The second is the number of shards in the benchmark of a day.
+DAY_SECONDS, DAY_SHARDS = 86_400, 6
 PEAK_TO_MEAN, UTILIZATION, REPLICAS, NODE_MEMORY = 5, 0.5, 3, 2 * GIB
 
 
@@ -101,9 +104,10 @@ def compared(head: str, builds: Sequence[str], rows: Iterable[tuple[str, Sequenc
 def day(results: Any) -> str:
     reports = results["day"]["mixed"]
     days = [report["day"] for report in reports.values()]
+    unbatched = ("Total with one request at a time", [report["unbatched_day"]["total_ms"] for report in reports.values()])
     kinds = zip(*(of["kinds"] for of in days), strict=True)
     rows = [(costs[0]["kind"].capitalize(), [cost["day_ms"] for cost in costs]) for costs in kinds]
-    return compared("Server CPU per user and day", list(reports), [*rows, ("Total", [of["total_ms"] for of in days])])
+    return compared("Server CPU per user and day", list(reports), [*rows, ("Total", [of["total_ms"] for of in days]), unbatched])
 
 
 def nothing_new(results: Any) -> str:
@@ -350,6 +354,15 @@ def sockets(results: Any) -> str:
     return table(head, [[of["sockets"], of["nodes"], f"{of['connected_in_s']:.0f} s", *memory, *cores]], 0)
 
 
+def threaded_sockets(results: Any) -> str:
+    def row(of: Any) -> list[object]:
+        memory = [size(1024 * of["resident_after_kib"]), size(of["bytes_per_socket"]), size(of["bytes_per_further_socket"])]
+        return [of["open"], of["threads"], of["lost"], f"{of['opened_in_s']:.0f} s", *memory, f"{of['cores']:.2f}"]
+
+    head = ["Sockets", "Threads each", "Lost", "Connected in", "Memory", "Per socket", "For the second half", "Cores"]
+    return table(head, map(row, results["threaded-sockets"]), 0)
+
+
 def stored(results: Any) -> str:
     of = results["stored"]
     head = ["Messages of 256 bytes", "Database files of one replica", "Per message", "After compaction"]
@@ -390,22 +403,22 @@ def search(results: Any) -> str:
 
 def sizing(results: Any) -> str:
     """The calculation that docs/operating/capacity.md describes."""
-    socket_bytes, socket_cores = per_socket(results)
-    lightly_loaded = results["scale"][0]["server_cpu_us"]
-    busy = results["mixed"]["closed"]["server_cpu_us"]
-    # Batches shrink as a cluster grows, so the largest one is sized with the unbatched cost, like the smallest.
-    costs = [max(busy, lightly_loaded), busy, max(busy, lightly_loaded)]
+    of, (with_many_threads, most) = results["day"]["mixed"]["current"], results["threaded-sockets"]
+    user_cores = of["unbatched_day"]["total_ms"] / 1000 / DAY_SECONDS * PEAK_TO_MEAN
+    socket_cores, shard_cores = most["cores"] / most["open"], of["idle_cores"] / DAY_SHARDS
     columns: list[list[object]] = []
-    for (_, count, peak, node_cores, node_sockets), cost in zip(CLUSTERS, costs, strict=True):
-        cores = (peak * cost / 1e6 + count * socket_cores) / UTILIZATION
+    for _, users, node_cores, node_sockets in CLUSTERS:
+        count, messages = round(users * ONLINE), users * MESSAGES_PER_DAY * HISTORY_DAYS
+        shards = min(SHARDS_MAX, max(DAY_SHARDS, math.ceil(messages * results["stored"]["compacted"] / SHARD_BYTES)))
+        cores = (users * user_cores + count * socket_cores + shards * shard_cores) / UTILIZATION
         # Whole nodes in three zones, of which two must hold all sockets.
         nodes = 3 * math.ceil(max(cores / node_cores, 1.5 * count / node_sockets) / 3)
-        memory = NODE_MEMORY + 1.5 * count / nodes * socket_bytes
-        disk = peak / PEAK_TO_MEAN * 30 * 86_400 * REPLICAS * results["stored"]["bytes"] / results["stored"]["messages"]
-        figures = [f"{cores:,.1f}", f"{nodes:,} of {node_cores} cores", 2 * nodes, size(memory), size(disk / nodes)]
-        columns.append([count, peak, micros(cost), *figures])
-    names = ["Sockets", "Peak messages per second", "CPU time per message", "Cores", "Nodes", "Shards, at least"]
-    names += ["Memory per node", "Disk per node for 30 days"]
+        memory = NODE_MEMORY + 1.5 * count / nodes * with_many_threads["bytes_per_socket"]
+        disk = messages * REPLICAS * results["stored"]["bytes"] / results["stored"]["messages"]
+        peak = users * MESSAGES_PER_DAY / DAY_SECONDS * PEAK_TO_MEAN
+        figures = [f"{cores:,.1f}", f"{nodes:,} of {node_cores} cores", size(memory), size(disk / nodes)]
+        columns.append([count, peak, shards, *figures])
+    names = ["Sockets", "Peak messages per second", "Shards", "Cores", "Nodes", "Memory per node", f"Disk per node for {HISTORY_DAYS} days"]
     return table(["Calculated", *(cluster[0] for cluster in CLUSTERS)], zip(names, *columns, strict=True))
 
 
@@ -413,7 +426,8 @@ def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
     chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
-    for make in (*chat, day, nothing_new, channel, inbox, streams, split, cold, scale, sockets, stored, planner, logs, features, search, sizing):
+    capacity = (day, nothing_new, scale, sockets, threaded_sockets, stored, planner, sizing)
+    for make in (*chat, *capacity, channel, inbox, streams, split, cold, logs, features, search):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

@@ -8,6 +8,7 @@
 use super::fleet::{FleetError, device, run_name, user};
 use super::inbox::{post, unexpected};
 use super::load::{Progress, on_own_thread};
+use super::processes::processor_time;
 use super::send_socket::{Counted, kind};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::{HeaderValue, Method};
@@ -69,6 +70,8 @@ pub struct IdleReport {
     pub bytes_per_socket: Option<f64>,
     /// The same for those of the second half alone: the first ones also make the servers use memory that they had reserved.
     pub bytes_per_further_socket: Option<f64>,
+    /// The cores that the processes used in the second half of the time for which all sockets were held.
+    pub cores: Option<f64>,
 }
 
 /// Resident memory of some processes; `None` if there are none or one cannot be read.
@@ -117,7 +120,11 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
     sockets.open_all(further, &progress).await;
     sleep(settle).await;
     let after = resident_kib(&config.pids);
-    sleep(config.hold.saturating_sub(settle)).await;
+    sleep((config.hold / 2).saturating_sub(settle)).await;
+    let (used, since) = (processor_time(&config.pids), Instant::now());
+    sleep(config.hold / 2).await;
+    let used = processor_time(&config.pids).zip(used).map(|(total, before)| total.saturating_sub(before));
+    let cores = used.map(|used| used.div_duration_f64(since.elapsed().max(Duration::from_millis(1))));
     let Sockets { open, mut holding, lost, opening_took } = sockets;
     let held = open.get();
     holding.shutdown().await;
@@ -129,6 +136,7 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
         resident_after_kib: after,
         bytes_per_socket: each(before, after, held),
         bytes_per_further_socket: each(at_half, after, held.saturating_sub(half)),
+        cores,
     })
 }
 

@@ -125,7 +125,7 @@ async fn idle_sockets_are_held() {
     };
     let report = idle_sockets(config, silent()).await.unwrap();
     assert_eq!((report.open, report.lost), (40, 0));
-    assert!(report.bytes_per_socket.is_some() && report.bytes_per_further_socket.is_some());
+    assert!(report.bytes_per_socket.is_some() && report.bytes_per_further_socket.is_some() && report.cores.is_some());
 }
 
 #[tokio::test]

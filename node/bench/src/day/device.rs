@@ -117,7 +117,7 @@ struct Listed {
 }
 
 /// A new token and new connections for one node.
-fn clients(load: &DayLoad, user: &UserId, node: usize) -> Result<(Rest, SocketConfig), FleetError> {
+pub(super) fn clients(load: &DayLoad, user: &UserId, node: usize) -> Result<(Rest, SocketConfig), FleetError> {
     let (token, server) = (load.key.mint(&Grant::full(user.clone(), device(0)))?, load.servers.at(node).clone());
     let servers = Servers::new(vec![server.clone()]).map_err(unexpected)?;
     let config = RestConfig { deadline: LIMIT, attempt: LIMIT, ..RestConfig::new(servers, TokenSource::fixed(&token)) };

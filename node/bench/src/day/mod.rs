@@ -10,12 +10,14 @@ mod connection;
 mod device;
 mod meter;
 mod population;
+mod pulse;
 mod setup;
 
 pub use self::population::Population;
 
 use self::device::{Device, Step, Wake};
 use self::meter::{Meter, Usage};
+use self::pulse::Pulse;
 use super::fleet::FleetError;
 use super::load::on_own_thread;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -68,6 +70,8 @@ pub struct DayLoad {
     pub rounds: usize,
     /// Devices that have a request in flight at the same time.
     pub concurrency: usize,
+    /// Whether one more wake per user is measured with a single request in flight.
+    pub unbatched: bool,
     /// The time that the nodes get for deferred work after sockets close. Other phases get a fraction of it.
     pub settle: Duration,
 }
@@ -118,10 +122,12 @@ pub struct DayReport {
     pub users: usize,
     /// The mean number of threads per user.
     pub mean_threads: f64,
-    /// The cores that all nodes use while no device is connected.
+    /// The cores that all nodes use while no device is connected and four messages a second keep the shards active.
     pub idle_cores: f64,
     /// `None` if no round was measured.
     pub day: Option<DayCost>,
+    /// The day with one request at a time, as in a large cluster whose shards are too quiet to batch. `None` unless requested.
+    pub unbatched_day: Option<DayCost>,
     /// The operations with nothing new.
     pub nothing_new: Vec<UnchangedCost>,
     /// The messages that devices received during the day, including their own.
@@ -150,9 +156,21 @@ struct DayUsage {
 }
 
 async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, FleetError> {
-    let mut bench = Bench { load, meter: Meter::start(&load.pids)? };
+    let bench = Bench { load, meter: Meter::start(&load.pids)?, concurrency: load.concurrency };
     progress("creating the threads".into());
-    let mut devices = setup::create(load).await?;
+    let (pulse, devices) = (Pulse::create(load).await?, setup::create(load).await?);
+    tokio::select! {
+        error = pulse.run() => Err(error),
+        report = measure(bench, devices, progress) => report,
+    }
+}
+
+async fn measure(
+    mut bench: Bench<'_>,
+    mut devices: Vec<Device<'_>>,
+    progress: &impl Fn(String),
+) -> Result<DayReport, FleetError> {
+    let load = bench.load;
     progress("connecting for the first time".into());
     bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle).await?;
     let idle_before = bench.meter.lap(0, load.settle).await?;
@@ -168,8 +186,8 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
         unchanged.push((kind, first, bench.phase(&mut devices, &[step; REPEATS], deferred).await?));
     }
 
-    let mut usage = DayUsage::default();
-    if load.rounds > 0 {
+    let (mut usage, mut unbatched) = (DayUsage::default(), DayUsage::default());
+    if load.rounds > 0 || load.unbatched {
         // The first round fills the devices' lists and leaves them with missed messages.
         progress("warming up".into());
         bench.round(&mut devices, 0, Duration::ZERO, &mut DayUsage::default()).await?;
@@ -178,6 +196,12 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
     for round in 1..=load.rounds {
         progress(format!("round {round} of {}", load.rounds));
         bench.round(&mut devices, round, load.settle, &mut usage).await?;
+    }
+    if load.unbatched {
+        progress("a round with one request at a time".into());
+        bench.concurrency = 1;
+        bench.round(&mut devices, load.rounds + 1, load.settle, &mut unbatched).await?;
+        bench.concurrency = load.concurrency;
     }
     let idle_after = bench.meter.lap(0, load.settle).await?;
     // Compactions and indexing can outlast the settling time, and would raise the rate.
@@ -196,6 +220,7 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
         mean_threads: devices.iter().map(|device| device.threads.len() as f64).sum::<f64>() / devices.len() as f64,
         idle_cores: idle.cores(),
         day: (load.rounds > 0).then(|| usage.per_day(load.wakes, idle)),
+        unbatched_day: load.unbatched.then(|| unbatched.per_day(load.wakes, idle)),
         nothing_new: unchanged.into_iter().map(unchanged_cost).collect(),
         deliveries: deliveries(&devices)?,
         failed_connections: devices.iter().map(|device| device.failed_connections).sum(),
@@ -215,6 +240,7 @@ fn deliveries(devices: &[Device<'_>]) -> Result<u64, FleetError> {
 struct Bench<'a> {
     load: &'a DayLoad,
     meter: Meter<'a>,
+    concurrency: usize,
 }
 
 impl Bench<'_> {
@@ -228,7 +254,7 @@ impl Bench<'_> {
         let mut operations = 0;
         for &step in steps {
             let runs = stream::iter(devices.iter_mut().map(|device| device.run(step)));
-            let counts: Vec<u64> = runs.buffer_unordered(self.load.concurrency).try_collect().await?;
+            let counts: Vec<u64> = runs.buffer_unordered(self.concurrency).try_collect().await?;
             operations += counts.iter().sum::<u64>();
         }
         self.meter.lap(operations, deferred).await

@@ -16,6 +16,8 @@ use serde_json::json;
 
 /// The messages that each thread has before the day.
 const MESSAGES: u64 = 2;
+/// The threads that are created at the same time.
+const CONCURRENCY: usize = 64;
 
 /// Creates the threads, and returns one device for each user. The devices have not connected yet.
 pub(super) async fn create(load: &DayLoad) -> Result<Vec<Device<'_>>, FleetError> {
@@ -26,7 +28,7 @@ pub(super) async fn create(load: &DayLoad) -> Result<Vec<Device<'_>>, FleetError
         .iter()
         .enumerate()
         .map(|(number, planned)| create_thread(&devices[planned.members[0]].rest, &run, number, planned));
-    let created: Vec<_> = stream::iter(creations).buffered(load.concurrency).try_collect().await?;
+    let created: Vec<_> = stream::iter(creations).buffered(CONCURRENCY).try_collect().await?;
     for (PlannedThread { kind, members }, (thread, last)) in plan.into_iter().zip(created) {
         let waking: Vec<usize> = members.iter().copied().filter(|member| *member < users).collect();
         for &member in &waking {

@@ -406,6 +406,9 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     if let Some(bytes) = report.bytes_per_further_socket {
         outln!("for the second half of the sockets: {bytes:.0} bytes per socket");
     }
+    if let Some(cores) = report.cores {
+        outln!("the servers used {cores:.3} cores to hold them");
+    }
     Ok(())
 }
 

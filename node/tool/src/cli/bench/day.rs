@@ -76,6 +76,9 @@ pub struct DayArgs {
     /// Number of users with a request in flight
     #[arg(long, default_value_t = 32, value_parser = value_parser!(u16).range(1..))]
     concurrency: u16,
+    /// Also measure a wake with one request at a time, as in a large cluster whose shards are too quiet to batch
+    #[arg(long)]
+    unbatched: bool,
     /// Time for deferred work, such as presence updates, after sockets close
     #[arg(long, default_value = "15s", default_value_if("quick", "true", "1s"), value_parser = duration)]
     settle: Duration,
@@ -118,6 +121,7 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
         messages: args.messages.into(),
         rounds: args.rounds.into(),
         concurrency: args.concurrency.into(),
+        unbatched: args.unbatched,
         settle: args.settle,
     };
     let spinner = spinner("creating the threads");
@@ -138,8 +142,9 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
 fn print_text(report: &DayReport) {
     outln!("{} users with {:.0} threads on average", report.users, report.mean_threads);
     outln!("CPU time of all nodes, minus their idle rate of {:.3} cores", report.idle_cores);
-    if let Some(day) = &report.day {
-        outln!("\n{:<12} {:>10} {:>10} {:>12}", "one user", "per day", "ms each", "ms per day");
+    for (title, day) in [("one user", &report.day), ("unbatched", &report.unbatched_day)] {
+        let Some(day) = day else { continue };
+        outln!("\n{:<12} {:>10} {:>10} {:>12}", title, "per day", "ms each", "ms per day");
         for cost in &day.kinds {
             outln!("{}", row(cost));
         }
