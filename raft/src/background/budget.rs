@@ -69,7 +69,7 @@ impl Budget {
         }
     }
 
-    /// The share of these cores, in percent of a hundredth of a core.
+    /// The share of these cores, in ten-thousandths of a core.
     fn rate(&self, cores: Cores) -> u32 {
         cores.0.saturating_mul(self.share)
     }

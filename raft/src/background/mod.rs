@@ -195,6 +195,12 @@ impl Background {
         }
     }
 
+    /// Whether [`Self::admit`] would wait.
+    #[must_use]
+    pub fn is_exhausted(&self, kind: WorkKind) -> bool {
+        !self.with_budget(|budget, cores| budget.wait(kind, cores)).is_zero()
+    }
+
     /// Records the cost of a step, as the time for which it kept one processor busy.
     pub fn charge(&self, kind: WorkKind, cost: Duration) {
         self.with_budget(|budget, _| budget.charge(kind, cost));

@@ -76,8 +76,8 @@ pub(super) struct Sends {
     count: usize,
     /// The part of [`SENDS_MAX`] that is unavailable because of overload.
     withheld: usize,
-    /// Whether the reduced limit was reached. The socket is then read only after all sends have ended, so that the next ones form
-    /// one run, which costs much less than several short ones.
+    /// Whether the reduced limit was reached. The socket is then read only after all sends to some thread have ended, so that the
+    /// next ones form one run, which costs much less than several short ones.
     is_draining: bool,
     bytes: usize,
 }
@@ -137,13 +137,15 @@ impl Sends {
     pub(super) fn ended(&mut self, id: ThreadId, count: usize, bytes: usize) {
         self.count = self.count.saturating_sub(count);
         self.bytes = self.bytes.saturating_sub(bytes);
-        self.is_draining &= self.count > 0;
         match self.threads.get_mut(&id) {
             Some(thread) if !thread.waiting.is_empty() => {
                 thread.under_way = false;
                 self.ready.push_back(id);
             }
-            _ => drop(self.threads.remove(&id)),
+            _ => {
+                self.threads.remove(&id);
+                self.is_draining = false;
+            }
         }
         if self.threads.is_empty() {
             self.threads.shrink_to(4);
@@ -266,6 +268,18 @@ mod tests {
         assert_eq!((begun(&mut sends).unwrap().len(), flood(&mut sends)), (31, 0));
         sends.ended(ThreadId([1; 16]), 31, 31_000);
         assert_eq!(flood(&mut sends), 32);
+    }
+
+    #[test]
+    fn under_overload_a_stuck_send_does_not_stop_the_other_threads() {
+        let mut sends = Sends::default();
+        sends.adapt(Admitted::Rejected);
+        sends.enter(send(2, 0));
+        for _ in 0..2 {
+            assert_eq!(flood(&mut sends), 31);
+            while sends.begin().is_some() {}
+            sends.ended(ThreadId([1; 16]), 31, 31_000);
+        }
     }
 
     #[test]

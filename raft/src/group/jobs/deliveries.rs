@@ -33,6 +33,7 @@ use messenger_proto::request::CommandHeader;
 use messenger_proto::webhook::WebhookId;
 use order::Chains;
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -45,13 +46,15 @@ const BATCH_EVERY: Duration = Duration::from_millis(250);
 const BATCH_EVERY_MIN: Duration = Duration::from_millis(20);
 /// The batch size that a busy shard aims for. Sends wait while a batch's outcomes are applied, so a batch should be small.
 const BATCH_TARGET: u32 = 32;
-/// The batch size while sends are delayed. The threads that serve sends must compete with all attempts of a batch at once.
+/// The smallest batch size, which applies while batches wait for their budget. Sends compete with all attempts of a batch at once.
 const LIMITED_BATCH: usize = 8;
+/// The growth of that size with each batch that does not wait.
+const BATCH_GROWTH: usize = 4;
 /// Fewer events than this are no measure of their rate.
 const RATE_SAMPLE_MIN: u32 = 4;
 /// While work is under way, changes to the queues cause one look in this many milliseconds instead of one per log entry.
 const LOOK_EVERY_MS: u64 = 50;
-/// The same while sends are delayed.
+/// The interval between those looks while sends are delayed.
 const LIMITED_LOOK_EVERY_MS: u64 = 250;
 /// The longest wait before the webhook is read again, since it may have been changed.
 const WAIT_MAX: Duration = Duration::from_secs(1);
@@ -69,6 +72,8 @@ pub(super) struct Deliveries<'a> {
     pub(super) slots_end: &'a watch::Sender<u32>,
     /// When the queues were last read, and how much work was under way afterward.
     pub(super) looked: Mutex<(Millis, usize)>,
+    /// The number of consecutive batches that have not waited for their budget.
+    pub(super) prompt_batches: AtomicUsize,
 }
 
 impl Queue for Deliveries<'_> {
@@ -120,9 +125,10 @@ fn batch_interval(count: usize, elapsed: Duration) -> Duration {
 
 /// The number of deliveries to read, including those in flight. Waiting for admission builds a backlog, which would otherwise be
 /// sent in full batches while sends are delayed. New events and retries each get half of a read, and all deliveries in flight can be
-/// in the same half.
-fn read_limit(background: &Background, in_flight: usize) -> usize {
-    (background.batch_size(BATCH_MAX).max(LIMITED_BATCH) + 2 * in_flight).min(BATCH_MAX)
+/// in the same half. A slow endpoint leaves the budget unused, and needs larger batches because they run one after another.
+fn read_limit(background: &Background, in_flight: usize, prompt_batches: usize) -> usize {
+    let least = prompt_batches.saturating_mul(BATCH_GROWTH).clamp(LIMITED_BATCH, BATCH_TARGET as usize);
+    (background.batch_size(BATCH_MAX).max(least) + 2 * in_flight).min(BATCH_MAX)
 }
 
 impl Deliveries<'_> {
@@ -175,10 +181,14 @@ impl Deliveries<'_> {
         let mut limit = BATCH_MAX;
         // Admission control must not cause a queue to overflow and drop events.
         if !webhooks::is_half_full(&self.reader.view(), &webhook)? {
+            if self.background.is_exhausted(WorkKind::Webhooks) {
+                self.prompt_batches.store(0, Ordering::Relaxed);
+            }
             self.background.admit(WorkKind::Webhooks).await;
             // A Slack app's events are ordered by thread, so a short read could find only events that must wait.
             if webhook.slack.is_none() {
-                limit = read_limit(self.background, in_flight.len());
+                limit =
+                    read_limit(self.background, in_flight.len(), self.prompt_batches.fetch_add(1, Ordering::Relaxed));
             }
         }
         if self.gate.pass().await != Readable::Yes {
@@ -252,12 +262,13 @@ mod tests {
     async fn batches_are_small_only_while_sends_are_delayed() {
         let (background, second) = (Background::default(), Duration::from_secs(1));
         background.set_minimum_share(10);
-        let limits = || [0, 40].map(|in_flight| read_limit(&background, in_flight));
+        let limits = || [0, 40].map(|in_flight| read_limit(&background, in_flight, 0));
         assert_eq!(limits(), [128, 128]);
         background.record_sends([(second, 1)].into_iter(), Duration::ZERO);
         sleep(second).await;
         assert_eq!(limits(), [12, 92]);
-        assert!((0..BATCH_MAX / 2).all(|in_flight| read_limit(&background, in_flight) / 2 > in_flight));
+        assert!((0..BATCH_MAX / 2).all(|in_flight| read_limit(&background, in_flight, 0) / 2 > in_flight));
+        assert_eq!([4, 100].map(|prompt_batches| read_limit(&background, 0, prompt_batches)), [16, 32]);
         sleep(2 * second).await;
         assert_eq!(limits(), [128, 128]);
     }

@@ -97,6 +97,7 @@ impl Jobs {
             courier,
             background: self.kinds.background(),
             looked: std::sync::Mutex::default(),
+            prompt_batches: 0.into(),
             runtime: &self.kinds.runtime,
             reader: &self.reader,
             proposer: &means.proposer,

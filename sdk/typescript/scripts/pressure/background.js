@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { operator, senders } from "./clients.js";
-import { after, closedLoop, inParallel, openLoop, secondsUntil, summarize } from "./load.js";
+import { after, closedLoop, inParallel, now, openLoop, secondsUntil, summarize } from "./load.js";
 
 const DRAIN_SECONDS = 120;
 const STATUS_EVERY_MS = 500;
@@ -26,20 +26,23 @@ async function compare(settings, work) {
   const devices = await senders(settings, "sender", users);
   await closedLoop(devices, users, 1);
   const rate = load * (await closedLoop(devices, users, 3));
-  // The first second after a pause has the new connections.
-  const withoutRamp = (sends) => sends.slice(Math.min(Math.floor(rate), sends.length >> 1));
-  const withoutWork = async (length) => withoutRamp(await openLoop(devices, rate, after(1 + length)));
+  /** Sends until `isOver`, and omits the first second, in which connections are opened again. */
+  const measure = async (isOver) => (await openLoop(devices, rate, isOver)).slice(Math.floor(rate));
+  const withoutWork = (length) => measure(after(1 + length));
 
   const [without, during] = [await withoutWork(seconds / 2), []];
   let [total, backlog, drained] = [0, 0, 0];
   for (let round = 1; round <= rounds && drained !== null; round++) {
-    await work.start();
-    const isLate = after(1 + seconds);
-    const sends = await openLoop(devices, rate, () => isLate() || work.completed() >= (work.total ?? Infinity));
-    during.push(...withoutRamp(sends));
-    total += work.total ?? summarize(sends).accepted;
-    backlog += Math.max(0, total - work.completed());
-    const took = await secondsUntil(() => work.completed() >= total, DRAIN_SECONDS);
+    const [isLate, earlier] = [after(1 + seconds), work.completed()];
+    const [sends, startedAt] = await Promise.all([
+      measure(() => isLate() || work.completed() >= (work.total ?? Infinity)),
+      sleep(1000).then(work.start).then(now),
+    ]);
+    during.push(...sends);
+    const items = work.total ?? sends.filter(({ error, due }) => !error && due >= startedAt).length;
+    total += items;
+    backlog += Math.max(0, earlier + items - work.completed());
+    const took = await secondsUntil(() => work.completed() >= earlier + items, DRAIN_SECONDS);
     drained = took === null ? null : Math.max(drained, took);
     await work.stop?.();
     // Unfinished work would slow the reference, and improve the ratio.
@@ -68,7 +71,7 @@ export async function webhooks(settings) {
     created.push(await admin.call("POST", "/admin/webhooks", { url, events: ["message.created"], payload: "fat", all_threads: true }));
   };
   return compare(settings, {
-    start: () => create("healthy").then(() => create("dead")),
+    start: () => create("dead").then(() => create("healthy")),
     completed: () => events.size,
     stop: () => Promise.all(created.splice(0).map(({ id }) => admin.call("DELETE", `/admin/webhooks/${id}`))),
   });

@@ -36,6 +36,7 @@ enum Client {
 /// Measure the server CPU time of a user's day, and of waking with nothing new
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct DayArgs {
     /// Ids of the local server processes whose CPU time is measured
     #[arg(long, required = true, value_delimiter = ',')]

@@ -23,9 +23,9 @@ const SHEDDING_TIME: Duration = Duration::from_secs(3);
 const LAGGING_REQUESTS_MIN: u32 = 64;
 /// A client with fewer recent requests is never heavy.
 const HEAVY_REQUESTS_MIN: u32 = 3;
-const SHEDDING_LENGTH_MIN: f64 = 16.0;
+const SHEDDING_LENGTH_MIN: usize = 16;
 /// Waiting requests are rejected only if the queue is this many times too long, because rejecting one on arrival costs less.
-const OVERFULL: f64 = 2.0;
+const OVERFULL: u8 = 2;
 /// A request is light if its rank is lower than the highest by this much. Ranks are logarithms, so this is a factor of 4.
 const LIGHT: f64 = 2.0 * std::f64::consts::LN_2;
 /// A request replaces the last one in a full queue if its rank is lower by this much, which is half of the usage.
@@ -194,7 +194,7 @@ impl<W> Queue<W> {
         // A paced request has already been parsed, so rejecting it would save the threads little.
         let is_lagging = !is_paced && (self.lag.is_swamped(now) || (adds_work && self.lag.is_slow(now)));
         let rejects = (is_heavy && (is_crowded || is_lagging))
-            || (self.is_full(count, 1.0, now) && self.requests.keys().next_back().is_some_and(is_last));
+            || (self.is_full(count, 1, now) && self.requests.keys().next_back().is_some_and(is_last));
         if rejects {
             self.usage.set(client, level);
             self.sheds_until = now + SHEDDING_TIME;
@@ -209,10 +209,10 @@ impl<W> Queue<W> {
     }
 
     /// Whether the queue, with `more` requests, would exceed its length for shedding times `factor`.
-    fn is_full(&self, more: u32, factor: f64, now: Duration) -> bool {
+    fn is_full(&self, more: u32, factor: u8, now: Duration) -> bool {
         self.is_shedding(now)
-            && (self.requests.len() + usize::from(more > 0)) as f64 > factor * SHEDDING_LENGTH_MIN
-            && f64::from(self.waiting + more) > factor * self.window.completed_in(SHEDDING_BACKLOG)
+            && self.requests.len() + usize::from(more > 0) > usize::from(factor) * SHEDDING_LENGTH_MIN
+            && f64::from(self.waiting + more) > f64::from(factor) * self.window.completed_in(SHEDDING_BACKLOG)
     }
 
     /// The waiting request that is next to start.

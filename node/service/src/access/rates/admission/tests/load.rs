@@ -201,7 +201,7 @@ fn a_lasting_wait_for_a_thread_rejects_heavy_users_but_one_pause_does_not() {
 }
 
 #[test]
-fn busy_threads_do_not_pass_for_latency_without_load() {
+fn busy_threads_are_not_measured_as_latency_without_load() {
     let mut node = Node::new(50, MS, 1);
     node.queue.window.lag = 50 * MS;
     let crowds = [senders(10, 100), senders(30, 10)];
