@@ -53,8 +53,17 @@ pub(super) struct Meter<'a> {
 impl<'a> Meter<'a> {
     /// Begins the first phase.
     pub(super) fn start(pids: &'a [u32]) -> Result<Self, FleetError> {
-        let unreadable = || FleetError::Invalid("cannot read the processor time of every process in --pids".into());
-        Ok(Self { pids, processor: processor_time(pids).ok_or_else(unreadable)?, since: Instant::now() })
+        let read = |pid: &u32| {
+            let unreadable =
+                || FleetError::Invalid(format!("cannot read the processor time of process {pid} in --pids"));
+            processor_time(&[*pid]).ok_or_else(unreadable)
+        };
+        Ok(Self { pids, processor: pids.iter().map(read).sum::<Result<_, _>>()?, since: Instant::now() })
+    }
+
+    /// Whether the processes have used no processor time since the phase began.
+    pub(super) fn is_unused(&self) -> bool {
+        processor_time(self.pids) == Some(self.processor)
     }
 
     /// Allows `deferred` for the work that the nodes postpone, then ends the phase and begins the next.

@@ -159,6 +159,9 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
     let bench = Bench { load, meter: Meter::start(&load.pids)?, concurrency: load.concurrency };
     progress("creating the threads".into());
     let (pulse, devices) = (Pulse::create(load).await?, setup::create(load).await?);
+    if bench.meter.is_unused() {
+        return Err(FleetError::Invalid("the processes in --pids did no work; pass the ids of the nodes".into()));
+    }
     tokio::select! {
         error = pulse.run() => Err(error),
         report = measure(bench, devices, progress) => report,

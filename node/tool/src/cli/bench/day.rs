@@ -15,7 +15,8 @@ use std::time::Duration;
 const EXAMPLES: &str = "\
 New users wake in four cohorts. They connect, list their threads, read, send and disconnect with the requests of the TypeScript SDK.
 Each kind of work runs separately. Its cost is the CPU time of the nodes, including deferred work, minus their idle rate. `other` is
-the remaining requests of a wake, such as those for profiles and blocks.
+the remaining requests of a wake, such as those for profiles and blocks. `nothing new` shows the cost of an operation for a device
+that has missed nothing, the first time and when it is repeated.
 
 The command takes several minutes, and leaves the threads behind. Run it on an otherwise idle cluster from `messenger dev`.
 
@@ -150,7 +151,7 @@ fn print_text(report: &DayReport) {
             outln!("{}", row(cost));
         }
         outln!("{:<34} {:>12.1}", "total", day.total_ms);
-        outln!("{}  (not requested by the SDK's stores)", row(&day.unread));
+        outln!("{}  (not in the total; the SDK counts unread messages itself)", row(&day.unread));
     }
     outln!("\n{:<12} {:>10} {:>12}", "nothing new", "first ms", "repeated ms");
     for cost in &report.nothing_new {
