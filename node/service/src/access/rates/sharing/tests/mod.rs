@@ -183,7 +183,7 @@ async fn a_burst_that_waits_for_admission_is_still_paced() {
     }
     let send = async |rates: &Rates| {
         let turn = rates.enter_paced(Class::Sends, &ann, false).await.unwrap();
-        assert!(turn.has_waited);
+        assert!(turn.has_waited());
         u32::from(rates.charge_identity(Class::Sends, &ann).outcome.is_ok())
     };
     let (outcomes, ()) = tokio::join!(join_all(cluster.nodes.iter().cycle().take(3 * 60).map(send)), async {
