@@ -485,7 +485,7 @@ def threaded_sockets(run: Run) -> None:
     """Holds sockets on one node: some with many threads, and as many as its open files allow with few."""
     most = min(THREADED_SOCKETS_MAX, resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 2_000)
     reports = run.results["threaded-sockets"] = []
-    for count, threads in [(run.size(2_000, 4), 100), (run.size(most, 60), 10)]:
+    for count, threads in [(run.size(1_500, 4), 100), (run.size(most, 60), 10)]:
         with run.cluster(1, "--shards", "2") as started:
             # The cores are measured in the second half, which covers one ping per socket.
             load = ["--count", count, "--threads", threads, "--seconds", run.seconds(60)]

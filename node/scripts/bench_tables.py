@@ -14,13 +14,13 @@ from typing import Any
 DOCUMENTS = ["BENCHMARKS.md", "docs/operating/capacity.md"]
 GIB = 1 << 30
 
-# The assumptions of docs/operating/capacity.md: name, users, cores per node, sockets per node.
+# The assumptions of docs/operating/capacity.md: name, users, peak messages per second, cores per node, sockets per node.
 CLUSTERS = [
-    ("10,000 users", 10_000, 2, 100_000),
-    ("1 million users", 1_000_000, 8, 100_000),
-    ("100 million sockets", 500_000_000, 64, 250_000),
+    ("10,000 users", 10_000, 25, 2, 100_000),
+    ("1 million users", 1_000_000, 2_500, 8, 100_000),
+    ("100 million sockets", 500_000_000, 5_000_000, 64, 250_000),
 ]
-ONLINE, MESSAGES_PER_DAY, HISTORY_DAYS, SHARD_BYTES, SHARDS_MAX = 0.2, 40, 30, 8 * GIB, 4_096
+ONLINE, HISTORY_DAYS, SHARD_BYTES, SHARDS_MAX = 0.2, 30, 8 * GIB, 4_096
 # The second is the number of shards in the benchmark of a day.
 DAY_SECONDS, DAY_SHARDS = 86_400, 6
 PEAK_TO_MEAN, UTILIZATION, REPLICAS, NODE_MEMORY = 5, 0.5, 3, 2 * GIB
@@ -356,10 +356,10 @@ def sockets(results: Any) -> str:
 
 def threaded_sockets(results: Any) -> str:
     def row(of: Any) -> list[object]:
-        memory = [size(1024 * of["resident_after_kib"]), size(of["bytes_per_socket"]), size(of["bytes_per_further_socket"])]
+        memory = [size(1024 * of["resident_after_kib"]), size(of["bytes_per_further_socket"])]
         return [of["open"], of["threads"], of["lost"], f"{of['opened_in_s']:.0f} s", *memory, f"{of['cores']:.2f}"]
 
-    head = ["Sockets", "Threads each", "Lost", "Connected in", "Memory", "Per socket", "For the second half", "Cores"]
+    head = ["Sockets", "Threads each", "Lost", "Connected in", "Memory", "Per socket", "Cores"]
     return table(head, map(row, results["threaded-sockets"]), 0)
 
 
@@ -404,18 +404,18 @@ def search(results: Any) -> str:
 def sizing(results: Any) -> str:
     """The calculation that docs/operating/capacity.md describes."""
     of, (with_many_threads, most) = results["day"]["mixed"]["current"], results["threaded-sockets"]
-    user_cores = of["unbatched_day"]["total_ms"] / 1000 / DAY_SECONDS * PEAK_TO_MEAN
+    sends = next(cost for cost in of["unbatched_day"]["kinds"] if cost["kind"] == "send")
+    user_cores = (of["unbatched_day"]["total_ms"] - sends["day_ms"]) / 1000 / DAY_SECONDS * PEAK_TO_MEAN
     socket_cores, shard_cores = most["cores"] / most["open"], of["idle_cores"] / DAY_SHARDS
     columns: list[list[object]] = []
-    for _, users, node_cores, node_sockets in CLUSTERS:
-        count, messages = round(users * ONLINE), users * MESSAGES_PER_DAY * HISTORY_DAYS
+    for _, users, peak, node_cores, node_sockets in CLUSTERS:
+        count, messages = round(users * ONLINE), peak / PEAK_TO_MEAN * HISTORY_DAYS * DAY_SECONDS
         shards = min(SHARDS_MAX, max(DAY_SHARDS, math.ceil(messages * results["stored"]["compacted"] / SHARD_BYTES)))
-        cores = (users * user_cores + count * socket_cores + shards * shard_cores) / UTILIZATION
+        cores = (users * user_cores + peak * sends["operation_ms"] / 1000 + count * socket_cores + shards * shard_cores) / UTILIZATION
         # Whole nodes in three zones, of which two must hold all sockets.
         nodes = 3 * math.ceil(max(cores / node_cores, 1.5 * count / node_sockets) / 3)
-        memory = NODE_MEMORY + 1.5 * count / nodes * with_many_threads["bytes_per_socket"]
+        memory = NODE_MEMORY + 1.5 * count / nodes * with_many_threads["bytes_per_further_socket"]
         disk = messages * REPLICAS * results["stored"]["bytes"] / results["stored"]["messages"]
-        peak = users * MESSAGES_PER_DAY / DAY_SECONDS * PEAK_TO_MEAN
         figures = [f"{cores:,.1f}", f"{nodes:,} of {node_cores} cores", size(memory), size(disk / nodes)]
         columns.append([count, peak, shards, *figures])
     names = ["Sockets", "Peak messages per second", "Shards", "Cores", "Nodes", "Memory per node", f"Disk per node for {HISTORY_DAYS} days"]
