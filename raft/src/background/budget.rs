@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn more_cores_repay_a_debt_sooner_and_a_stalled_step_is_not_charged_in_full() {
-        for (cores, periods) in [(Cores(50), 200), (Cores::ONE, 100), (Cores(2_000), 5)] {
+        for (cores, periods) in [(Cores::ONE, 100), (Cores(250), 40), (Cores(2_000), 5)] {
             let mut budget = budget(10);
             budget.advance(PERIOD * 10, PRESSURE, cores);
             budget.charge(WorkKind::Import, Duration::from_hours(1));
