@@ -4,7 +4,7 @@
 // Must not know: tabs, and what a page looks like.
 
 import { Core, type Access } from "../core.js";
-import { EncryptionError, MessengerError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
+import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
 import type { CaughtUpFrame } from "../generated/schema.js";
 import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
@@ -15,6 +15,7 @@ import type { Backup } from "./devices/backup.js";
 import type { KeyWarnings } from "./devices/key-warnings.js";
 import type { OwnDevices } from "./devices/own-devices.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
+import { isOver } from "./failure.js";
 import type { DeviceFiles } from "./files/index.js";
 import { HiddenMessages } from "./messages/hidden.js";
 import { between, END, streamed, UNKNOWN } from "./messages/holes.js";
@@ -50,11 +51,6 @@ const BLOCKS = "blocks";
 const BURST_MS = 40;
 /** How long threads may be written later than the messages that changed them. */
 const SAVE_MS = 200;
-
-/** Whether an answer says that this user can't read a thread any more. */
-function isOver(error: unknown): boolean {
-  return error instanceof MessengerError && (error.code === "not_a_member" || error.code === "not_found");
-}
 
 export class Engine {
   readonly threads = new Map<string, StoredThread>();
@@ -796,6 +792,9 @@ export class Engine {
     const { messages, removed, recover } = await this.contents.takeMessages(fetched);
     await this.groups.prepare(messages);
     const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
+    // A page can reveal an edit or a deletion of the last message whose frame this device has not received.
+    const last = messages.find(({ id }) => id === this.threads.get(thread)?.last?.id);
+    if (last) this.set(withPreview(this.thread(thread), this.shown(last)));
     await this.took({ messages: messages.filter((message) => !isFetched(message)), removed, recover });
     return messages.filter(isFetched);
   }

@@ -9,6 +9,11 @@ export const UNREACHED: ReadonlySet<string> = new Set(["unreachable", "timed_out
 /** Whether a rejection is due to a deactivated account. The API uses existing codes for it, which released clients handle. */
 export const isDeactivation = (detail: string): boolean => detail.includes("deactivated");
 
+/** Whether the server has reported that this user can no longer read a thread. */
+export function isOver(error: unknown): boolean {
+  return error instanceof MessengerError && (error.code === "not_a_member" || error.code === "not_found");
+}
+
 export function failureOf(error: unknown): CallError {
   if (error instanceof CallError) return error;
   if (error instanceof MessengerError || error instanceof EncryptionError) {

@@ -469,7 +469,7 @@ export type Change =
   | { t: "blocks"; users: string[] }
   | { t: "asking"; devices: AskingDevice[] }
   | { t: "unverified"; devices: UnverifiedDevice[] }
-  /** Earlier messages came: what pages have of conversations is old. */
+  /** The stored messages have changed or may be outdated, so pages must read them again. */
   | { t: "restored" }
   /** The engine must be replaced, so that it opens its stores again. */
   | { t: "restart" }

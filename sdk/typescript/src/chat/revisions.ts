@@ -7,6 +7,7 @@
 
 import type { Revisions } from "../generated/schema.js";
 import type { Engine } from "./engine.js";
+import { UNKNOWN } from "./messages/holes.js";
 import type { Collection } from "./model.js";
 
 const RESUME_ID = "resume_id";
@@ -49,11 +50,13 @@ export class RevisionTracker {
       this.resumeId = revisions?.resume_id;
       try {
         // The cluster was restored or replaced, or another client has acknowledged this device's frames.
-        if (resumeId) await engine.lists.doubtAll();
+        if (resumeId) await this.#invalidate();
         await engine.database.setValue(RESUME_ID, this.resumeId);
       } catch {
         // The next start presents the old id, and so reloads too.
       }
+      // This follows the writes, so that open timelines do not reload while the engine is still offline.
+      if (resumeId) engine.push({ t: "restored" });
     }
     [this.#last, this.#caughtUpAt] = [revisions, Date.now()];
     const changed: Collection[] = [];
@@ -76,5 +79,15 @@ export class RevisionTracker {
     this.#loaded.delete(name);
     await load();
     if (revision) this.#loaded.set(name, revision);
+  }
+
+  /**
+   * Marks the lists and every thread's history as stale. A page of history is requested again when it is next displayed, and is merged
+   * into the stored messages. None is discarded, because a ciphertext can be decrypted only once.
+   */
+  #invalidate(): Promise<void> {
+    const { engine } = this;
+    for (const thread of engine.threads.values()) engine.set({ ...thread, holes: [...UNKNOWN] });
+    return engine.lists.doubtAll();
   }
 }

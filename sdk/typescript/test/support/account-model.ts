@@ -31,6 +31,7 @@ export class ModelThread {
   read = "";
   updated: number;
   favourite = false;
+  hidden = false;
   mutedUntil: number | null = null;
   archivedAt: number | null = null;
   readonly messages: ModelMessage[] = [];
@@ -160,10 +161,10 @@ export class ModelThread {
   }
 
   #settings(): Json {
-    const { archivedAt, mutedUntil, favourite, state } = this;
+    const { archivedAt, mutedUntil, favourite, hidden, state } = this;
     const last = this.messages.at(-1);
     const archived = archivedAt !== null && !(last && last.seq > archivedAt && (mutedUntil ?? 0) <= last.at);
-    return { muted_until: mutedUntil && iso(mutedUntil), archived, favourite, hidden: false, state };
+    return { muted_until: mutedUntil && iso(mutedUntil), archived, favourite, hidden, state };
   }
 
   #change(change: Json): void {
@@ -225,15 +226,22 @@ export class AccountModel {
       return this.threads.find(({ messages }) => messages.some((message) => message.id === id))?.replyThread(id);
     }
     const thread = collection === "threads" ? this.threads.find((other) => other.id === id) : undefined;
-    if (thread && part === "messages")
-      return { messages: thread.messages.map((it) => thread.wireMessage(it)).reverse(), next_cursor: null };
+    if (thread && part === "messages") return this.#messages(thread, query);
     return part === undefined ? thread?.summary() : undefined;
   }
 
   readonly #profile = (user_id: string): Json => ({ user_id, display_name: this.names.get(user_id) ?? user_id });
 
+  #messages(thread: ModelThread, query: URLSearchParams): object {
+    const before = query.get("cursor") ?? query.get("before") ?? "~";
+    const earlier = thread.messages.filter(({ id }) => id < before).reverse();
+    const page = earlier.slice(0, Number(query.get("page_size") ?? earlier.length));
+    return { messages: page.map((it) => thread.wireMessage(it)), next_cursor: page.length < earlier.length ? page.at(-1)?.id : null };
+  }
+
   #page(query: URLSearchParams): object {
-    const listed = this.threads.filter(({ state }) => state === (query.get("state") ?? "accepted")).sort((a, b) => b.active - a.active);
+    const wanted = query.get("state") ?? "accepted";
+    const listed = this.threads.filter(({ state, hidden }) => state === wanted && !hidden).sort((a, b) => b.active - a.active);
     const start = Number(query.get("cursor"));
     const end = start + Number(query.get("page_size"));
     return { threads: listed.slice(start, end).map((thread) => thread.summary()), next_cursor: end < listed.length ? String(end) : null };

@@ -2,6 +2,7 @@
 
 import type { KeptMessage, MessagePage } from "../../index.js";
 import type { Engine } from "../engine.js";
+import { isOver } from "../failure.js";
 import type { Message } from "../model.js";
 import { PAGE } from "../storage/database.js";
 import { behind, between, END, fetched } from "./holes.js";
@@ -29,6 +30,7 @@ export async function historyOf(
     const hole = between(engine.thread(id).holes, low, high);
     const whole = hole === undefined ? kept : kept.filter((message) => message.id >= hole.before);
     const isEnough = hole === undefined || (downTo === undefined && whole.length >= ENOUGH) || tries > 100;
+    let canFill = true;
     if (!isEnough && (engine.connection !== "offline" || kept.length === 0)) {
       try {
         await fill(engine, id, hole.before);
@@ -36,12 +38,13 @@ export async function historyOf(
       } catch (error) {
         // The stored messages are returned instead, if there are any.
         if (kept.length === 0) throw error;
+        canFill = !isOver(error);
       }
     }
     const shown = isEnough ? whole : kept;
     const first = shown[0]?.id;
     const older = first === undefined ? [] : await engine.contents.history(id, 1, first);
-    const more = older.length > 0 || between(engine.thread(id).holes, "", first ?? high) !== undefined;
+    const more = older.length > 0 || (canFill && between(engine.thread(id).holes, "", first ?? high) !== undefined);
     await engine.groups.prepare(shown);
     const messages = shown.map((kept) => engine.shown(kept));
     // A message whose response was lost can be both committed and queued.
@@ -61,6 +64,7 @@ async function local(engine: Engine, id: string, high: string, downTo: string | 
 }
 
 async function fill(engine: Engine, id: string, before: string): Promise<void> {
+  const { resumeId } = engine.revisions;
   let cursor: string | null = null;
   for (;;) {
     const query: { page_size: number; before?: string; cursor?: string } = {
@@ -73,6 +77,8 @@ async function fill(engine: Engine, id: string, before: string): Promise<void> {
     // A page may be empty and still have a next one.
     if (lowest === null && cursor !== null) continue;
     await engine.takeFetched(id, page.messages);
+    // The page may predate the changes that the new resume id stands for, so the hole remains.
+    if (resumeId && resumeId !== engine.revisions.resumeId) return;
     const thread = engine.thread(id);
     engine.set({ ...thread, holes: fetched(thread.holes, before, cursor === null ? null : lowest) });
     return engine.save();

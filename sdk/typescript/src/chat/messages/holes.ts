@@ -1,6 +1,7 @@
 // Where a device may lack messages of a thread. Pure.
 //
 // Messages come two ways: streamed in the thread's order, and page by page from the newest down. What neither has covered is a hole.
+// A hole can also contain stored messages whose edits or deletions the device may have missed.
 
 export interface Hole {
   /** Messages behind this one and before `before` may be missing. Empty: from the start. */

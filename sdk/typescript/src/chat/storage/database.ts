@@ -28,6 +28,8 @@ export interface StoredThread extends Thread {
   lastReply?: string;
   /** Counts the reasons to suspect that the server's list differs from this copy. Listing the thread resets it. */
   doubts?: number;
+  /** A complete list has omitted the thread, and the server has not reported yet whether the user is still a member. */
+  isUnlisted?: boolean;
   /** The pins were requested, and no frame has concerned them since. */
   hasLoadedPins?: boolean;
   /** The revision of the cluster's limits when `limits` was requested, unless a frame has concerned them since. */

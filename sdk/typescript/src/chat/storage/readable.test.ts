@@ -1,7 +1,7 @@
 // Readable threads through the engine's calls, with a scripted server and a scripted encrypted store.
 
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
-import { MessengerError, type CallCluster, type KeptMessage, type LiveFrame, type Message } from "../../index.js";
+import { MessengerError, type CallCluster, type KeptMessage, type LiveFrame, type Message, type Taken } from "../../index.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { handlersOf } from "../tabs/handlers.js";
 import { threadOf } from "../threads/threads.js";
@@ -37,7 +37,7 @@ async function start() {
     pinEncryption: vi.fn(() => Promise.resolve("server")),
     queue: vi.fn(() => Promise.resolve(1)),
     take: vi.fn(() => Promise.resolve(NOTHING)),
-    takeMessages: () => Promise.resolve(NOTHING),
+    takeMessages: vi.fn((): Promise<Taken> => Promise.resolve(NOTHING)),
     deliver: () => Promise.resolve(null),
     waiting: () => Promise.resolve([]),
     pinMembers: () => Promise.resolve(),
@@ -314,4 +314,25 @@ test("a reading position is dropped when another device reads further", async ()
   expect(engine.thread("open").positions).toEqual({ "": position });
   await take({ t: "read", thread_id: "open", by: "me", up_to: idOf(3) });
   expect(engine.thread("open").positions).toEqual({});
+});
+
+test("after a new resume id, an encrypted thread applies missed edits, and keeps its other texts and unsent messages", async () => {
+  const { engine, calls, keep, get, take } = await start();
+  const caughtUp = (resume_id: string): Promise<void> => take({ t: "caught_up", revisions: { resume_id } });
+  const stored = ["lost by the server", "unchanged", "old"].map((text, index) => ({ ...kept("secret", text), id: idOf(index + 1) }));
+  keep.history.mockImplementation((...args: unknown[]) => Promise.resolve(args[2] === undefined ? [...stored] : []));
+  await caughtUp("1");
+  await engine.took({ ...NOTHING, messages: stored });
+  engine.set({ ...engine.thread("secret"), holes: [] });
+  keep.deliver = () => Promise.reject(new MessengerError("No response", { code: "unreachable", retryable: true }));
+  await calls.send(send("secret"));
+  await caughtUp("2");
+
+  const page = [3, 2].map((number) => wireMessage("secret", number, "", { content: undefined }));
+  get.mockImplementation((path) => Promise.resolve(path.endsWith("/messages") ? { messages: page, next_cursor: null } : { users: [] }));
+  keep.takeMessages.mockImplementation(() => Promise.resolve({ ...NOTHING, messages: [(stored[2] = { ...stored[2]!, text: "new" })] }));
+  const { messages } = await historyOf(engine, "secret", null);
+  expect(messages.map(({ text }) => text)).toEqual(["lost by the server", "unchanged", "new", "hello"]);
+  expect(engine.thread("secret").last?.text).toBe("new");
+  expect(keep.take).not.toHaveBeenCalledWith(expect.objectContaining({ t: "del" }));
 });

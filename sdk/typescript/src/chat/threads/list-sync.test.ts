@@ -1,21 +1,26 @@
 // A device that sleeps and wakes must have the same lists as a new one, and request them only if the replay is not enough.
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { AccountModel, type ModelThread } from "../../../test/support/account-model.js";
 import { engineOf, goOnline, inMemory } from "../../../test/support/engine.js";
 import { MessengerError, type LiveFrame } from "../../index.js";
 import type { Engine } from "../engine.js";
+import { historyOf } from "../messages/history.js";
+import type { Change } from "../model.js";
 
 const HOUR = 3_600_000;
 const offline = new MessengerError("No response", { code: "unreachable", retryable: true });
 const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
 
+// Fake timers do not wait for a module that is loaded on demand.
+beforeAll(async () => void (await import("./unlisted.js")));
 beforeEach(() => void vi.useFakeTimers({ now: Date.parse("2026-06-01T00:00:00Z") }));
 afterEach(() => void vi.useRealTimers());
 
 class Device {
   engine!: Engine;
   requests: string[] = [];
+  readonly changes: Change[] = [];
   /** Runs after the server has computed a response, and before the device receives it. */
   beforeResponse: (path: string) => unknown = () => undefined;
   readonly #databases = inMemory();
@@ -28,9 +33,10 @@ class Device {
       this.requests.push(pathname);
       const response = this.model.get(new URL(`http://server${pathname}?${new URLSearchParams(query).toString()}`));
       await this.beforeResponse(pathname);
+      if (response === undefined) throw new MessengerError("Not found", { code: "not_found", status: 404 });
       return response;
     };
-    this.engine = engineOf({ api: { get }, databases: this.#databases });
+    this.engine = engineOf({ api: { get }, databases: this.#databases, push: (changes) => this.changes.push(...changes) });
     await this.engine.load(await this.engine.database.known());
     return this;
   }
@@ -58,6 +64,21 @@ class Device {
     await this.take([...frames, this.model.caughtUp()]);
     await settle();
     return this.requests;
+  }
+
+  /** Reconnects after another client has acknowledged the missed frames. */
+  wakeWithNewId(): Promise<string[]> {
+    this.model.replay();
+    this.model.revisions!.resume_id += "0";
+    return this.wake();
+  }
+
+  /** Opens a thread, scrolls to its start, and returns the texts. */
+  async texts(thread: string): Promise<string[]> {
+    let page = await historyOf(this.engine, thread, null);
+    const { messages } = page;
+    while (page.more) messages.unshift(...(page = await historyOf(this.engine, thread, messages[0]!.id)).messages);
+    return messages.map(({ text }) => text);
   }
 
   /** What the conversation list displays. */
@@ -249,6 +270,139 @@ test.each([false, true])("an unconfirmed resume id causes a complete list; after
   await device.wake();
   await device.expectCurrent();
   expect(await device.wake()).toEqual([]);
+});
+
+const textsOf = (thread: ModelThread): unknown[] => thread.messages.map((it) => thread.wireMessage(it)["content"] ?? "");
+const isThreadRequest = (path: string): boolean => /^\/v1\/threads\/\w+$/.test(path);
+
+test.each(["not_a_member", "not_found"] as const)("a new resume id marks an unlisted thread as left: %s", async (code) => {
+  const { device, model, thread } = await synced();
+  model.threads.shift();
+  const error = new MessengerError("Rejected", { code, status: code === "not_found" ? 404 : 403 });
+  device.beforeResponse = (path) => isThreadRequest(path) && Promise.reject(error);
+  expect((await device.wakeWithNewId()).filter(isThreadRequest)).toEqual([`/v1/threads/${thread.id}`]);
+  expect(device.engine.thread(thread.id)).toMatchObject({ left: true, members: [{ id: "ben" }] });
+  expect((await device.wakeWithNewId()).filter(isThreadRequest)).toEqual([]);
+
+  model.threads.push(thread);
+  await device.wakeWithNewId();
+  expect(device.engine.thread(thread.id).left).toBe(false);
+  await device.expectCurrent();
+});
+
+test("unlisted threads that are hidden are not marked as left, and are requested four at a time", async () => {
+  const { device, model } = await synced(20);
+  for (const thread of model.threads) thread.hidden = true;
+  let [running, most] = [0, 0];
+  device.beforeResponse = async (path) => {
+    if (!isThreadRequest(path)) return;
+    most = Math.max(most, ++running);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+    running--;
+  };
+  await device.wakeWithNewId();
+  await vi.waitFor(() => expect(device.engine.snapshot().threads.filter(({ hidden, left }) => hidden && !left)).toHaveLength(20));
+  expect(most).toBe(4);
+  expect(await device.wake()).toEqual([]);
+});
+
+test.each([false, true])("a failed request for an unlisted thread is retried; after a restart: %s", async (restarts) => {
+  const { device, model, thread } = await synced();
+  const [, other] = model.threads.splice(0, 2);
+  device.beforeResponse = (path) => path === `/v1/threads/${thread.id}` && Promise.reject(offline);
+  await device.wakeWithNewId();
+  expect([thread, other!].map(({ id }) => device.engine.thread(id).left)).toEqual([false, true]);
+  device.beforeResponse = () => undefined;
+  device.requests = [];
+  if (restarts) await device.restart(true).then(() => device.wake());
+  else expect(await settle(10_000).then(() => device.requests)).toEqual([`/v1/threads/${thread.id}`]);
+  expect(device.engine.thread(thread.id).left).toBe(true);
+});
+
+test("a user who is added again while an unlisted thread is requested stays a member", async () => {
+  const { device, model, thread } = await synced();
+  thread.toggleMember("me");
+  model.threads.shift();
+  device.beforeResponse = async (path) => {
+    if (!isThreadRequest(path)) return;
+    device.beforeResponse = () => undefined;
+    thread.missed = [];
+    model.threads.push(thread);
+    thread.toggleMember("me");
+    await device.take(model.replay());
+  };
+  await device.wakeWithNewId();
+  await settle(10_000);
+  expect(device.engine.thread(thread.id)).toMatchObject({ left: false, members: [{ id: "ben" }, { id: "me" }] });
+});
+
+test.each([false, true])("a new resume id updates stored messages when they are displayed; after a crash: %s", async (crashes) => {
+  const { device, thread } = await synced();
+  for (let count = 0; count < 250; count++) thread.send("ben");
+  await device.wake();
+  await device.texts(thread.id);
+  for (const index of [1, 240]) thread.edit(thread.messages[index]!, false);
+  for (const index of [2, 241]) thread.remove(thread.messages[index]!);
+  thread.send("ben");
+  thread.send("ben");
+  device.changes.length = 0;
+  expect((await device.wakeWithNewId()).filter((path) => path.endsWith("/messages"))).toEqual([]);
+  // Open timelines reload on this change.
+  expect(device.changes).toContainEqual({ t: "restored" });
+  if (crashes) await device.restart(true);
+  thread.send("ben");
+  await device.wake();
+  device.requests = [];
+  await historyOf(device.engine, thread.id, null);
+  expect(device.requests).toEqual([`/v1/threads/${thread.id}/messages`]);
+  expect(await device.texts(thread.id)).toEqual(textsOf(thread));
+  await device.wake();
+  await device.texts(thread.id);
+  expect(device.requests).toEqual([]);
+});
+
+test("a page that was requested before the resume id changed is requested again", async () => {
+  const { device, model, thread } = await synced();
+  thread.send("ben");
+  await device.wakeWithNewId();
+  device.beforeResponse = async () => {
+    device.beforeResponse = () => undefined;
+    thread.edit(thread.messages[0]!, false);
+    model.revisions!.resume_id = "2";
+    await device.take([model.caughtUp()]);
+  };
+  expect(await device.texts(thread.id)).toEqual(textsOf(thread));
+});
+
+test("the stored messages of a lost thread can still be read to their start", async () => {
+  const { device, model, thread } = await synced();
+  const texts = await device.texts(thread.id);
+  model.threads.shift();
+  await device.wakeWithNewId();
+  expect(await device.texts(thread.id)).toEqual(texts);
+});
+
+test("a complete list includes every page of message requests", async () => {
+  const { device, model } = await synced();
+  for (let count = 0; count < 230; count++) model.create("GROUP", "requested").send("ben");
+  await device.wakeWithNewId();
+  expect(device.list().filter(({ state }) => state === "requested")).toHaveLength(230);
+});
+
+test("later pages of message requests are requested only while a stale request is unlisted", async () => {
+  const { device, model } = await synced();
+  const requests = Array.from({ length: 230 }, () => model.create("GROUP", "requested"));
+  for (const request of requests) request.send("ben");
+  await device.wake();
+  for (const [index, pages] of [
+    [100, 2],
+    [229, 1],
+  ] as const) {
+    const request = requests[index]!;
+    request.remove(request.messages[0]!);
+    expect((await device.wake()).filter((path) => path === "/v1/threads")).toHaveLength(1 + pages);
+    expect(device.engine.thread(request.id).unread).toBe(0);
+  }
 });
 
 test("every connection to a server without revisions requests the lists and the blocks", async () => {

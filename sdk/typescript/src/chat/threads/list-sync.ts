@@ -39,6 +39,7 @@ export class ListSync {
   #hasReply = false;
   readonly #syncing = new Retry(() => this.#sync());
   readonly #following = new Retry(async () => (await import("./followed-list.js")).loadFollowed(this.engine));
+  readonly #checking = new Retry(async () => (await import("./unlisted.js")).checkUnlisted(this.engine));
 
   constructor(private readonly engine: Engine) {}
 
@@ -107,6 +108,7 @@ export class ListSync {
     this.disconnected();
     this.#syncing.close();
     this.#following.close();
+    this.#checking.close();
   }
 
   #some(check: (thread: StoredThread) => unknown): boolean {
@@ -129,6 +131,7 @@ export class ListSync {
     this.#wantProfiles();
 
     if (!isCaughtUp) return;
+    if (this.#some(({ isUnlisted }) => isUnlisted)) this.#checking.start();
     const { blocks, revisions } = engine;
     await revisions.ifChanged("blocks", revisions.of("account"), () => engine.loadBlocks());
     if (engine.blocks !== blocks) this.start();
@@ -163,7 +166,8 @@ export class ListSync {
   /** Requests the thread list until a page has no news and every stale thread was listed, or all of it if `isComplete` is set. */
   async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
     const { engine } = this;
-    const unlisted = new Map([...engine.threads].filter(([, { doubts }]) => doubts));
+    const unlisted = new Map([...engine.threads].filter(([, { doubts }]) => isComplete || doubts));
+    const isWanted = (list: StoredThread["state"]): boolean => [...unlisted.values()].some(({ state, left }) => state === list && !left);
     /** Returns the next cursor, unless the later pages are not needed. */
     const takePage = async (query: { cursor?: string; state?: "requested" }): Promise<string | null> => {
       const atRequest = new Map(engine.threads);
@@ -183,14 +187,19 @@ export class ListSync {
       await engine.save();
       await engine.previews(page);
       // The list is ordered by activity, so no news follows a page that has none.
-      return isKnown && ![...unlisted.values()].some(({ state, left }) => state === "accepted" && !left) ? null : page.next_cursor;
+      const mayHaveNews = query.state ? isComplete : !isKnown;
+      return mayHaveNews || isWanted(query.state ?? "accepted") ? page.next_cursor : null;
     };
     let cursor = await takePage({});
     onFirstPage?.();
     while (cursor !== null) cursor = await takePage({ cursor });
-    await takePage({ state: "requested" });
+    cursor = await takePage({ state: "requested" });
+    while (cursor !== null) cursor = await takePage({ state: "requested", cursor });
     // The server does not list these threads, for example because the user has left them.
-    for (const [id, { doubts }] of unlisted) if (engine.thread(id).doubts === doubts) engine.set({ ...engine.thread(id), doubts: 0 });
+    for (const [id, { doubts }] of unlisted) {
+      if (doubts && engine.thread(id).doubts === doubts) engine.set({ ...engine.thread(id), doubts: 0 });
+      if (isComplete && !engine.thread(id).left) engine.set({ ...engine.thread(id), isUnlisted: true });
+    }
     await engine.save();
     engine.push({ t: "changed", what: "inbox" });
     this.#follow();
