@@ -259,13 +259,13 @@ impl Mailbox {
             Mail::Index(_) | Mail::Device(_) | Mail::Low(_) if !fits || inner.losses.index => {
                 inner.losses.index = true;
             }
+            Mail::Changed(_) if !fits => inner.losses.index = true,
             // It is news for those who listen, and kept nowhere.
             Mail::Member(_)
             | Mail::Chunk(_)
             | Mail::Profile(_)
             | Mail::ReplyThread(_)
             | Mail::Asset(_)
-            | Mail::Changed(_)
             | Mail::Direct(_)
                 if !fits => {}
             _ => {

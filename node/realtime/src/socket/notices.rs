@@ -11,6 +11,7 @@ use crate::mailbox::{Mail, Mailbox};
 use crate::{Realtime, encode};
 use bytes::Bytes;
 use messenger_base::auth::Identity;
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Bearer;
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_router::Topic;
@@ -42,9 +43,21 @@ pub(super) async fn list(node: Realtime, identity: Arc<Identity>) {
 pub(super) struct Told {
     devices: Changes,
     profiles: Changes,
+    /// The revision of the user's collections when their shard was last read.
+    collections: Option<u64>,
 }
 
 impl Told {
+    /// Records the revision of the user's collections, and returns those whose `changed` event may have been lost. The shard is read
+    /// again only after a loss, and its revision does not identify the collection.
+    pub(super) fn changed_collections(&mut self, revision: u64) -> &'static [Collection] {
+        if self.collections.replace(revision).is_some_and(|earlier| earlier != revision) {
+            Collection::ALL
+        } else {
+            &[]
+        }
+    }
+
     /// The frame that mail about devices comes to, if any.
     pub(super) fn frame(&mut self, mail: &Mail, me: &Identity) -> Option<Bytes> {
         match mail {

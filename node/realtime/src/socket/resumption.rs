@@ -34,7 +34,7 @@ pub(super) enum Resumption {
     /// The client passed no `resume_id`.
     #[default]
     NotRequested,
-    /// The client passed this id, or a value that is no id.
+    /// The id that the client passed, or `None` if the value is not a valid id.
     Requested(Option<u64>),
     /// `caught_up` will have these revisions.
     Pending(Box<RevisionsView>),
@@ -59,22 +59,21 @@ impl Resumption {
         identity: &Arc<Identity>,
         stored: Option<Revisions>,
     ) -> Option<JoinHandle<()>> {
-        let presented = match *self {
+        let presented = match self {
             Self::NotRequested => None,
-            Self::Requested(id) => Some(id),
-            Self::Pending(_) | Self::Finished => return None,
+            Self::Requested(id) => Some(*id),
+            // The shard was read again, because events were lost.
+            Self::Pending(earlier) => {
+                **earlier = view(earlier.resume_id.clone(), stored?);
+                return None;
+            }
+            Self::Finished => return None,
         };
         *self = Self::Finished;
         let stored = stored?;
         let id = presented.map(|id| id.filter(|id| stored.resume_id == Some(*id)).unwrap_or_else(rand::random));
         if let Some(id) = id {
-            *self = Self::Pending(Box::new(RevisionsView {
-                resume_id: id.to_string(),
-                collections: stored.collections.to_string(),
-                account: stored.account.to_string(),
-                private_data: stored.private_data.to_string(),
-                limits: None,
-            }));
+            *self = Self::Pending(Box::new(view(id.to_string(), stored)));
             if recent_limits(node, LIMITS_MAX_AGE / 2).is_none() {
                 // The replay does not wait, because the shard of the limits may be unavailable.
                 messenger_erased::spawn(read_limits(node.clone(), Arc::clone(identity)));
@@ -92,6 +91,16 @@ impl Resumption {
             let limits = limits.map(|Limits { edit_s, delete_s, pins }| format!("{edit_s}.{delete_s}.{pins}"));
             frame.body = FrameBody::Plain(encode::caught_up(Some(RevisionsView { limits, ..*revisions })));
         }
+    }
+}
+
+fn view(resume_id: String, stored: Revisions) -> RevisionsView {
+    RevisionsView {
+        resume_id,
+        collections: stored.collections.to_string(),
+        account: stored.account.to_string(),
+        private_data: stored.private_data.to_string(),
+        limits: None,
     }
 }
 

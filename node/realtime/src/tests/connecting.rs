@@ -2,7 +2,10 @@
 
 use super::cluster::Cluster;
 use messenger_fixtures::SHARDS;
+use messenger_proto::changed::Collection;
 use messenger_proto::ids::UserId;
+use messenger_proto::sidebar::SetSidebar;
+use messenger_proto::slot::Slot;
 use messenger_service::access::rates::Priority;
 use serde_json::json;
 use std::sync::atomic::Ordering;
@@ -89,6 +92,28 @@ async fn a_resume_id_is_confirmed_until_another_client_uses_the_device() {
     assert_eq!(resume(&second).await, second);
     resume("new").await;
     assert_ne!(resume(&second).await, second, "a client with another resume id has used the device");
+}
+
+#[tokio::test]
+async fn a_collection_that_changes_while_a_stream_is_interrupted_is_reported() {
+    let cluster = Cluster::start(1).await;
+    let mut bob = cluster.online(1, "bob", "phone").await;
+    let user = UserId::new("bob").unwrap();
+    cluster.deaf(true);
+    let change = SetSidebar { user: user.clone(), based_on: 0, sections: Vec::new() };
+    cluster.command(Slot::of_user(&user), change.into()).await.unwrap();
+    cluster.deaf(false);
+    cluster.reset_streams();
+    for what in Collection::ALL {
+        assert_eq!(bob.expect("changed").await["what"], json!(what));
+    }
+
+    cluster.deaf(true);
+    cluster.group("alice", &["bob"]).await;
+    cluster.deaf(false);
+    cluster.reset_streams();
+    let (_, before) = bob.until("thread").await;
+    assert!(before.iter().all(|frame| frame["t"] != "changed"), "{before:?}");
 }
 
 #[tokio::test]

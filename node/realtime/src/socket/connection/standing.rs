@@ -69,6 +69,9 @@ impl Connection {
         let is_unlisted =
             status.as_ref().is_some_and(|status| status.unlisted) && self.node.router().has(Feature::KeylessDevices);
         let listing = is_unlisted.then(|| notices::list(self.node.clone(), Arc::clone(&self.identity)));
+        for what in revisions.map_or(&[][..], |revisions| self.told.changed_collections(revisions.collections)) {
+            self.session.push(encode::changed(*what));
+        }
         let storing = self.resumption.begin(&self.node, &self.identity, revisions);
         if listing.is_some() || storing.is_some() {
             self.session.hold_caught_up(true);
