@@ -19,6 +19,8 @@ const STUCK: Duration = Duration::from_millis(1_500);
 const WORK_ESTIMATE: Duration = Duration::from_millis(10);
 /// The number of waiting resumes from which a node with a single slot pauses between them.
 const STORM: usize = 4;
+/// A free slot starts up to this many waiting resumes together, because they then share read barriers and writes to other nodes.
+const GROUP: usize = 4;
 const PAUSE_MAX: Duration = Duration::from_millis(400);
 
 /// The running resumes.
@@ -52,7 +54,10 @@ impl Resumes {
 
     pub(super) fn has_slot(&self, transit: Duration, now: Duration) -> bool {
         let leased = self.started.len() - self.older_than(LEASE + 2 * transit, now);
-        now >= self.paused_until && leased < self.slots(transit, now)
+        // The queue starts waiting resumes in one pass, so those of a group have the same time.
+        let group = self.started.len() - self.started.partition_point(|started| *started < now);
+        let is_joining = (1..GROUP).contains(&group) && leased - group < self.slots(transit, now);
+        now >= self.paused_until && (is_joining || leased < self.slots(transit, now))
     }
 
     pub(super) fn start(&mut self, now: Duration) {

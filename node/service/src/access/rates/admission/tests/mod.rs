@@ -35,7 +35,7 @@ async fn resumes_yield_only_to_sends_and_not_to_distance() {
     assert_eq!(storm(&node).await, 50 * MS);
     node.record_send(MS);
     let took = storm(&node).await;
-    assert!((1_100 * MS..1_400 * MS).contains(&took), "{took:?}");
+    assert!((250 * MS..350 * MS).contains(&took), "groups of four, each with a pause of twice its time: {took:?}");
     node.allow_for(200 * MS);
     assert_eq!(storm(&node).await, 10 * MS);
 }
@@ -45,6 +45,7 @@ async fn a_stuck_resume_blocks_no_send_and_loses_its_slot() {
     let (node, began) = (node(), Instant::now());
     node.record_send(MS);
     let _stuck = resume(&node, 1).await;
+    sleep(TICK).await;
     let mut next = Box::pin(resume(&node, 2));
     assert!((&mut next).now_or_never().is_none());
     assert!(node.enter(Priority::Send, b"ann").now_or_never().unwrap().is_some());
@@ -58,6 +59,7 @@ async fn a_canceled_or_expired_wait_keeps_neither_its_place_nor_its_turn() {
     sleep(Priority::Resume.wait_max()).await;
     node.record_send(MS);
     let first = resume(&node, 1).await;
+    sleep(MS).await;
     assert!(resume(&node, 2).now_or_never().is_none());
     assert!(node.enter_since(request(Priority::Resume, b"late", 1), began).await.is_none());
     assert!(node.lock().0.queue.is_empty());
