@@ -309,7 +309,7 @@ fn assemble(
         cross: Arc::clone(&cross) as _,
         jobs: crate::jobs::later::register(jobs, &cross, &send_parts),
         runtime: raft.clone(),
-        storage_watch: main.clone(),
+        storage_threads: main.clone(),
         erase_every: limits.erase_every.clone(),
         search: search_options(config),
     })

@@ -122,8 +122,8 @@ pub struct HostParts {
     pub jobs: Kinds,
     /// The threads that groups run on.
     pub runtime: Handle,
-    /// The threads that look after storage: not the groups' own, which a database that stops writes would stop.
-    pub storage_watch: Handle,
+    /// The threads that monitor storage and execute queries. They are separate from the groups' threads, which a stalled database blocks.
+    pub storage_threads: Handle,
 }
 
 /// What a replica's machine and its tasks share.
@@ -219,7 +219,7 @@ impl Host {
         let erasures = Erasures::default();
         let (store, registry) = (parts.store.clone(), parts.registry.clone());
         let erase = erase::follow(store, registry, erasures.clone(), parts.erase_every.clone());
-        let watch = &parts.storage_watch;
+        let watch = &parts.storage_threads;
         let stall = Stall::default();
         let stalls = watch.spawn(boxed(stall.clone().follow(parts.store.clone())));
         let rounds = rounds::follow(parts.registry.clone(), parts.links.clone(), parts.timing);
@@ -376,6 +376,7 @@ impl Host {
             store: parts.store.clone(),
             stall: self.inner.stall.clone(),
             search: self.inner.search.clone(),
+            readers: self.inner.parts.storage_threads.clone(),
             record: self.record(),
         });
         self.inner.groups.write().unwrap_or_else(PoisonError::into_inner).insert(group, replica.clone());

@@ -1,9 +1,8 @@
 //! Batching rule of the proposer: when the next command batch is proposed.
 //!
-//! Most of a small batch's cost is that it is one more, so batches should be few. While one is under way the next gathers;
-//! and once it is answered, callers that send one command after another are all about to send again. Leaving at once
-//! would split them in two halves that take turns for good; a moment's patience brings them together. A caller on its
-//! own, and whoever comes to an idle group, never waits.
+//! Most of a small batch's cost is fixed, so fewer batches are cheaper. The next batch fills while one is in flight. After a response,
+//! sequential callers all send again, so the proposer waits briefly to keep them in one batch. A single caller, or a command for an
+//! idle group, does not wait for that.
 //!
 //! Between regions, waiting for the previous batch would add up to a round trip to every command. There, batches leave at even
 //! intervals instead, [`PIPELINED`] per round trip.

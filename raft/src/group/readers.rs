@@ -11,6 +11,7 @@ use crate::blocking;
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 /// More than one, because a read can wait for the disk.
@@ -34,13 +35,16 @@ fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
 pub(super) struct Readers {
     queue: Arc<Mutex<Queue>>,
     threads_max: usize,
+    /// Never the runtime of consensus, whose own blocking work must not wait for reads.
+    runtime: Handle,
 }
 
 impl Readers {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(runtime: Handle) -> Self {
         Self {
             queue: Arc::default(),
             threads_max: (blocking::cores() * THREADS_PER_CORE).clamp(THREADS_MIN, THREADS_MAX),
+            runtime,
         }
     }
 
@@ -56,7 +60,7 @@ impl Readers {
         if queue.threads < self.threads_max {
             queue.threads += 1;
             drop(queue);
-            let reader = Reader(Some(Arc::clone(&self.queue)));
+            let (reader, _pool) = (Reader(Some(Arc::clone(&self.queue))), self.runtime.enter());
             blocking::run(move || reader.drain());
         }
         receiver
@@ -102,7 +106,17 @@ mod tests {
     use tokio::runtime::{Builder, Runtime};
 
     fn start(threads_max: usize) -> (Runtime, Readers) {
-        (Builder::new_current_thread().build().unwrap(), Readers { queue: Arc::default(), threads_max })
+        let runtime = Builder::new_current_thread().thread_name("readers").build().unwrap();
+        let readers = Readers { threads_max, ..Readers::new(runtime.handle().clone()) };
+        (runtime, readers)
+    }
+
+    #[test]
+    fn a_read_does_not_use_the_threads_of_its_caller() {
+        let ((_runtime, readers), consensus) = (start(1), Builder::new_current_thread().build().unwrap());
+        let _entered = consensus.enter();
+        let name = readers.run(|| std::thread::current().name().map(str::to_owned)).blocking_recv().unwrap();
+        assert_eq!(name.as_deref(), Some("readers"));
     }
 
     #[test]
@@ -129,7 +143,8 @@ mod tests {
     #[test]
     fn a_long_queue_lets_other_blocking_work_run() {
         let runtime = Builder::new_current_thread().max_blocking_threads(1).build().unwrap();
-        let (_entered, readers) = (runtime.enter(), Readers { queue: Arc::default(), threads_max: 1 });
+        let (_entered, readers) =
+            (runtime.enter(), Readers { threads_max: 1, ..Readers::new(runtime.handle().clone()) });
         let (resume, paused) = oneshot::channel();
         let _first = readers.run(|| paused.blocking_recv());
         let _backlog: Vec<_> = (0..READS_PER_TURN).map(|_| readers.run(|| ())).collect();

@@ -111,6 +111,8 @@ pub struct Parts {
     pub stall: Stall,
     /// The node's search index.
     pub search: Search,
+    /// The runtime whose blocking threads execute queries.
+    pub readers: tokio::runtime::Handle,
     /// The cluster's record.
     pub record: watch::Receiver<Arc<ClusterState>>,
 }
@@ -143,7 +145,7 @@ impl Replica {
             search,
             record: record.clone(),
             looks: level::Looks::default(),
-            readers: Readers::new(),
+            readers: Readers::new(parts.readers),
             has_stopped: AtomicBool::new(false),
             stop,
         }));

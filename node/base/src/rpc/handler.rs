@@ -93,7 +93,7 @@ pub struct NodeHandler {
     links: Links,
     sessions: Arc<dyn Sessions>,
     readiness: Readiness,
-    /// Where queries from other nodes run.
+    /// The runtime for calls that would occupy a consensus thread for too long.
     queries: Handle,
     gossip: Gossip,
     subscribers: Subscribers,
@@ -103,8 +103,7 @@ pub struct NodeHandler {
 }
 
 impl NodeHandler {
-    /// A handler over the node's groups and sessions. Queries from other nodes run on `queries`: they read storage, which
-    /// the few threads of consensus have no time for.
+    /// A handler for the node's groups and sessions. Stream calls, audit queries and statistics run on `queries`.
     #[must_use]
     pub fn new(host: Host, links: Links, sessions: Arc<dyn Sessions>, readiness: Readiness, queries: Handle) -> Self {
         let (gossip, subscribers) = (Gossip::new(host.node()), Subscribers::default());
@@ -362,7 +361,8 @@ impl LinkHandler for NodeHandler {
             Method::Shard => {
                 let request = ShardRequest::decode_from(body).map_err(unreadable)?;
                 tracing::debug!(%from, shard = %request.shard, "handling a call");
-                if !matches!(request.call, ShardCall::Query(_) | ShardCall::Stream(_)) {
+                // A query only waits here, because its replica executes it on a reader thread.
+                if !matches!(request.call, ShardCall::Stream(_)) {
                     return Ok(self.shard_call(&request).await.to_wire().into());
                 }
                 let handler = self.clone();
@@ -370,7 +370,7 @@ impl LinkHandler for NodeHandler {
                 self.queries
                     .spawn(answer.with_current_context())
                     .await
-                    .map_err(|error| format!("the query failed: {error}"))
+                    .map_err(|error| format!("the stream call failed: {error}"))
             }
             Method::Admin => {
                 let request = ShardRequest::decode_from(body).map_err(unreadable)?;

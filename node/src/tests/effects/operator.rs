@@ -84,7 +84,7 @@ impl IdleHost {
             cross: Arc::new(RouterCross::default()),
             jobs: Kinds::new(threads.clone()),
             runtime: threads.clone(),
-            storage_watch: threads.clone(),
+            storage_threads: threads.clone(),
         };
         let (host, sessions) = (Host::new(parts).unwrap(), Arc::new(NodeSessions::default()));
         let handler = NodeHandler::new(host, links.clone(), sessions, Readiness::default(), threads.clone());

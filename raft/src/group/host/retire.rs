@@ -87,7 +87,7 @@ impl Host {
         let admission = self.inner.admission.clone();
         let is_short = move || admission.is_short_of_disk();
         let (store, reclaims) = (self.inner.parts.store.clone(), self.inner.reclaims.clone());
-        self.inner.parts.storage_watch.spawn(boxed(async move {
+        self.inner.parts.storage_threads.spawn(boxed(async move {
             let is_first = {
                 let mut due = reclaims.lock().await;
                 let is_first = due.is_empty();

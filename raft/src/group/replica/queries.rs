@@ -55,8 +55,8 @@ impl Replica {
             let failed = fetches.as_ref().map(|fetches| fetches.failed.clone()).unwrap_or_default();
             // Rows that are not in memory take the disk's time, and a page of them many times that.
             let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, &failed, limit)).await {
-                // The rows may have been destroyed during the read.
-                Ok(Ok(_)) if self.0.has_stopped.load(Ordering::Acquire) => {
+                // The rows may have been destroyed during the read, and a node that exits cancels its reads.
+                Ok(Ok(_)) | Err(_) if self.0.has_stopped.load(Ordering::Acquire) => {
                     return ShardOutcome::Redirect(Redirect { leader: None });
                 }
                 Ok(Ok(attempt)) => attempt,

@@ -156,7 +156,7 @@ impl Node {
             cross,
             jobs,
             runtime: Handle::current(),
-            storage_watch: Handle::current(),
+            storage_threads: Handle::current(),
             erase_every: Duration::from_mins(10).into(),
         })
         .unwrap();
