@@ -195,7 +195,7 @@ def day(run: Run) -> None:
     """Measures both binaries at the same time, so that a change in the machine's speed affects both. Each load has new clusters."""
     builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
 
-    def measure(*load: object) -> dict[str, Any]:
+    def measure(current_client: str, *load: object) -> dict[str, Any]:
         # The servers stop before the pool is joined, which ends the load generators after a timeout.
         with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
             commands = {}
@@ -204,14 +204,14 @@ def day(run: Run) -> None:
                 shards = ["--shards", str(count)] if count and build == "baseline" else []
                 servers.callback(shutil.rmtree, directory, ignore_errors=True)
                 started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
-                client = ["--client", "current" if build == "current" else "released"]
+                client = ["--client", current_client if build == "current" else "released"]
                 commands[build] = ["day", *started.target(), *pids(started.pids), *client, *(["--quick"] if run.options.quick else []), *load]
             reports = {build: pool.submit(run.report, *command) for build, command in commands.items()}
             return {build: report.result() for build, report in reports.items()}
 
-    run.results["day"] = {"mixed": measure("--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
+    run.results["day"] = {"mixed": measure("current", "--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
     for threads in (10, run.size(100, 20)):
-        run.results["day"].setdefault("groups", []).append(measure("--threads", threads, "--groups-only", "--rounds", 0))
+        run.results["day"].setdefault("groups", []).append(measure("released", "--threads", threads, "--groups-only", "--rounds", 0))
 
 
 def endurance(run: Run) -> None:

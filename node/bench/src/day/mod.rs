@@ -122,7 +122,8 @@ pub struct DayReport {
     pub users: usize,
     /// The mean number of threads per user.
     pub mean_threads: f64,
-    /// The cores that all nodes use while no device is connected and four messages a second keep the shards active.
+    /// The cores that all nodes use while no device is connected. If a day was measured, four messages a second keep the shards
+    /// active meanwhile.
     pub idle_cores: f64,
     /// `None` if no round was measured.
     pub day: Option<DayCost>,
@@ -156,66 +157,27 @@ struct DayUsage {
 }
 
 async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, FleetError> {
-    let bench = Bench { load, meter: Meter::start(&load.pids)?, concurrency: load.concurrency };
+    let mut bench = Bench { load, meter: Meter::start(&load.pids)?, concurrency: load.concurrency };
     progress("creating the threads".into());
-    let (pulse, devices) = (Pulse::create(load).await?, setup::create(load).await?);
+    let (pulse, mut devices) = (Pulse::create(load).await?, setup::create(load).await?);
     if bench.meter.is_unused() {
         return Err(FleetError::Invalid("the processes in --pids did no work; pass the ids of the nodes".into()));
     }
-    tokio::select! {
-        error = pulse.run() => Err(error),
-        report = measure(bench, devices, progress) => report,
-    }
-}
-
-async fn measure(
-    mut bench: Bench<'_>,
-    mut devices: Vec<Device<'_>>,
-    progress: &impl Fn(String),
-) -> Result<DayReport, FleetError> {
-    let load = bench.load;
     progress("connecting for the first time".into());
-    bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle).await?;
-    let idle_before = bench.meter.lap(0, load.settle).await?;
+    // The second connection receives the receipts of the other members, after which nothing is new.
+    bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle / 3).await?;
+    bench.phase(&mut devices, &[Step::Reconnect], load.settle).await?;
 
     progress("measuring operations with nothing new".into());
-    let mut unchanged = Vec::new();
-    for (kind, step, deferred) in [
-        ("list", Step::FirstPage, Duration::ZERO),
-        ("unread", Step::Unread, Duration::ZERO),
-        ("reconnect", Step::Reconnect, load.settle),
-    ] {
-        let first = bench.phase(&mut devices, &[step], deferred).await?;
-        unchanged.push((kind, first, bench.phase(&mut devices, &[step; REPEATS], deferred).await?));
-    }
-
+    let (nothing_new, mut idle) = bench.nothing_new(&mut devices).await?;
     let (mut usage, mut unbatched) = (DayUsage::default(), DayUsage::default());
     if load.rounds > 0 || load.unbatched {
-        // The first round fills the devices' lists and leaves them with missed messages.
-        progress("warming up".into());
-        bench.round(&mut devices, 0, Duration::ZERO, &mut DayUsage::default()).await?;
-        bench.meter.lap(0, load.settle).await?;
+        idle = tokio::select! {
+            error = pulse.run() => return Err(error),
+            idle = bench.rounds(&mut devices, &mut usage, &mut unbatched, progress) => idle?,
+        };
+        bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
     }
-    for round in 1..=load.rounds {
-        progress(format!("round {round} of {}", load.rounds));
-        bench.round(&mut devices, round, load.settle, &mut usage).await?;
-    }
-    if load.unbatched {
-        progress("a round with one request at a time".into());
-        bench.concurrency = 1;
-        bench.round(&mut devices, load.rounds + 1, load.settle, &mut unbatched).await?;
-        bench.concurrency = load.concurrency;
-    }
-    let idle_after = bench.meter.lap(0, load.settle).await?;
-    // Compactions and indexing can outlast the settling time, and would raise the rate.
-    let idle = if idle_before.cores() < idle_after.cores() { idle_before } else { idle_after };
-
-    bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
-    let unchanged_cost = |(kind, first, repeated): (&'static str, Usage, Usage)| UnchangedCost {
-        kind,
-        first_ms: first.operation_ms(idle),
-        repeated_ms: repeated.operation_ms(idle),
-    };
     Ok(DayReport {
         client: load.client,
         web: load.web,
@@ -224,7 +186,7 @@ async fn measure(
         idle_cores: idle.cores(),
         day: (load.rounds > 0).then(|| usage.per_day(load.wakes, idle)),
         unbatched_day: load.unbatched.then(|| unbatched.per_day(load.wakes, idle)),
-        nothing_new: unchanged.into_iter().map(unchanged_cost).collect(),
+        nothing_new,
         deliveries: deliveries(&devices)?,
         failed_connections: devices.iter().map(|device| device.failed_connections).sum(),
     })
@@ -247,6 +209,61 @@ struct Bench<'a> {
 }
 
 impl Bench<'_> {
+    /// Measures the idle nodes, and returns the lower of this rate and an earlier one. Compactions and indexing can outlast the
+    /// settling time, and would raise the rate.
+    async fn lower_idle(&mut self, earlier: Usage) -> Result<Usage, FleetError> {
+        let idle = self.meter.lap(0, self.load.settle).await?;
+        Ok(if earlier.cores() < idle.cores() { earlier } else { idle })
+    }
+
+    /// Measures the operations of devices that have missed nothing, while no user sends. Returns their costs and the idle rate.
+    async fn nothing_new(&mut self, devices: &mut [Device<'_>]) -> Result<(Vec<UnchangedCost>, Usage), FleetError> {
+        let idle = self.meter.lap(0, self.load.settle).await?;
+        let mut usages = Vec::new();
+        for (kind, step, deferred) in [
+            ("list", Step::FirstPage, Duration::ZERO),
+            ("unread", Step::Unread, Duration::ZERO),
+            ("reconnect", Step::Reconnect, self.load.settle),
+        ] {
+            let first = self.phase(devices, &[step], deferred).await?;
+            usages.push((kind, first, self.phase(devices, &[step; REPEATS], deferred).await?));
+        }
+        let idle = self.lower_idle(idle).await?;
+        let cost = |(kind, first, repeated): (&'static str, Usage, Usage)| UnchangedCost {
+            kind,
+            first_ms: first.operation_ms(idle),
+            repeated_ms: repeated.operation_ms(idle),
+        };
+        Ok((usages.into_iter().map(cost).collect(), idle))
+    }
+
+    /// Measures the wakes of a day, and returns the idle rate.
+    async fn rounds(
+        &mut self,
+        devices: &mut [Device<'_>],
+        usage: &mut DayUsage,
+        unbatched: &mut DayUsage,
+        progress: &impl Fn(String),
+    ) -> Result<Usage, FleetError> {
+        let load = self.load;
+        // The first round fills the devices' lists and leaves them with missed messages.
+        progress("warming up".into());
+        self.round(devices, 0, Duration::ZERO, &mut DayUsage::default()).await?;
+        self.meter.lap(0, load.settle).await?;
+        let idle = self.meter.lap(0, load.settle).await?;
+        for round in 1..=load.rounds {
+            progress(format!("round {round} of {}", load.rounds));
+            self.round(devices, round, load.settle, usage).await?;
+        }
+        if load.unbatched {
+            progress("a round with one request at a time".into());
+            self.concurrency = 1;
+            self.round(devices, load.rounds + 1, load.settle, unbatched).await?;
+            self.concurrency = load.concurrency;
+        }
+        self.lower_idle(idle).await
+    }
+
     /// Runs each step on all devices, and allows `deferred` for the work that the nodes postpone.
     async fn phase(
         &mut self,

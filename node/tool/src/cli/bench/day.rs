@@ -10,6 +10,7 @@ use crate::cli::token::duration;
 use crate::cli::{CliError, DataArgs, Output, ServerArgs};
 use crate::dev_key::DevKey;
 use clap::{Args, ValueEnum, value_parser};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 const EXAMPLES: &str = "\
@@ -99,13 +100,15 @@ pub struct DayArgs {
 /// Runs the command.
 pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
     let servers = args.server.servers(&args.data)?;
+    let pids = Vec::from_iter(BTreeSet::from_iter(args.pids));
+    let processes = pids.len();
     // A user has a socket and some HTTP connections.
     bench::raise_file_limit(4 * usize::from(args.users))?;
     ready(&servers, Duration::from_secs(30)).await?;
     let load = DayLoad {
         servers,
         key: DevKey::load(&args.data.data)?,
-        pids: args.pids,
+        pids,
         population: Population {
             users: args.users.into(),
             threads: args.threads.map(usize::from),
@@ -134,16 +137,19 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
     if args.output == Output::Json {
         return print_json(&report);
     }
-    print_text(&report);
+    print_text(&report, processes);
     if args.quick {
         outln!("\nThese results are rough, because --quick does not wait for all deferred work.");
     }
     Ok(())
 }
 
-fn print_text(report: &DayReport) {
+fn print_text(report: &DayReport, processes: usize) {
     outln!("{} users with {:.0} threads on average", report.users, report.mean_threads);
-    outln!("CPU time of all nodes, minus their idle rate of {:.3} cores", report.idle_cores);
+    outln!(
+        "CPU time of the {processes} process(es) in --pids, minus their idle rate of {:.3} cores",
+        report.idle_cores
+    );
     for (title, day) in [("one user", &report.day), ("unbatched", &report.unbatched_day)] {
         let Some(day) = day else { continue };
         outln!("\n{:<12} {:>10} {:>10} {:>12}", title, "per day", "ms each", "ms per day");
