@@ -1,6 +1,7 @@
 /**
  * Busy users offer a multiple of the capacity, while quiet users send occasionally. The capacity is the rate of a second, saturated
- * cluster at the same time, because the machine's speed changes within seconds.
+ * cluster at the same time, because the machine's speed changes within seconds. That cluster has the same quiet users, because a
+ * single send costs several times as much as one in a batch.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { senders } from "./clients.js";
@@ -15,10 +16,9 @@ const RAMP = 0.2;
 
 export async function overload(settings, restrictNodes) {
   const { transport, seconds, times } = settings;
-  const [busy, saturating] = await Promise.all(
-    [settings, settings.reference].map((cluster) => senders(cluster, "busy", settings.busy, transport)),
-  );
-  const quiet = await senders(settings, "quiet", settings.quiet, transport);
+  const inBoth = (kind) => Promise.all([settings, settings.reference].map((cluster) => senders(cluster, kind, settings[kind], transport)));
+  const [busy, saturating] = await inBoth("busy");
+  const [quiet, quietAtReference] = await inBoth("quiet");
   restrictNodes();
   const [[few, many], rampSeconds] = [IN_FLIGHT[transport], RAMP * seconds];
   await Promise.all([busy, saturating].map((devices) => closedLoop(devices, few, 1)));
@@ -30,10 +30,18 @@ export async function overload(settings, restrictNodes) {
   const since = (time) => completions.length - 1 - completions.findLastIndex((ended) => ended < time);
   const capacity = () => Math.max(1, since(now() - rampSeconds * 1000) / rampSeconds);
   const quietRate = () => quiet.length * Math.min(1, (QUIET_SHARE * capacity()) / (busy.length + quiet.length));
+  const counted = (device) => ({
+    async send() {
+      const outcome = await device.send();
+      if (!outcome.error) completions.push(now());
+      return outcome;
+    },
+  });
   const [began, isOver] = [now(), after(seconds)];
   const [ofBusy, ofQuiet] = await Promise.all([
     openLoop(busy, () => times * capacity(), isOver),
     openLoop(quiet, quietRate, isOver),
+    openLoop(quietAtReference.map(counted), quietRate, isOver),
     reference,
   ]);
   const [from, to] = [began + rampSeconds * 1000, began + seconds * 1000];
