@@ -1,6 +1,6 @@
 //! Acknowledgements of this node's devices, batched by shard.
 //!
-//! Owns: one command per shard and moment for whatever the node's devices took, and its retries.
+//! Owns: batching acknowledgements into one command per shard, and retrying it.
 //! Must not know: frames and windows; what an acknowledgement means was decided by the session.
 //! Invariants: a failed command is merged with newer acknowledgements and retried after [`RETRY`]; the operation is idempotent,
 //! so its outcome need not be known. A batch that was collected before a split is written to both halves.
@@ -54,7 +54,7 @@ impl Acks {
         Self { shared }
     }
 
-    /// Notes what a device took.
+    /// Records a device's acknowledgements.
     pub fn note(&self, user: &UserId, device: &DeviceId, progress: &[Progress], is_channel: impl Fn(ThreadId) -> bool) {
         // The acknowledgements of one tick are due together. Those for a shard share a log entry, and the link sends the commands for
         // a node's shards in one message.
@@ -102,7 +102,7 @@ impl Acks {
                 emptied.await;
             }
         };
-        // What is left is only told to the devices again.
+        // Events whose acknowledgements were not written are delivered again.
         let _ = tokio::time::timeout(patience, emptied).await;
     }
 }

@@ -10,7 +10,7 @@ use messenger_proto::ids::{DeviceId, Position, Seq, ThreadId, UserId};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-/// How long a delivery waits for company.
+/// How long a delivery waits to be batched with others.
 pub(super) const DELIVERY_LINGER: Duration = Duration::from_millis(50);
 /// How long a delivery in a channel waits. It produces no receipt, and only has to be stored before a push job gives up
 /// waiting for the device.
@@ -51,7 +51,7 @@ pub(super) struct PendingAcks {
 }
 
 impl PendingAcks {
-    /// Notes what a device took. Whether there was room.
+    /// Records a device's acknowledgement. Returns `false` if the queue is full.
     pub(super) fn note(&mut self, key: Key, delivered: Seq, position: Option<Position>, now: Instant) -> bool {
         let linger = if delivered > Seq(0) { DELIVERY_LINGER } else { POSITION_LINGER };
         self.merge(key, Entry { delivered, position, due: now + linger })

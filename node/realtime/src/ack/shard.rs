@@ -40,7 +40,7 @@ impl ShardAcks {
         self.in_flight == 0 || (self.is_urgent && !self.held.is_empty())
     }
 
-    /// Has a leaving device's acknowledgement written without delay, whether it is pending or held.
+    /// Flushes a leaving device's acknowledgement, whether it is pending or held.
     pub(super) fn hasten(&mut self, key: &Key, now: Instant) {
         if self.held.binary_search(&key.thread).is_ok() {
             // This entry changes no row. It only gives the releasing command a thread by which to find the shard.
@@ -49,7 +49,7 @@ impl ShardAcks {
         self.is_urgent |= self.pending.hasten(key, now);
     }
 
-    /// Has all pending acknowledgements written without delay.
+    /// Flushes all pending acknowledgements.
     pub(super) fn hasten_all(&mut self, now: Instant) {
         self.pending.hasten_all(now);
         self.is_urgent = !self.pending.is_empty();

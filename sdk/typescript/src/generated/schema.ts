@@ -8616,7 +8616,7 @@ export interface components {
         };
         /** @description Opaque values that change with data that is not replayed. Data that you requested after an earlier `caught_up` is still current if its value and `resume_id` are unchanged. */
         Revisions: {
-            /** @description Your account, profile, devices and blocks. */
+            /** @description Your account, profile, blocks and device keys. */
             account: string;
             /** @description The collections that `changed` frames report. */
             collections: string;

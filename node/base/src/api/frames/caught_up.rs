@@ -27,7 +27,7 @@ pub struct RevisionsView {
     pub resume_id: String,
     /// The collections that `changed` frames report.
     pub collections: String,
-    /// Your account, profile, devices and blocks.
+    /// Your account, profile, blocks and device keys.
     pub account: String,
     /// Your private data.
     pub private_data: String,
