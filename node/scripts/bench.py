@@ -169,45 +169,45 @@ def mixed(run: Run) -> None:
             chat_on_cluster(run, "baseline-mixed", "Baseline with groups and read markers", started, *groups)
 
 
+def side_by_side(run: Run, command: Callable[[str], list[object]]) -> dict[str, list[Any]]:
+    """Runs each build's benchmark on a new cluster at the same time, so that a change in the machine's speed affects both."""
+    builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
+    # The servers stop before the pool is joined, which ends the load generators after a timeout.
+    with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
+        commands = {}
+        for at, (build, binary) in enumerate(builds.items()):
+            directory, count = run.directory / build, run.options.baseline_shards
+            shards = ["--shards", str(count)] if count and build == "baseline" else []
+            servers.callback(shutil.rmtree, directory, ignore_errors=True)
+            started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
+            commands[build] = [*command(build), *started.target(), *pids(started.pids)]
+        reports = {build: pool.submit(list, run.reports(*arguments)) for build, arguments in commands.items()}
+        return {build: report.result() for build, report in reports.items()}
+
+
 def ratio(run: Run) -> None:
-    """Alternates between new clusters of the two binaries, so that a change in the machine's speed affects both."""
     if not run.options.baseline:
         return
-    many = ["--senders", run.size(256, 4), "--warmup", run.seconds(WARMUP_SECONDS)]
-    loads: dict[str, list[object]] = {
-        "1:1, 256 senders": [*PAIRS_ONLY, *many],
-        "With groups and read markers, 256 senders": ["--groups", run.size(100, 2), *many],
-        "1:1, one sender": [*PAIRS_ONLY, "--senders", 1, "--warmup", "1s"],
+
+    def measure(*load: object) -> dict[str, list[float]]:
+        window = ["--warmup", run.seconds(2 * WARMUP_SECONDS), "--seconds", run.seconds(6), "--rounds", run.size(10, 3)]
+        reports = side_by_side(run, lambda _: ["chat", "--pairs", run.size(2000, 20), *window, *load])
+        # One cluster can run alone for part of the first and the last round.
+        return {build: [report["server_cpu_us"] for report in rounds[1:-1]] for build, rounds in reports.items()}
+
+    many = ["--senders", run.size(256, 4)]
+    run.results["ratio"] = {
+        "1:1, 256 senders": measure(*PAIRS_ONLY, *many),
+        "With groups and read markers, 256 senders": measure("--groups", run.size(100, 2), *many),
+        "1:1, one sender": measure(*PAIRS_ONLY, "--senders", 1),
     }
-    common = ["--pairs", run.size(2000, 20), "--seconds", run.seconds(6)]
-    builds = ["current", "baseline"]
-    times: dict[str, dict[str, list[float]]] = {name: {build: [] for build in builds} for name in loads}
-    for _ in range(run.size(4, 1)):
-        for build in builds:
-            with run.cluster(3) if build == "current" else run.baseline_cluster() as started:
-                for name, load in loads.items():
-                    times[name][build].append(run.report("chat", *started.target(), *pids(started.pids), *common, *load)["server_cpu_us"])
-        builds.reverse()
-    run.results["ratio"] = times
 
 
 def day(run: Run) -> None:
-    """Measures both binaries at the same time, so that a change in the machine's speed affects both. Each load has new clusters."""
-    builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
-
     def measure(current_client: str, *load: object) -> dict[str, Any]:
-        # The servers stop before the pool is joined, which ends the load generators after a timeout.
-        with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
-            commands = {}
-            for at, (build, binary) in enumerate(builds.items()):
-                directory, count = run.directory / f"day-{build}", run.options.baseline_shards
-                shards = ["--shards", str(count)] if count and build == "baseline" else []
-                servers.callback(shutil.rmtree, directory, ignore_errors=True)
-                started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
-                client = ["--client", current_client if build == "current" else "released"]
-                commands[build] = ["day", *started.target(), *pids(started.pids), *client, *(["--quick"] if run.options.quick else []), *load]
-            reports = {build: pool.submit(run.report, *command) for build, command in commands.items()}
-            return {build: report.result() for build, report in reports.items()}
+        quick = ["--quick"] if run.options.quick else []
+        reports = side_by_side(run, lambda build: ["day", "--client", current_client if build == "current" else "released", *quick, *load])
+        return {build: report[-1] for build, report in reports.items()}
 
     run.results["day"] = {"mixed": measure("current", "--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
     for threads in (10, run.size(100, 20)):
