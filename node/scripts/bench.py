@@ -8,6 +8,7 @@ import argparse
 import contextlib
 import datetime
 import functools
+import itertools
 import json
 import math
 import os
@@ -71,24 +72,23 @@ class Run:
         return f"{self.size(full, 1)}s"
 
     @contextlib.contextmanager
-    def cluster(self, nodes: int, *arguments: str, binary: str | None = None) -> Iterator[Cluster]:
+    def cluster(self, nodes: int, *arguments: str) -> Iterator[Cluster]:
         directory = self.directory / "cluster"
         try:
-            with cluster(binary or self.options.binary, directory, self.options.port, nodes, *arguments) as started:
+            with cluster(self.options.binary, directory, self.options.port, nodes, *arguments) as started:
                 yield started
         finally:
             shutil.rmtree(directory, ignore_errors=True)
             # Otherwise the next measurement would wait for this one's writes.
             os.sync()
 
-    def baseline_cluster(self) -> contextlib.AbstractContextManager[Cluster]:
-        shards = ["--shards", str(self.options.baseline_shards)] if self.options.baseline_shards else []
-        return self.cluster(3, *shards, binary=self.options.baseline)
+    def generator(self, *arguments: object) -> contextlib.AbstractContextManager[subprocess.Popen[str]]:
+        """Runs `messenger bench`, which prints one report per line."""
+        return running([self.options.binary, "bench", *map(str, arguments), "--output", "json"], stdout=subprocess.PIPE)
 
     def reports(self, *arguments: object) -> Iterator[Any]:
         """Runs `messenger bench`, and yields each report when it is printed."""
-        command = [self.options.binary, "bench", *map(str, arguments), "--output", "json"]
-        with running(command, stdout=subprocess.PIPE) as child:
+        with self.generator(*arguments) as child:
             for line in child.stdout or ():
                 yield json.loads(line)
             if child.wait() != 0:
@@ -116,57 +116,65 @@ def pids(of: list[int]) -> list[str]:
     return ["--pids", ",".join(map(str, of))]
 
 
-def chat_load(run: Run, key: str, name: str, *arguments: object) -> None:
+def chat(run: Run, key: str, name: str, *workload: object) -> None:
     """The closed loop, and then the search for the highest rate within the latency limits."""
     size = ["--pairs", run.size(2000, 20), "--senders", run.size(256, 4), "--connections", run.size(1024, 8)]
     window = ["--warmup", run.seconds(WARMUP_SECONDS), "--seconds", run.seconds(15)]
     search = ["--mode", "open", "--steps", run.size(5, 2), "--step-seconds", run.seconds(4)]
-    for report in run.reports(*arguments, *size, *window, *search):
-        run.results.setdefault(key, {"name": name, "closed": report, "steps": []})["steps"].append(report)
-
-
-def chat_on_cluster(run: Run, key: str, name: str, started: Cluster, *workload: str) -> None:
-    before = len(started.shards())
-    chat_load(run, key, f"{name}, {before} shards", "chat", *started.target(), *pids(started.pids), *workload)
-    if (after := len(started.shards())) != before:
-        run.results[key]["name"] += f" (split to {after})"
+    with run.cluster(3) as started:
+        for report in run.reports("chat", *started.target(), *pids(started.pids), *workload, *size, *window, *search):
+            run.results.setdefault(key, {"name": name, "closed": report, "steps": []})["steps"].append(report)
 
 
 def pairs(run: Run) -> None:
-    with run.cluster(3) as started:
-        chat_on_cluster(run, "pairs", "Messenger", started, *PAIRS_ONLY)
+    chat(run, "pairs", "Messenger", *PAIRS_ONLY)
 
 
 def over_socket(run: Run) -> None:
-    with run.cluster(3) as started:
-        chat_on_cluster(run, "over-socket", "Messenger with senders on sockets", started, *PAIRS_ONLY, "--transport", "socket")
-
-
-def baseline(run: Run) -> None:
-    if run.options.baseline:
-        with run.baseline_cluster() as started:
-            chat_on_cluster(run, "baseline", "Baseline", started, *PAIRS_ONLY)
-
-
-def xmpp(run: Run) -> None:
-    port = run.options.port + 300
-    with ejabberd(run.directory / "ejabberd", port, run.size(2000, 20), run.options.sql_pool) as server:
-        chat_load(run, "ejabberd", server.description, "xmpp", "--server", f"127.0.0.1:{port}", *pids(server.pids))
-        # ejabberd archives a copy for each of the two users.
-        closed = run.results["ejabberd"]["closed"]
-        if int(server.sql("SELECT count(*) FROM archive")) < 2 * closed["delivered_per_s"] * closed["seconds"]:
-            del run.results["ejabberd"]
-            raise BenchError("ejabberd did not archive the messages")
+    chat(run, "over-socket", "Messenger with senders on sockets", *PAIRS_ONLY, "--transport", "socket")
 
 
 def mixed(run: Run) -> None:
-    groups = ["--groups", str(run.size(100, 2))]
-    with run.cluster(3) as started:
-        chat_on_cluster(run, "mixed", "Messenger with groups and read markers", started, *groups)
-    run.results.pop("baseline-mixed", None)
-    if run.options.baseline:
-        with run.baseline_cluster() as started:
-            chat_on_cluster(run, "baseline-mixed", "Baseline with groups and read markers", started, *groups)
+    chat(run, "mixed", "Messenger with groups and read markers", "--groups", run.size(100, 2))
+
+
+def in_turns(run: Run, commands: dict[str, list[object]], turns: int) -> dict[str, list[Any]]:
+    """Gives each system the machine for one round at a time, by pausing the other load generators."""
+
+    def pause_after(child: subprocess.Popen[str], rounds: int) -> Any:
+        lines = list(itertools.islice(child.stdout or (), rounds))
+        if len(lines) < rounds:
+            raise BenchError(f"a load generator exited with status {child.wait()}")
+        child.send_signal(signal.SIGSTOP)
+        return json.loads(lines[-1])
+
+    with contextlib.ExitStack() as stack:
+        children = {}
+        for name, arguments in commands.items():
+            children[name] = stack.enter_context(run.generator(*arguments, "--rounds", 2 * turns + 2))
+            pause_after(children[name], 1)
+        reports: dict[str, list[Any]] = {name: [] for name in commands}
+        for _, (name, child) in itertools.product(range(turns), children.items()):
+            child.send_signal(signal.SIGCONT)
+            # The first of the two rounds includes the pause.
+            reports[name].append(pause_after(child, 2))
+        return reports
+
+
+def xmpp(run: Run) -> None:
+    port, count = run.options.port + 300, run.size(2000, 20)
+    load = ["--pairs", count, "--senders", run.size(256, 4), "--warmup", run.seconds(WARMUP_SECONDS), "--seconds", run.seconds(5)]
+    with ejabberd(run.directory / "ejabberd", port, count, run.options.sql_pool) as server, run.cluster(3) as started:
+        commands: dict[str, list[object]] = {
+            server.description: ["xmpp", "--server", f"127.0.0.1:{port}", *pids(server.pids), *load],
+            "Messenger": ["chat", *started.target(), *pids(started.pids), *PAIRS_ONLY, *load],
+        }
+        reports = in_turns(run, commands, run.size(8, 2))
+        # ejabberd archives a copy for each of the two users.
+        delivered = sum(report["delivered_per_s"] * report["seconds"] for report in reports[server.description])
+        if int(server.sql("SELECT count(*) FROM archive")) < 2 * delivered:
+            raise BenchError("ejabberd did not archive the messages")
+        run.results["ejabberd"] = {"name": server.description, "turns": reports[server.description], "ours": reports["Messenger"]}
 
 
 def side_by_side(run: Run, command: Callable[[str], list[object]]) -> dict[str, list[Any]]:
@@ -280,8 +288,8 @@ def cores(started: Cluster, seconds: int) -> float:
     return (processor_seconds(started.pids) - before) / seconds
 
 
-def cost_on_cluster(run: Run, started: Cluster) -> Any:
-    def measure(seconds: int, *load: object) -> Any:
+def cost(run: Run) -> None:
+    def measure(started: Cluster, seconds: int, *load: object) -> Any:
         """The first round is timed, and the second is counted."""
         window = ["--warmup", run.seconds(WARMUP_SECONDS), "--seconds", run.seconds(seconds), "--rounds", 2]
         reports = run.reports("chat", *started.target(), *pids(started.pids), *PAIRS_ONLY, *load, *window)
@@ -290,21 +298,14 @@ def cost_on_cluster(run: Run, started: Cluster) -> Any:
             next(reports)
         return {**timed, "counts": counts}
 
-    # Groups become quiescent.
-    time.sleep(run.size(7, 0))
-    return {
-        "idle_cores": cores(started, run.size(3, 1)),
-        "light": measure(8, "--pairs", run.size(600, 6), "--rate", run.size(300, 6), "--connections", run.size(96, 6)),
-        "saturated": measure(4, "--pairs", run.size(2000, 20), "--senders", run.size(256, 4)),
-    }
-
-
-def cost(run: Run) -> None:
     with run.cluster(3) as started:
-        run.results["cost"] = {"current": cost_on_cluster(run, started)}
-    if run.options.baseline:
-        with run.baseline_cluster() as started:
-            run.results["cost"]["baseline"] = cost_on_cluster(run, started)
+        # Groups become quiescent.
+        time.sleep(run.size(7, 0))
+        run.results["cost"] = {
+            "idle_cores": cores(started, run.size(3, 1)),
+            "light": measure(started, 8, "--pairs", run.size(600, 6), "--rate", run.size(300, 6), "--connections", run.size(96, 6)),
+            "saturated": measure(started, 4, "--pairs", run.size(2000, 20), "--senders", run.size(256, 4)),
+        }
 
 
 def under_pressure(name: str, run: Run) -> None:
@@ -494,7 +495,7 @@ def threaded_sockets(run: Run) -> None:
 
 def logs(run: Run) -> None:
     clients = str(run.size(256, 4))
-    settings = {"CLIENTS": clients, "SOCKETS": clients, "ROUNDS": "1", "SECONDS_EACH": run.seconds(4), "WARMUP": "1"}
+    settings = {"CLIENTS": clients, "SOCKETS": clients, "ROUNDS": str(run.size(5, 1)), "SECONDS_EACH": run.seconds(2), "WARMUP": "1"}
     settings |= {"BENCH_DIR": str(run.directory / "logs"), "BASE_PORT": str(run.options.port)}
     command = [SCRIPTS / "bench.sh", run.options.binary]
     with running(command, signal.SIGTERM, env=os.environ | settings, stdout=subprocess.DEVNULL) as script:
@@ -523,10 +524,9 @@ def features(run: Run) -> None:
 # Each part with its time limit in seconds.
 PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "pairs": (pairs, 180),
-    "baseline": (baseline, 180),
-    "ejabberd": (xmpp, 240),
+    "ejabberd": (xmpp, 420),
     "over-socket": (over_socket, 180),
-    "mixed": (mixed, 360),
+    "mixed": (mixed, 180),
     "ratio": (ratio, 1500),
     "day": (day, 2400),
     "endurance": (endurance, 2700),
@@ -543,7 +543,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "planner": (planner, 90),
     "sockets": (sockets, 410),
     "threaded-sockets": (threaded_sockets, 1500),
-    "logs": (logs, 120),
+    "logs": (logs, 420),
     "features": (features, 150),
 }
 

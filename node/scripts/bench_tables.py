@@ -54,17 +54,28 @@ def problems(reports: Sequence[Any]) -> str:
 
 
 def systems(results: Any) -> list[Any]:
-    return [results[key] for key in ("pairs", "baseline", "ejabberd", "over-socket", "mixed", "baseline-mixed") if key in results]
+    return [results[key] for key in ("pairs", "over-socket", "mixed") if key in results]
+
+
+def spread(ratios: Sequence[float]) -> list[str]:
+    """The median and the range."""
+    return [f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
 
 
 def closed_loop(results: Any) -> str:
-    def row(name: str, of: Any) -> list[object]:
-        costs = [micros(of["server_cpu_us"]), micros(of["load_cpu_us"])]
-        return [name, of["delivered_per_s"], *costs, ms(of["send"]["p95_ms"]), ms(of["delivery"]["p95_ms"])]
+    def row(name: str, rounds: Sequence[Any]) -> list[object]:
+        rate, *costs = (statistics.median(of[key] for of in rounds) for key in ("delivered_per_s", "server_cpu_us", "load_cpu_us"))
+        return [name, rate, *map(micros, costs), *(ms(statistics.median(of[key]["p95_ms"] for of in rounds)) for key in ("send", "delivery"))]
 
+    measured, comparison = {system["name"]: [system["closed"]] for system in systems(results)}, ""
+    if rival := results.get("ejabberd"):
+        measured.pop("Messenger", None)
+        measured = {"Messenger": rival["ours"], rival["name"]: rival["turns"], **measured}
+        times = spread([ours["delivered_per_s"] / theirs["delivered_per_s"] for ours, theirs in zip(rival["ours"], rival["turns"], strict=True)])
+        comparison = f"In the median turn, Messenger delivers {times[0]} times as many messages as ejabberd. The range is {times[1]}.\n"
     head = ["System", "Delivered per second", "Server CPU per message", "Load generator CPU", "Send p95", "Delivery p95"]
-    rows = [row(system["name"], system["closed"]) for system in systems(results)]
-    return f"{table(head, rows)}\n\n{problems([system['closed'] for system in systems(results)])}" if rows else ""
+    notes = comparison + problems([of for rounds in measured.values() for of in rounds])
+    return f"{table(head, (row(*of) for of in measured.items()))}\n\n{notes}" if measured else ""
 
 
 def open_loop(results: Any) -> str:
@@ -83,11 +94,9 @@ def open_loop(results: Any) -> str:
 
 def ratio(results: Any) -> str:
     def row(name: str, times: Any) -> list[object]:
-        ratios = [current / baseline for current, baseline in zip(times["current"], times["baseline"], strict=True)]
-        medians = [micros(statistics.median(times[build])) for build in ("current", "baseline")]
-        return [name, *medians, f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
+        return [name, *spread([current / baseline for current, baseline in zip(times["current"], times["baseline"], strict=True)])]
 
-    return table(["Server CPU per message", "Current", "Baseline", "Ratio", "Range"], (row(*of) for of in results["ratio"].items()))
+    return table(["Server CPU per message, against the baseline", "Median ratio", "Range"], (row(*of) for of in results["ratio"].items()))
 
 
 def compared(head: str, builds: Sequence[str], rows: Iterable[tuple[str, Sequence[float]]]) -> str:
@@ -142,7 +151,7 @@ def endurance(results: Any) -> str:
 def backup(results: Any) -> str:
     def row(name: str, key: str) -> list[object]:
         ratios = [on[key] / off[key] for on, off in zip(results["backup"]["on"], results["backup"]["off"], strict=True)]
-        return [name, f"{statistics.median(ratios):.2f}", f"{min(ratios):.2f} to {max(ratios):.2f}"]
+        return [name, *spread(ratios)]
 
     rows = [row("Delivered per second", "delivered_per_s"), row("Node CPU per message", "server_cpu_us")]
     note = f"The S3 server used another {results['backup']['s3_share']:.0%} of the nodes' CPU time."
@@ -164,18 +173,16 @@ def light_cost(of: Any) -> float:
 
 
 def light_load(results: Any) -> str:
-    rows = [
-        [name.capitalize(), micros(light_cost(of)), f"{of['idle_cores']:.2f}", *(ms(of["light"][key]["p95_ms"]) for key in ("send", "delivery"))]
-        for name, of in results["cost"].items()
-    ]
-    return table(["Build", "CPU per message, without idle", "Idle cores", "Send p95", "Delivery p95"], rows)
+    of = results["cost"]
+    row = [micros(light_cost(of)), f"{of['idle_cores']:.2f}", *(ms(of["light"][key]["p95_ms"]) for key in ("send", "delivery"))]
+    return table(["CPU per message, without idle", "Idle cores", "Send p95", "Delivery p95"], [row], 0)
 
 
 def counts(results: Any) -> str:
     names = {"entries": "Log entries", "syncs": "Syncs", "rows_written": "Rows written", "row_reads": "Database reads"}
     names |= {"peer_calls": "Peer calls", "system_calls": "System calls", "wake_ups": "Thread wake-ups"}
     names |= {"serial_share": "Share of CPU time in the single log writer"}
-    columns = {f"{name.capitalize()}, {load}": of[load]["counts"] for load in ("light", "saturated") for name, of in results["cost"].items()}
+    columns = {"Light load": results["cost"]["light"]["counts"], "Saturated": results["cost"]["saturated"]["counts"]}
     rows = [[name, *(f"{of[key]:.2f}" if key in of else "not counted" for of in columns.values())] for key, name in names.items()]
     return table(["Per message", *columns], rows)
 
@@ -372,7 +379,12 @@ def stored(results: Any) -> str:
 
 def logs(results: Any) -> str:
     names = {"grpc": "etcd", "tcp": "NATS JetStream", "rest": "Messenger, HTTP", "socket": "Messenger, WebSocket, 16 in flight"}
-    rows = [[names[of["transport"]], of["acked_per_s"], ms(of["p99_ms"]), sum(of["errors"].values())] for of in results["logs"]]
+
+    def row(name: str, rounds: Sequence[Any]) -> list[object]:
+        rate, slowest = (statistics.median(of[key] for of in rounds) for key in ("acked_per_s", "p99_ms"))
+        return [name, rate, ms(slowest), sum(sum(of["errors"].values()) for of in rounds)]
+
+    rows = [row(name, rounds) for transport, name in names.items() if (rounds := [of for of in results["logs"] if of["transport"] == transport])]
     return table(["System", "Acknowledged per second", "p99", "Failed attempts"], rows)
 
 
