@@ -13,7 +13,7 @@ const offline = new MessengerError("No response", { code: "unreachable", retryab
 const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
 
 // Fake timers do not wait for a module that is loaded on demand.
-beforeAll(async () => void (await import("./unlisted.js")));
+beforeAll(async () => void (await Promise.all([import("./followed-list.js"), import("./unlisted.js")])));
 beforeEach(() => void vi.useFakeTimers({ now: Date.parse("2026-06-01T00:00:00Z") }));
 afterEach(() => void vi.useRealTimers());
 
