@@ -189,8 +189,8 @@ def side_by_side(run: Run, command: Callable[[str], list[object]]) -> dict[str, 
             servers.callback(shutil.rmtree, directory, ignore_errors=True)
             started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
             commands[build] = [*command(build), *started.target(), *pids(started.pids)]
-        reports = {build: pool.submit(list, run.reports(*arguments)) for build, arguments in commands.items()}
-        return {build: report.result() for build, report in reports.items()}
+        reports = pool.map(lambda arguments: list(run.reports(*arguments)), commands.values())
+        return dict(zip(commands, reports, strict=True))
 
 
 def ratio(run: Run) -> None:
