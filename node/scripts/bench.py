@@ -72,10 +72,10 @@ class Run:
         return f"{self.size(full, 1)}s"
 
     @contextlib.contextmanager
-    def cluster(self, nodes: int, *arguments: str) -> Iterator[Cluster]:
+    def cluster(self, nodes: int, *arguments: str, environment: dict[str, str] | None = None) -> Iterator[Cluster]:
         directory = self.directory / "cluster"
         try:
-            with cluster(self.options.binary, directory, self.options.port, nodes, *arguments) as started:
+            with cluster(self.options.binary, directory, self.options.port, nodes, *arguments, environment=environment) as started:
                 yield started
         finally:
             shutil.rmtree(directory, ignore_errors=True)
@@ -486,8 +486,10 @@ def threaded_sockets(run: Run) -> None:
     """Holds sockets on one node: some with many threads, and as many as its open files allow with few."""
     most = min(THREADED_SOCKETS_MAX, resource.getrlimit(resource.RLIMIT_NOFILE)[1] - 2_000)
     reports = run.results["threaded-sockets"] = []
-    for count, threads in [(run.size(1_500, 4), 100), (run.size(most, 60), 10)]:
-        with run.cluster(1, "--shards", "2") as started:
+    # Otherwise so few sockets would fit into the free memory that the allocator has kept since the threads were created.
+    purging = os.environ | {"MIMALLOC_PURGE_DELAY": "0"}
+    for count, threads, environment in [(run.size(1_500, 4), 100, purging), (run.size(most, 60), 10, None)]:
+        with run.cluster(1, "--shards", "2", environment=environment) as started:
             # The cores are measured in the second half, which covers one ping per socket.
             load = ["--count", count, "--threads", threads, "--seconds", run.seconds(60)]
             reports.append(run.report("idle-sockets", *started.target(), *pids(started.pids), *load) | {"threads": threads})
