@@ -26,6 +26,11 @@ const EARLY_MAX = 1000;
 const keyOf = ({ threadId, id }: KeptMessage): [string, string] => [threadId, id];
 const rowOf = (message: KeptMessage): RowChange<"messages"> => ["messages", keyOf(message), message];
 
+/** Frames omit the user's vote, so a replayed message must not erase it. */
+function withOwnVote(message: KeptMessage, { poll }: KeptMessage): KeptMessage {
+  return message.poll && poll?.own_votes ? { ...message, poll: { own_votes: poll.own_votes, ...message.poll } } : message;
+}
+
 export class ReadableCache implements PlainCache {
   /** `values` holds the unsent messages, so that they are deleted with the cache. */
   readonly tables: Tables<"messages" | "queue" | "values">;
@@ -64,7 +69,7 @@ export class ReadableCache implements PlainCache {
               ...(linkPreviews && { linkPreviews }),
               ...(cardPictures && { cardPictures }),
             }
-          : message;
+          : withOwnVote(message, before);
       });
       await this.tables.write(stored.map(rowOf), true);
       return stored;

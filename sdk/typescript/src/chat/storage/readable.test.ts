@@ -159,6 +159,16 @@ test("changes that overtake a page of history are applied to it", async () => {
   expect(await stores.history("open", 9)).toMatchObject([{ text: "uno" }, { kind: "deleted", text: "" }]);
 });
 
+test("a replayed message keeps the user's vote, which only responses report", async () => {
+  const { stores, take } = await start();
+  const poll = { options: [{ text: "Soup", votes: 1 }], multiple: false, anonymous: false, closed: false, voters: 1 };
+  await stores.takeMessages([wireMessage("open", 1, "Lunch?", { poll: { ...poll, own_votes: [0] } })]);
+  await take({ t: "msg", ...wireMessage("open", 1, "Lunch?", { poll }) });
+  expect((await stores.message("open", idOf(1)))?.poll).toEqual({ ...poll, own_votes: [0] });
+  await stores.takeMessages([wireMessage("open", 1, "Lunch?", { poll: { ...poll, own_votes: [] } })]);
+  expect((await stores.message("open", idOf(1)))?.poll?.own_votes).toEqual([]);
+});
+
 test.each([["hello", []], ["another text", [{ outgoing: "failed" }]]])("a duplicate number counts as sent only for the same text: %s", async (text, waiting) => {
   const { engine, calls, call } = await start();
   call.mockResolvedValue({ status: 409, body: JSON.stringify({ code: "duplicate_client_seq", ...wireMessage("open", 1, text) }) });
