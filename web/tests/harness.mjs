@@ -48,11 +48,20 @@ export function test(name, run) {
   return nodeTest(name, { timeout: TEST_MS }, async (context) => {
     try {
       await run(context);
+    } catch (error) {
+      for (const text of await Promise.all([...opened].flatMap((browser) => browser.pages()).map(describe))) context.diagnostic(text);
+      throw error;
     } finally {
       // After a timeout, the contexts may be those of the next test.
       if (!context.signal.aborted) await closeOpened();
     }
   });
+}
+
+/** Returns the end of a page's text, which includes any dialog, for the report of a failed test. */
+async function describe(page) {
+  const text = await page.locator("body").innerText({ timeout: 5_000 }).catch(() => "(no response)");
+  return `${page.url()}: ${text.replace(/\s+/g, " ").slice(-600)}`;
 }
 
 async function closeOpened() {

@@ -110,9 +110,10 @@ test("a team's first week: history survives a second browser and a cleared one, 
   await post(second, "before the restore");
   await second.getByRole("alert").getByText("Ben Okafor has a new device").waitFor();
   await second.goto("about:blank");
+  await ben.page.getByText("before the restore").waitFor();
   await passkey.click();
-  // Ben had backed up four messages, and the backup has received three since.
-  await ben.page.getByText("7 messages restored.").waitFor();
+  // Ben had backed up four messages, and the backup received two while he had no device. He already has the last message.
+  await ben.page.getByText("6 messages restored.").waitFor();
   await button(ben.page, "Go to chats").click();
   await checkChat(ben.page, "general", ["Welcome to Acme"]);
   await second.goto(all.site.url);
