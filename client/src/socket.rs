@@ -150,7 +150,8 @@ impl Socket {
         Self::connect_resuming(config, None).await
     }
 
-    /// Like [`Socket::connect`]. With a `resume_id`, which is `new` at first, the text of the `caught_up` frame has `revisions`.
+    /// Connects like [`Socket::connect`], and requests `revisions` in the `caught_up` frame. Pass `new` as `resume_id` for the first
+    /// connection, and afterward the last `revisions.resume_id`.
     ///
     /// # Errors
     /// The same as [`Socket::connect`].

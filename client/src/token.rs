@@ -93,7 +93,7 @@ impl TokenSource {
         Self::Fixed(token.trim().into())
     }
 
-    /// Returns the fixed token, or the result of [`Mint::mint`].
+    /// Returns the fixed token, or the result of [`Mint::mint`]. Clients use [`Mint::provide`] instead, which can wait.
     ///
     /// # Errors
     /// Returns [`NoToken`] if the provider has no token.

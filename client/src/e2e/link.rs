@@ -322,8 +322,8 @@ impl<C: Caller> E2e<C> {
         Ok(true)
     }
 
-    /// Whether the request that an offer responds to is still pending. It is not if the other device has withdrawn it
-    /// or made a new one.
+    /// Whether the request that an offer responds to is still pending. Returns `false` if the other device has
+    /// withdrawn or replaced it.
     ///
     /// # Errors
     /// Returns [`E2eError::Client`] if the request fails.

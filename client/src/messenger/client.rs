@@ -194,7 +194,7 @@ impl Messenger {
     ///
     /// # Errors
     /// `store_in_use` if another client uses the directory, `store_mismatch` if it belongs to another device, `store_key` if the key
-    /// does not fit, or `invalid_argument`.
+    /// is wrong, or `invalid_argument`.
     pub async fn open(options: Options, tokens: TokenSource, user: UserId, device: DeviceId) -> Result<Self> {
         let store = DeviceStore::open(&options).await?;
         Self::open_on(options, store, tokens.without_revival(), user, device).await
@@ -272,7 +272,7 @@ impl Messenger {
     /// Connects, and waits until the missed events have arrived and other users can encrypt messages for this device.
     ///
     /// # Errors
-    /// `timed_out` after twice the request timeout, in which case the client continues to connect; or the client stopped.
+    /// `timed_out` after twice the request timeout, in which case the client continues to connect, or the error that stopped the client.
     pub async fn ready(&self) -> Result<()> {
         self.connect();
         let limit = self.options().timeouts.request * 2;

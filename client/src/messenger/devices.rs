@@ -29,8 +29,8 @@ pub struct DeviceInfo {
 }
 
 impl Messenger {
-    /// Returns the safety number with each of the other users. Call it only to display the numbers: afterwards, a device that a number
-    /// did not cover receives past messages only after [`Messenger::resend_to`].
+    /// Returns the safety number with each of the other users. Call it only to display the numbers: devices that are added
+    /// afterward receive past messages only after [`Messenger::resend_to`].
     ///
     /// # Errors
     /// A request or the store failed.
@@ -55,8 +55,8 @@ impl Messenger {
         self.with_store(|key_store| Ok(key_store.key_warnings()?)).await
     }
 
-    /// Dismisses warnings about a user, trusts their keys, and sends the messages that they held. Pass only the
-    /// [ids](KeyWarning::id) of warnings that the user has seen.
+    /// Dismisses warnings about a user, trusts their keys, and sends the messages that were held because of the warnings.
+    /// Pass only the [ids](KeyWarning::id) of warnings that the user has seen.
     ///
     /// # Errors
     /// The store failed or was closed.

@@ -8,7 +8,7 @@ use crate::e2e::{News, Notice};
 use crate::{DeviceRef, EndReason, PresenceFrame, ReactionFrame, ReceiptFrame, ThreadFrame, TypingFrame};
 use messenger_proto::ids::{ClientSeq, DeviceId, MessageId, ThreadId, UserId};
 
-/// Something that happened. `Message` and `Unreadable` are stored until they are acknowledged; the others are kept in memory.
+/// An event of the client. `Message` and `Unreadable` are stored until they are acknowledged; the others are kept in memory.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the fields of variants are described by their names and types")]
@@ -70,7 +70,7 @@ pub enum Change {
     Deleted,
     /// A reaction was added or removed.
     Reaction(ReactionFrame),
-    /// It was stored before it could be decrypted, and has no `Message` event.
+    /// It was stored earlier, and has now been decrypted. No `Message` event reports it.
     Decrypted,
     /// Its metadata was replaced, and nothing else changed.
     Metadata,
@@ -87,7 +87,7 @@ pub enum Activity {
         /// Its id.
         id: MessageId,
     },
-    /// A page of a gap was stored. Its messages are reported once the whole gap is read.
+    /// A page of missed messages was stored. The messages are reported after the last page.
     GapPage,
     /// A round of requesting and serving resends ended.
     RecoveryEnded,

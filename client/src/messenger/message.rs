@@ -31,7 +31,7 @@ pub struct Message {
     pub sender_id: UserId,
     /// The sender's device.
     pub sender_device_id: DeviceId,
-    /// Who wrote it. The sender of a system message or of an incoming webhook's post only owns the key or the webhook.
+    /// The author. For a system message or an incoming webhook's post, `sender_id` is the owner of the key or the webhook.
     pub author: Author,
     /// The number that the sending device assigned.
     pub client_seq: ClientSeq,
@@ -155,7 +155,7 @@ impl Message {
         Self { author, root_id, mentions, mention_all, forwarded, metadata, card, stream_state, ..self }
     }
 
-    /// The message as it is stored. The text of an unreadable one is the reason.
+    /// Returns the stored record. If the message is unreadable, its text contains the reason.
     #[must_use]
     pub fn record(&self) -> &Record {
         &self.record

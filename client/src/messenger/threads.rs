@@ -48,7 +48,7 @@ pub struct ThreadPage {
 pub struct ThreadEntry {
     /// The thread.
     pub thread: Thread,
-    /// The kind that this device applies to it.
+    /// Whether this device treats the thread as encrypted or as readable.
     pub encryption: Encryption,
     /// The newest message. In an encrypted thread, it is the newest one that this device has received.
     pub last_message: Option<Message>,
@@ -159,8 +159,8 @@ impl Messenger {
         self.with_store(move |key_store| Ok(ThreadInfo { encryption: applied(key_store, &info)?, ..info })).await
     }
 
-    /// Opens the direct thread with a user, creating it if necessary. Two users have one of each kind. The messages of the encrypted
-    /// one are never encrypted for any other user.
+    /// Opens the direct thread with a user, creating it if necessary. Two users can have one encrypted and one readable direct
+    /// thread. The messages of the encrypted one are never encrypted for any other user.
     ///
     /// # Errors
     /// `readable_not_allowed`; `encryption_mismatch` if the server returns the other kind; the request or the store failed.

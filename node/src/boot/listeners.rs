@@ -12,8 +12,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, lookup_host};
 
-/// The maximum number of connections that wait to be accepted. The kernel lowers it to `net.core.somaxconn`, and silently drops
-/// further attempts. With Tokio's default of 128, a burst of connections would lock out quiet users before admission sees them.
+/// The maximum number of connections that wait to be accepted. The kernel caps it at `net.core.somaxconn`, and silently drops
+/// attempts while the queue is full. With Tokio's default of 128, a burst would lock out quiet users before admission sees them.
 const BACKLOG: u32 = 4_096;
 /// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS: usize = 256;
