@@ -145,7 +145,8 @@ impl std::fmt::Display for Problem {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} ({})", self.title, self.code)?;
         let refers_to_errors = !self.errors.is_empty() && self.detail == FIELDS_DETAIL;
-        let detail = Some(&self.detail).filter(|detail| !detail.is_empty() && !refers_to_errors).cloned();
+        let is_redundant = refers_to_errors || self.detail.trim_end_matches('.') == self.title;
+        let detail = Some(&self.detail).filter(|detail| !detail.is_empty() && !is_redundant).cloned();
         let errors = self.errors.iter().map(|error| format!("{}: {}", error.field, error.message));
         for (at, part) in detail.into_iter().chain(errors).enumerate() {
             write!(f, "{} {part}", if at == 0 { ":" } else { ";" })?;
@@ -270,6 +271,8 @@ mod tests {
         assert_eq!(problem.to_string(), "The request is not valid (invalid_request): two fields; client_seq: missing");
         let problem = Problem { detail: FIELDS_DETAIL.into(), ..problem };
         assert_eq!(problem.to_string(), "The request is not valid (invalid_request): client_seq: missing");
+        let problem = Problem { detail: "The request is not valid.".into(), errors: Vec::new(), ..problem };
+        assert_eq!(problem.to_string(), "The request is not valid (invalid_request)");
     }
 
     #[test]

@@ -113,7 +113,22 @@ async fn dial(server: &ServerUrl) -> Result<Wire, TransportError> {
     let config = trust.config().map_err(TransportError::NotSent)?;
     let name = ServerName::try_from(server.host().to_owned()).map_err(|e| TransportError::NotSent(e.to_string()))?;
     let stream = TlsConnector::from(config).connect(name, stream).await;
-    stream.map(|stream| Wire::Right(Box::new(stream))).map_err(|e| TransportError::NotSent(format!("TLS: {e}")))
+    stream.map(|stream| Wire::Right(Box::new(stream))).map_err(|e| TransportError::NotSent(handshake_failure(&e)))
+}
+
+/// Describes a failed handshake, with its cause if the library's text does not name it.
+fn handshake_failure(error: &io::Error) -> String {
+    use rustls::CertificateError::{BadSignature, UnknownIssuer};
+    match error.get_ref().and_then(|source| source.downcast_ref()) {
+        Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => {
+            "TLS: this port does not use TLS".to_owned()
+        }
+        // Two clusters have authorities with the same name and different keys.
+        Some(rustls::Error::InvalidCertificate(UnknownIssuer | BadSignature)) => {
+            format!("TLS: {error} (not issued by a trusted authority)")
+        }
+        _ => format!("TLS: {error}"),
+    }
 }
 
 #[cfg(test)]
@@ -198,6 +213,23 @@ mod tests {
                 (Err(error), Some(problem)) => assert!(error.to_string().contains(problem), "{error}"),
                 (result, _) => panic!("{name} {years:?}: {result:?}"),
             }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_failed_handshake_names_a_plain_port_or_another_authority() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let plain = url(listener.local_addr().unwrap().port());
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").await.unwrap();
+            let _ = stream.read_to_end(&mut Vec::new()).await;
+        });
+        let ((port, _), (_, other)) = (server("127.0.0.1").await, server("127.0.0.1").await);
+        let trust = Trust::only(other.as_bytes()).unwrap();
+        for (server, cause) in [(plain, "does not use TLS"), (url(port), "not issued by a trusted authority")] {
+            let error = open(&server.trusting(&trust), LIMIT).await.unwrap_err();
+            assert!(error.to_string().contains(cause), "{error}");
         }
     }
 

@@ -84,7 +84,26 @@ pub enum CliError {
     },
 }
 
+/// Whether an error shows that a server is running, but with other TLS settings than the command expects.
+pub fn is_tls_mismatch(text: &str) -> bool {
+    ["requires TLS", "does not use TLS", "not issued by a trusted authority"].iter().any(|cause| text.contains(cause))
+}
+
 impl CliError {
+    /// The line that is printed when the error ends the command.
+    #[must_use]
+    pub fn report(&self) -> String {
+        let text = self.to_string();
+        if !matches!(self, Self::Unreachable(_)) || !is_tls_mismatch(&text) {
+            return text;
+        }
+        format!(
+            "{}. Check MESSENGER_SERVER, MESSENGER_ADMIN and MESSENGER_CA, or their flags. The operator.env of \
+             `messenger init` sets them, and `messenger dev` needs them unset.",
+            text.trim_end_matches('.')
+        )
+    }
+
     /// The process's exit status.
     #[must_use]
     pub fn status(&self) -> u8 {

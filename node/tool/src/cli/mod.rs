@@ -187,7 +187,7 @@ pub fn main() -> ExitCode {
     let is_node = matches!(cli.command, Command::Serve(_));
     let status = run(cli.command).map_or_else(
         |error| {
-            eprintln!("messenger: {error}");
+            eprintln!("messenger: {}", error.report());
             error.status()
         },
         |()| 0,

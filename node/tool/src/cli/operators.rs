@@ -10,7 +10,7 @@ pub use pool::{AdminPool, pause_before_retry};
 
 use super::cert::TrustArgs;
 use super::credential::CredentialArgs;
-use super::exit::is_no_answer;
+use super::exit::{is_no_answer, is_tls_mismatch};
 use super::local::Listener;
 use super::{CliError, DataArgs};
 use bytes::Bytes;
@@ -162,8 +162,9 @@ fn none_answers(silent: &[String]) -> CliError {
         return CliError::Usage("specify at least one admin URL".into());
     }
     // A node that responded with an error is running, and its error says what is wrong.
-    if !silent.iter().all(|why| why.contains(NOT_RESPONDING)) {
-        return CliError::Unreachable(silent.join("; "));
+    if silent.iter().any(|why| !why.contains(NOT_RESPONDING) || is_tls_mismatch(why)) {
+        let reasons: Vec<_> = silent.iter().map(|why| why.trim_end_matches('.')).collect();
+        return CliError::Unreachable(reasons.join("; "));
     }
     CliError::Unreachable(format!(
         "{}: pass the admin_addr of a running node with --admin or MESSENGER_ADMIN, or start the nodes \
@@ -392,6 +393,18 @@ mod tests {
         for other in [said("Nothing has this path. It is for clients."), refused(&admin, 404, &"<html>".into())] {
             assert!(matches!(&other, CliError::Usage(why) if why.contains("admin_addr")), "{other}");
         }
+    }
+
+    #[test]
+    fn a_tls_mismatch_names_the_settings_instead_of_advising_to_start_nodes() {
+        let admin: ServerUrl = "http://127.0.0.1:7601".parse().unwrap();
+        let advice = |error: CliError| {
+            let report = none_answers(&[error.to_string()]).report();
+            (report.contains("operator.env"), report.contains("start the nodes"))
+        };
+        assert_eq!(advice(silent(&admin, &"Connection refused")), (false, true));
+        assert_eq!(advice(silent(&admin, &"TLS: this port does not use TLS")), (true, false));
+        assert_eq!(advice(refused(&admin, 400, &"This port requires TLS: use https://.".into())), (true, false));
     }
 
     #[test]
