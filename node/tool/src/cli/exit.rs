@@ -85,6 +85,7 @@ pub enum CliError {
 }
 
 /// Whether an error shows that a server is running, but with other TLS settings than the command expects.
+#[must_use]
 pub fn is_tls_mismatch(text: &str) -> bool {
     ["requires TLS", "does not use TLS", "not issued by a trusted authority"].iter().any(|cause| text.contains(cause))
 }
