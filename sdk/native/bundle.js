@@ -9,7 +9,7 @@ const ts = require("typescript");
 /** Returns the ranges of each Unicode property that the SDK names, in the syntax of a character class. */
 function unicodeRanges() {
   const files = readdirSync("../typescript/dist", { recursive: true }).filter((name) => name.endsWith(".js"));
-  const names = new Set(files.flatMap((name) => readFileSync(`../typescript/dist/${name}`, "utf8").match(/(?<=\\p\{)[\w=]+/g) ?? []));
+  const names = new Set(files.flatMap((name) => readFileSync(`../typescript/dist/${name}`, "utf8").match(/(?<=\\[pP]\{)[\w=]+/g) ?? []));
   // This property matches sequences. It needs the `v` flag, which Hermes rejects.
   names.delete("RGI_Emoji");
   const all = Array.from({ length: 0x110000 }, (_, point) => String.fromCodePoint(point)).join("");

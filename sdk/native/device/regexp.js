@@ -5,14 +5,16 @@
 import { host } from "./bridge.js";
 
 const Native = RegExp;
-const PART = /\\p\{([\w=]+)\}|\\k<(\w+)>|\\.|\(\?<(\w+)>|\((?!\?)|[[\]]/g;
+const PART = /\\[pP]\{([\w=]+)\}|\\k<(\w+)>|\\.|\(\?<(\w+)>|\((?!\?)|[[\]]/g;
 
 globalThis.RegExp = function (source, flags) {
-  if (typeof source !== "string" || !/\\p\{|\(\?<\w/.test(source)) return new Native(source, flags);
+  if (typeof source !== "string" || !/\\[pP]\{|\(\?<\w/.test(source)) return new Native(source, flags);
   const numbers = {};
   let count = 0;
   let isInClass = false;
   const rewritten = source.replace(PART, (part, property, reference, name) => {
+    // Inside a class, a negated property stays unchanged, so Hermes rejects it.
+    if (property && part[1] === "P") return isInClass ? part : `[^${globalThis.unicodeRanges[property]}]`;
     if (property) return isInClass ? globalThis.unicodeRanges[property] : `[${globalThis.unicodeRanges[property]}]`;
     if (reference) return `\\${numbers[reference]}`;
     if (part === "[" || part === "]") isInClass = part === "[";

@@ -52,7 +52,7 @@ const FOLLOWER = anyOf(`
   에게 한테 께 이랑 하고 확인 안녕 감사 부탁 [이가는을를의와과도랑야](?!\\p{L})
   ครับ ค่ะ คะ นะ จ้า ช่วย ฝาก ขอ ดู รบกวน สวัสดี และ กับ
 `);
-const SCRIPTS = ["Han", "Hiragana", "Hangul", "Thai"].map((name) => `\\p{sc=${name}}`);
+const SCRIPTS = ["\\p{sc=Han}", "\\p{sc=Hiragana}", "\\p{sc=Hangul}", "\\p{sc=Thai}"];
 
 /** Each is matched at the end of the known name. */
 const UNSPACED_ENDINGS = [
