@@ -4,6 +4,8 @@ import collections
 import contextlib
 import json
 import math
+import os
+import signal
 import subprocess
 import time
 from collections.abc import Iterator
@@ -61,7 +63,8 @@ def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[
                 **{f"failed with {code}": count for code, count in errors.items()},
             }
 
-        # The part's time limit bounds this wait.
+        # The part's time limit bounds these waits.
+        start_together(generators, each)
         while not all(path.stat().st_size for path in outputs):
             require_running(generators)
             time.sleep(1)
@@ -72,6 +75,21 @@ def windows(cluster: Cluster, pairs: int, count: int, seconds: int) -> Iterator[
             sizes = {"bytes": database_bytes(cluster), "resident_bytes": resident_bytes(cluster.pids[:1])}
             yield {**{name: after[name] - before.get(name, 0) for name in after}, **sizes}
             before = after
+
+
+def start_together(generators: list[subprocess.Popen[str]], receivers: int) -> None:
+    """Pauses each generator when it has opened its receivers' sockets, until all have. Connections yield to sends, so the load of the
+    first generator would otherwise make the others time out."""
+    connecting = generators
+    while connecting:
+        require_running(generators)
+        connected = [generator for generator in connecting if len(os.listdir(f"/proc/{generator.pid}/fd")) >= receivers]
+        for generator in connected:
+            generator.send_signal(signal.SIGSTOP)
+        connecting = [generator for generator in connecting if generator not in connected]
+        time.sleep(0.2)
+    for generator in generators:
+        generator.send_signal(signal.SIGCONT)
 
 
 def require_running(generators: list[subprocess.Popen[str]]) -> None:
