@@ -20,7 +20,7 @@ from bench_servers import (
 )
 
 STORE_BYTES = 256 << 20
-# The block cache and the row cache; see node/src/boot/sizing.rs.
+# The block, row and memo caches; see node/src/boot/sizing.rs.
 CACHE_BYTES = STORE_BYTES * 3 // 8
 # Each process needs a file descriptor for each of its receivers.
 GENERATORS = 4
