@@ -540,7 +540,9 @@ export class Engine {
   heard(news: DeviceNews): void {
     if ("threadId" in news) {
       const thread = this.threads.get(news.threadId);
-      if (thread !== undefined) this.set(withRecipient(thread, news.userId, news.type !== "recipient_removed"));
+      const changed = thread && withRecipient(thread, news.userId, news.type !== "recipient_removed");
+      // The report has no position among the frames, so it may have undone a later change.
+      if (changed !== undefined && changed !== thread) this.lists.setAndCheck(changed);
       this.save().catch(() => undefined);
       return;
     }

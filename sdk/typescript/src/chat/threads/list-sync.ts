@@ -80,6 +80,12 @@ export class ListSync {
     if (thread) await this.engine.commit(withDoubt(thread));
   }
 
+  /** Displays a thread whose members may be outdated, and requests it again. The doubt invalidates a request that is already running. */
+  setAndCheck(thread: StoredThread): void {
+    this.engine.set({ ...withDoubt(thread), isUnlisted: true });
+    this.#checking.start();
+  }
+
   /** Any thread may be stale or missing. The next connection lists them all. */
   async doubtAll(): Promise<void> {
     const { engine } = this;

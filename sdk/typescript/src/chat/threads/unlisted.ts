@@ -1,4 +1,4 @@
-// Requests the threads that a complete list has omitted. Loaded on demand.
+// Requests the threads that a complete list has omitted, or whose members the encryption has changed. Loaded on demand.
 //
 // The server omits a thread that the user has left, but also one that the user has hidden or declined.
 //

@@ -1,0 +1,98 @@
+import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { engineOf, goOnline } from "../../../test/support/engine.js";
+import { randomOf } from "../../../test/support/proxy.js";
+import type { LiveFrame } from "../../index.js";
+import { threadOf } from "./threads.js";
+
+const OTHERS = ["bob", "eve"];
+const participant = (user_id: string): object => ({ user_id, role: "member", joined_at: "2026-01-01T00:00:00Z" });
+
+/** A device in a group of an honest server. Frames arrive in order, but the encryption's reports and the responses can overtake them. */
+async function group() {
+  let [seq, members] = [3, ["me", "ann", "eve"]];
+  const frames: LiveFrame[] = [];
+  const delayed: (() => void)[] = [];
+  const wire = () =>
+    ({
+      id: "t1",
+      type: "GROUP",
+      participants: members.map(participant),
+      updated_at: "2026-01-01T00:00:00Z",
+      last_seq: seq,
+      last_msg_id: null,
+      me: { muted_until: null, state: "accepted" },
+    }) as unknown as Parameters<typeof threadOf>[0];
+  const get = (path: string): Promise<unknown> => {
+    const response = path === "/v1/threads/{thread_id}" ? wire() : undefined;
+    if (response) return new Promise((resolve) => delayed.push(() => resolve(response)));
+    return Promise.resolve({ threads: path === "/v1/threads" ? [wire()] : [], next_cursor: null, users: [], blocks: [] });
+  };
+  const engine = engineOf({ api: { get } });
+  engine.set(threadOf(wire(), undefined));
+  goOnline(engine);
+  await engine.take({ t: "caught_up" } as LiveFrame);
+  await vi.advanceTimersByTimeAsync(0);
+  return {
+    engine,
+    frames,
+    delayed,
+    listed: () => members.toSorted(),
+    displayed: () =>
+      engine
+        .thread("t1")
+        .members.map(({ id }) => id)
+        .toSorted(),
+    toggle(user: string): void {
+      const isAdded = !members.includes(user);
+      members = isAdded ? [...members, user] : members.filter((other) => other !== user);
+      const change = isAdded ? { op: "participant_added", participant: participant(user) } : { op: "participant_removed", user_id: user };
+      frames.push({ t: "thread", thread_id: "t1", seq: ++seq, by: "ann", at: new Date().toISOString(), ...change } as unknown as LiveFrame);
+      delayed.push(() => engine.heard({ type: isAdded ? "recipient_added" : "recipient_removed", userId: user, threadId: "t1" }));
+    },
+    async settle(): Promise<void> {
+      do {
+        for (const frame of frames.splice(0)) await engine.take(frame);
+        for (const deliver of delayed.splice(0)) deliver();
+        await vi.advanceTimersByTimeAsync(10_000);
+      } while (delayed.length > 0);
+    },
+  };
+}
+
+// Fake timers do not wait for modules that load on demand.
+beforeAll(() => Promise.all([import("./unlisted.js"), import("./followed-list.js")]));
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+test("a late report of a removal does not hide a member who was added again", async () => {
+  const { toggle, delayed, settle, displayed } = await group();
+  toggle("eve");
+  toggle("eve");
+  // The encryption did not read the members after the second change.
+  delayed.pop();
+  await settle();
+  expect(displayed()).toEqual(["ann", "eve", "me"]);
+});
+
+test("the displayed members become the server's in any order of frames, reports and responses", async () => {
+  for (let seed = 1; seed <= 100; seed++) {
+    const random = randomOf(seed);
+    const below = (count: number): number => Math.floor(random() * count);
+    const { engine, frames, delayed, toggle, settle, listed, displayed } = await group();
+    for (let step = 0; step < 20; step++) {
+      const choice = below(3);
+      if (choice === 0) toggle(OTHERS[below(OTHERS.length)]!);
+      else if (choice === 1 && frames.length > 0) await engine.take(frames.shift()!);
+      else delayed.splice(below(delayed.length), 1)[0]?.();
+      await vi.advanceTimersByTimeAsync(0);
+    }
+    delayed.reverse();
+    await settle();
+    expect(displayed(), `seed ${String(seed)}`).toEqual(listed());
+    vi.clearAllTimers();
+  }
+});
