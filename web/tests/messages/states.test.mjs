@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { composer, message, PASSWORD, programOf, send, shared, signUp, stage, test, writeTo } from "../harness.mjs";
-import { look, sent } from "../support/messaging.mjs";
+import { look, sent, stored } from "../support/messaging.mjs";
 import { confirm } from "../support/team.mjs";
 import { sendOverRest } from "../support/sends.mjs";
 
@@ -151,6 +151,8 @@ test("a message that cannot be decrypted does not keep its conversation unread",
   await row.getByText("1 unread message").waitFor();
   await row.click();
   await row.locator(".count").waitFor({ state: "detached" });
+  // The page displays the new count before it is stored.
+  await stored(ann.page, "", "threads", ({ id, seen, unread }) => id === group.id && seen && unread === 0);
 
   await ann.page.goto("about:blank");
   const listed = ann.page.waitForResponse(/state=requested/);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { attach, composer, idOf, message, saved, send, signUpByForm, writeTo } from "../harness.mjs";
-import { choose, create, eventually, post, sent, toList } from "../support/messaging.mjs";
+import { choose, create, eventually, post, sent, stored, toList } from "../support/messaging.mjs";
 import { sendOverRest } from "../support/sends.mjs";
 
 const SENDS = /\/v1\/threads\/[^/]+\/messages(\?|$)/;
@@ -34,16 +34,6 @@ export async function closeDialogs(page) {
     if ((await page.getByRole("dialog").count()) === 0) return true;
     await page.keyboard.press("Escape");
   });
-}
-
-/** Waits until a table of the account has a row that `matches`. */
-function stored(page, suffix, table, matches) {
-  const read = async ([suffix, table]) => {
-    const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
-    const database = await done(indexedDB.open(`messenger.${JSON.parse(localStorage.getItem("messenger.current"))}${suffix}`));
-    return done(database.transaction(table).objectStore(table).getAll()).finally(() => database.close());
-  };
-  return eventually(`a row is stored in ${table}`, async () => (await page.evaluate(read, [suffix, table])).some(matches));
 }
 
 async function queue(page, text) {

@@ -9,6 +9,16 @@ export async function eventually(what, check) {
   for (const until = Date.now() + WAIT_MS; !(await check()); await new Promise((resolve) => setTimeout(resolve, 100))) assert.ok(Date.now() < until, what);
 }
 
+/** Waits until a table of the account has a row that `matches`. */
+export function stored(page, suffix, table, matches) {
+  const read = async ([suffix, table]) => {
+    const done = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const database = await done(indexedDB.open(`messenger.${JSON.parse(localStorage.getItem("messenger.current"))}${suffix}`));
+    return done(database.transaction(table).objectStore(table).getAll()).finally(() => database.close());
+  };
+  return eventually(`a row is stored in ${table}`, async () => (await page.evaluate(read, [suffix, table])).some(matches));
+}
+
 /** Signs a user up, and waits until their device can receive encrypted messages. `api` sends requests in their name. */
 export async function member(all, name, options) {
   const person = await signUp(all, name, options);

@@ -38,6 +38,7 @@ const texts = (messages: readonly KeptMessage[] | undefined): string[] => (messa
 /** People who write at once while connections are cut, late, frozen and half-closed. */
 const storm: Step = async (place) => {
   const COUNT = 30;
+  const ROUNDS_MAX = 5;
   const people = await Promise.all(
     ["ann", "ben", "cleo"].map((who) =>
       Messenger.register({ servers: place.proxied, storage: place.storage(name(who)) }, { username: name(who), password: PASSWORD }),
@@ -47,27 +48,32 @@ const storm: Step = async (place) => {
   const group = await ann.createGroup("Lunch", [ben.userId, cleo.userId]);
   const pair = await ann.open(ben.userId);
   const heard = people.map(listen);
-  const before = await setWeather(place, "storm");
-  const send = async (who: Messenger, label: string, thread: string): Promise<string[]> => {
-    const said = Array.from({ length: COUNT }, (_, at) => `${label} ${String(at)}`);
-    for (const text of said) {
+  const writers = [
+    [ann, "ann", group.id],
+    [ben, "ben", group.id],
+    [cleo, "cleo", group.id],
+    [ann, "to ben", pair.id],
+    [ben, "to ann", pair.id],
+  ] as const;
+  const said = writers.map((): string[] => []);
+  const send = async ([who, label, thread]: (typeof writers)[number], lines: string[] = []): Promise<void> => {
+    for (let count = 0; count < COUNT; count++) {
+      const text = `${label} ${String(lines.length)}`;
+      lines.push(text);
       await who.thread(thread).queue(text);
       await new Promise((resolve) => setTimeout(resolve, 40));
     }
-    return said;
   };
-  const said = await Promise.all([
-    send(ann, "ann", group.id),
-    send(ben, "ben", group.id),
-    send(cleo, "cleo", group.id),
-    send(ann, "to ben", pair.id),
-    send(ben, "to ann", pair.id),
-  ]);
-  const spoilt = (await setWeather(place, "calm")) - before;
-  if (spoilt < 10) throw new Error(`only ${String(spoilt)} connections were spoilt`);
+  // Connections break at random times, so one round may break too few.
+  for (let round = 0, spoilt = 0; spoilt < 10; round++) {
+    if (round === ROUNDS_MAX) throw new Error(`only ${String(spoilt)} connections were spoilt`);
+    const before = await setWeather(place, "storm");
+    await Promise.all(writers.map((writer, index) => send(writer, said[index])));
+    spoilt += (await setWeather(place, "calm")) - before;
+    // A client cannot tell yet that a frozen connection is dead.
+    for (const who of people) who.wake();
+  }
 
-  // A connection that was frozen last is not known to be dead.
-  for (const who of people) who.wake();
   const everybody = [
     { thread: group.id, members: heard, said: said.slice(0, 3) },
     { thread: pair.id, members: heard.slice(0, 2), said: said.slice(3) },
