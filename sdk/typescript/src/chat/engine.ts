@@ -541,8 +541,8 @@ export class Engine {
     if ("threadId" in news) {
       const thread = this.threads.get(news.threadId);
       const changed = thread && withRecipient(thread, news.userId, news.type !== "recipient_removed");
-      // The report has no position among the frames, so it may have undone a later change.
-      if (changed !== undefined && changed !== thread) this.lists.setAndCheck(changed);
+      // Reports are not ordered relative to frames, so this one may undo a later change.
+      if (changed !== undefined && changed !== thread) this.lists.setAndCheck(changed, news.type === "member_unverified" ? news.userId : undefined);
       this.save().catch(() => undefined);
       return;
     }

@@ -28,7 +28,7 @@ export interface StoredThread extends Thread {
   lastReply?: string;
   /** Counts the reasons to suspect that the server's list differs from this copy. Listing the thread resets it. */
   doubts?: number;
-  /** The thread must be requested, because a complete list has omitted it or the encryption has reported other members. */
+  /** The thread must be requested, because a complete list has omitted it or the encryption has reported different members. */
   isUnlisted?: boolean;
   /** The pins were requested, and no frame has concerned them since. */
   hasLoadedPins?: boolean;

@@ -37,6 +37,8 @@ export class ListSync {
   #hasFollowed = false;
   /** Whether a reply has arrived while the followed reply threads may be outdated. */
   #hasReply = false;
+  /** The threads and unverified members that have caused a request on this connection. */
+  readonly #checkedUnverified = new Set<string>();
   readonly #syncing = new Retry(() => this.#sync());
   readonly #following = new Retry(async () => (await import("./followed-list.js")).loadFollowed(this.engine));
   readonly #checking = new Retry(async () => (await import("./unlisted.js")).checkUnlisted(this.engine));
@@ -50,6 +52,7 @@ export class ListSync {
   connected(): void {
     this.disconnected();
     this.#hasFollowed = false;
+    this.#checkedUnverified.clear();
     this.#isRefreshDue ||= !this.engine.revisions.isSupported;
     this.#timer = setTimeout(() => {
       this.#isRefreshDue = true;
@@ -80,8 +83,18 @@ export class ListSync {
     if (thread) await this.engine.commit(withDoubt(thread));
   }
 
-  /** Displays a thread whose members may be outdated, and requests it again. The doubt invalidates a request that is already running. */
-  setAndCheck(thread: StoredThread): void {
+  /**
+   * Displays a thread whose members may be outdated, and requests it again. The doubt invalidates a request that is already running.
+   *
+   * An `unverified` member causes one request per connection. Views fetch the recipients after each change of the members, which repeats
+   * the report, so a server that omitted the member from the thread would otherwise cause endless requests.
+   */
+  setAndCheck(thread: StoredThread, unverified?: string): void {
+    if (unverified !== undefined) {
+      const key = `${thread.id} ${unverified}`;
+      if (this.#checkedUnverified.has(key)) return this.engine.set(withDoubt(thread));
+      this.#checkedUnverified.add(key);
+    }
     this.engine.set({ ...withDoubt(thread), isUnlisted: true });
     this.#checking.start();
   }

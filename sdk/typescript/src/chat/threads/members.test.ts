@@ -10,6 +10,7 @@ const participant = (user_id: string): object => ({ user_id, role: "member", joi
 /** A device in a group of an honest server. Frames arrive in order, but the encryption's reports and the responses can overtake them. */
 async function group() {
   let [seq, members] = [3, ["me", "ann", "eve"]];
+  let unread: string | null = null;
   const frames: LiveFrame[] = [];
   const delayed: (() => void)[] = [];
   const wire = () =>
@@ -19,7 +20,8 @@ async function group() {
       participants: members.map(participant),
       updated_at: "2026-01-01T00:00:00Z",
       last_seq: seq,
-      last_msg_id: null,
+      last_msg_id: unread,
+      unread_count: unread ? 1 : 0,
       me: { muted_until: null, state: "accepted" },
     }) as unknown as Parameters<typeof threadOf>[0];
   const get = (path: string): Promise<unknown> => {
@@ -49,6 +51,10 @@ async function group() {
       frames.push({ t: "thread", thread_id: "t1", seq: ++seq, by: "ann", at: new Date().toISOString(), ...change } as unknown as LiveFrame);
       delayed.push(() => engine.heard({ type: isAdded ? "recipient_added" : "recipient_removed", userId: user, threadId: "t1" }));
     },
+    /** Stores a message whose frame has not arrived yet. */
+    post(): void {
+      unread = "m1";
+    },
     async settle(): Promise<void> {
       do {
         for (const frame of frames.splice(0)) await engine.take(frame);
@@ -76,6 +82,28 @@ test("a late report of a removal does not hide a member who was added again", as
   delayed.pop();
   await settle();
   expect(displayed()).toEqual(["ann", "eve", "me"]);
+});
+
+test("an unverified member whom the server omits from the group causes one request, and then stays displayed", async () => {
+  const { engine, delayed, settle, displayed } = await group();
+  const report = (): void => engine.heard({ type: "member_unverified", userId: "bob", threadId: "t1" });
+  report();
+  await settle();
+  expect(displayed()).toEqual(["ann", "eve", "me"]);
+  // A view fetches the recipients again after each change of the members.
+  report();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(delayed).toHaveLength(0);
+  expect(displayed()).toEqual(["ann", "bob", "eve", "me"]);
+});
+
+test("a message is counted as unread if the response about the members overtakes its frame", async () => {
+  const { engine, toggle, post, settle, delayed } = await group();
+  toggle("bob");
+  post();
+  delayed.pop()?.();
+  await settle();
+  expect(engine.thread("t1")).toMatchObject({ newest: "m1", unread: 1 });
 });
 
 test("the displayed members become the server's in any order of frames, reports and responses", async () => {
