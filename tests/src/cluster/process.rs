@@ -50,6 +50,26 @@ pub fn signal(pid: Pid, signal: Signal) {
     let _gone = kill(pid, signal);
 }
 
+/// Stops a process with `SIGSTOP`, and waits until all its threads have stopped. They keep running after the signal is sent, until
+/// the kernel schedules the thread that receives it. `SIGCONT` resumes the process.
+///
+/// # Panics
+/// If a thread still runs after [`wait::PATIENCE`].
+pub fn freeze(pid: Pid) {
+    signal(pid, Signal::SIGSTOP);
+    wait::until("the process stops", wait::PATIENCE, || {
+        let mut threads = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+        threads.all(|thread| matches!(state(&thread.path()), None | Some('T' | 'Z'))).then_some(())
+    });
+}
+
+/// The state letter of a process or thread, given its directory in `/proc`. `None` if it no longer exists.
+fn state(directory: &Path) -> Option<char> {
+    let stat = std::fs::read_to_string(directory.join("stat")).ok()?;
+    // The state follows the name, which is in parentheses and can contain any character.
+    stat.rsplit_once(") ")?.1.chars().next()
+}
+
 /// Whether there is such a process, be it one that has ended and was not yet asked how.
 #[must_use]
 pub fn exists(pid: Pid) -> bool {
@@ -59,9 +79,7 @@ pub fn exists(pid: Pid) -> bool {
 /// Whether a process has ended and let go of all its files, though nobody may have asked how it did.
 #[must_use]
 pub fn has_ended(pid: Pid) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    // The name comes before, in brackets, and may have anything in it.
-    let is_zombie = stat.rsplit_once(") ").is_none_or(|(_, rest)| rest.starts_with('Z'));
+    let is_zombie = matches!(state(Path::new(&format!("/proc/{pid}"))), None | Some('Z'));
     let threads = std::fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
     is_zombie && threads <= 1
 }
@@ -139,6 +157,20 @@ mod tests {
 
     fn wait_for_exit(mut child: Child) {
         wait::until("it is killed", REAPED_WITHIN, || child.try_wait().ok().flatten());
+    }
+
+    #[test]
+    fn a_frozen_process_has_stopped_when_the_call_returns() {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let (guard, child) = (Guard::over(directory.path()), process_in(directory.path()));
+        let pid = naming(directory.path())[0];
+        for _ in 0..20 {
+            freeze(pid);
+            assert_eq!(state(Path::new(&format!("/proc/{pid}"))), Some('T'));
+            signal(pid, Signal::SIGCONT);
+        }
+        drop(guard);
+        wait_for_exit(child);
     }
 
     #[test]

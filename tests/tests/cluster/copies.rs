@@ -104,7 +104,7 @@ async fn a_copy_that_runs_beside_the_original_is_refused_and_the_original_goes_o
     let mut sent = send(&alice, &thread, 3).await;
     // As a snapshot of a machine that runs: all files at one moment.
     let original = cluster.pid(2).expect("it runs");
-    process::signal(original, Signal::SIGSTOP);
+    process::freeze(original);
     let copy = copy_of(&cluster, 2);
     process::signal(original, Signal::SIGCONT);
 

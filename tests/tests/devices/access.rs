@@ -88,7 +88,7 @@ async fn a_node_that_was_stopped_takes_nothing_of_those_who_were_shut_out_meanwh
     let desk = cluster.device(AWAKE, &alice, "desk");
 
     let pid = cluster.pid(ASLEEP).expect("the node runs");
-    process::signal(pid, Signal::SIGSTOP);
+    process::freeze(pid);
     let suspend = format!("/admin/users/{carol}/suspend");
     let headers = [("authorization", &*bearer("dana"))];
     let operator = Http::new(cluster.admin_addr(AWAKE));

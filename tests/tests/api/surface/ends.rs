@@ -68,7 +68,7 @@ pub async fn of_the_majority(scene: &Scene) {
     let _before = hers.send(&thread, "before").await;
     let path = format!("/v1/threads/{thread}");
     let leads = scene.cluster.pid(LEADS).expect("the node runs");
-    process::signal(leads, Signal::SIGSTOP);
+    process::freeze(leads);
     let (read, sent) = tokio::join!(hers.get(&path), hers.try_send(&thread, "key", 77, "is it there?"));
     process::signal(leads, Signal::SIGCONT);
     read.expect_problem(503, "unavailable");

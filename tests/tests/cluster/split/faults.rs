@@ -76,7 +76,7 @@ async fn a_split_and_a_move_of_the_same_shard_both_finish() {
     cluster.does(1, &["drain", "3"]);
     // The move cannot finish while its target is stopped.
     let target = cluster.pid(fourth).expect("it runs");
-    process::signal(target, Signal::SIGSTOP);
+    process::freeze(target);
     cluster.does(1, &["resume"]);
     cluster.status_when(1, "the move waits", |status| !is_settled(status));
     let _state = cluster.request_split(1, 0, UPPER.start).await;
