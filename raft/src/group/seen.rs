@@ -22,13 +22,19 @@ pub(super) fn leadership(raft: &Raft<StateMachine>) -> impl Fn() -> bool + Send 
     move || metrics.borrow_watched().state == ServerState::Leader
 }
 
-/// The vote by which this replica leads, if it does: another one each time that it is chosen. As [`leadership`].
+/// The vote by which this replica leads, if it does. It changes only with an election. Uses the same source as [`leadership`].
 pub(super) fn mandate(raft: &Raft<StateMachine>) -> impl Fn() -> Option<Vote> + Send + Sync + use<> {
     let metrics = raft.server_metrics();
     move || {
         let metrics = metrics.borrow_watched();
-        (metrics.state == ServerState::Leader).then(|| metrics.vote)
+        leading_vote(metrics.state, metrics.vote)
     }
+}
+
+/// The metrics contain the last vote that was synced to disk, so a new leader can still show its uncommitted vote as a candidate.
+/// The change to the committed vote would look like another election, and restart the running jobs.
+fn leading_vote(state: ServerState, synced: Vote) -> Option<Vote> {
+    (state == ServerState::Leader && synced.is_committed()).then_some(synced)
 }
 
 /// What a leader knows of some nodes of its group.
@@ -55,5 +61,22 @@ pub(super) fn members_of(membership: &openraft::Membership<u64, openraft::BasicN
         voters: membership.voter_ids().map(NodeId).collect(),
         learners: membership.learner_ids().map(NodeId).collect(),
         joint: membership.get_joint_config().len() > 1,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_election_yields_one_mandate() {
+        let (requested, granted) = (Vote::new(1, 7), Vote::new_committed(1, 7));
+        let published = [
+            (ServerState::Candidate, requested),
+            (ServerState::Leader, requested),
+            (ServerState::Leader, granted),
+            (ServerState::Follower, granted),
+        ];
+        assert_eq!(published.map(|(state, vote)| leading_vote(state, vote)), [None, None, Some(granted), None]);
     }
 }

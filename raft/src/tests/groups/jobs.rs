@@ -296,7 +296,8 @@ async fn a_running_job_that_a_split_moves_is_stopped_and_runs_in_the_child() {
     };
     timeout(WITHIN, reaches(1, 1)).await.expect("the parent runs it");
     super::split::split_alone(&node).await;
-    timeout(WITHIN, reaches(2, 1)).await.expect("only the child runs it");
+    let _timeout = timeout(WITHIN, reaches(2, 1)).await;
+    assert_eq!(state(), (2, 1), "only the child runs it");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
