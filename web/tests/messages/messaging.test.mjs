@@ -142,6 +142,8 @@ test("selected messages are forwarded with their files between all kinds of chat
   await look(ben.page, "forward");
   await forwardTo(ben.page, "Open notes");
   await composer(ben.page).waitFor();
+  // The clicks can leave the list at any position. The chat would open there again, with later messages out of view.
+  await message(ben.page, "The lake").evaluate((last) => last.scrollIntoView({ block: "start" }));
 
   const arrived = async (page, title) => {
     await open(page, title);
