@@ -79,10 +79,10 @@ check() {
     --header "Authorization: Bearer $token" --checks all \
     --phases examples,coverage,fuzzing --continue-on-failure --max-time "$seconds" --seed "$seed" --warnings off "$@"
 }
-# Bad data may also be too large: a list that is too long does not fit a body. Good data may come under a key that was used.
+# Invalid data can exceed the size limit of the body (413) or of the path and headers (431). Valid data can reuse an idempotency key.
 cat >"$dir/unknown.toml" <<TOML
 [checks]
-negative_data_rejection.expected-statuses = ["400", "401", "403", "404", "405", "406", "409", "413", "415", "422", "428", "429"]
+negative_data_rejection.expected-statuses = ["400", "401", "403", "404", "405", "406", "409", "413", "415", "422", "428", "429", "431"]
 positive_data_acceptance.expected-statuses = ["2xx", "3xx", "401", "403", "404", "409", "412", "422", "429", "5xx"]
 TOML
 cp "$dir/unknown.toml" "$dir/known.toml"
