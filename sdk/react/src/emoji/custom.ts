@@ -20,21 +20,29 @@ export const customEmojiOf = /* @__PURE__ */ perUser(
     /** Browsers have six connections to a server, and other requests need some. */
     turns: new Turns(3),
     loadedAt: -Infinity,
+    delayedLoad: undefined as ReturnType<typeof setTimeout> | undefined,
   }),
-  ({ images }) =>
+  ({ images, delayedLoad }) => {
+    clearTimeout(delayedLoad);
     images.forEach(
       (image) =>
         void image.then(
           (url) => URL.revokeObjectURL(url),
           () => undefined,
         ),
-    ),
+    );
+  },
 );
 
-/** Reloads the list unless it is younger than `maxAge` milliseconds. After a failure, names stay plain text. */
+/** Reloads the list as soon as it is `maxAge` milliseconds old. After a failure, names stay plain text until the next call. */
 export function loadCustomEmoji(chat: Chat, maxAge = RELOAD_MS): void {
   const state = customEmojiOf(chat);
-  if (Date.now() - state.loadedAt < maxAge) return;
+  clearTimeout(state.delayedLoad);
+  const wait = state.loadedAt + maxAge - Date.now();
+  if (maxAge > 0 && wait > 0) {
+    state.delayedLoad = setTimeout(() => loadCustomEmoji(chat, 0), wait);
+    return;
+  }
   state.loadedAt = Date.now();
   chat.api.get("/v1/emoji").then(
     ({ emoji }) => (state.paths.value = new Map(emoji.map(({ name, url }) => [`:${name}:`, url]))),
