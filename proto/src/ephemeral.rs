@@ -111,8 +111,13 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// A node shows these users as online or away: tell everyone if they are not. An empty list asks for the term alone.
-    pub struct ShownPresence { 1 => users: Vec<UserId> }
+    /// What a node's devices display. The leader publishes each of these users whose status is different.
+    pub struct ShownPresence {
+        /// Users who are displayed as online or away.
+        1 => users: Vec<UserId>,
+        /// Users whom an earlier leader reported as offline, perhaps before their connections had registered with it.
+        2 [Compatible] => offline: Vec<UserId>,
+    }
 }
 
 crate::wire_struct! {
@@ -207,7 +212,7 @@ mod tests {
         let bytes: [&[u8]; 4] = [&[0x0a, 0x10], &[7; 16], &[0x12, 2, b'a', b'l', 0x18, 1], &end];
         assert_eq!(typing.to_wire(), bytes.concat());
         assert_eq!(PresenceCall::Ask(AskPresence { users: vec![], published: false }).to_wire(), [0x0a, 0]);
-        assert_eq!(PresenceCall::Shown(ShownPresence { users: vec![] }).to_wire(), [0x12, 0]);
+        assert_eq!(PresenceCall::Shown(ShownPresence { users: vec![], offline: vec![] }).to_wire(), [0x12, 0]);
     }
 
     fn item() -> impl Strategy<Value = Ephemeral> {

@@ -17,6 +17,6 @@ pub(crate) fn of_call(call: &ShardCall) -> usize {
         ShardCall::Session(_) => BASE,
         ShardCall::Stream(call) => BASE + call.append.as_ref().map_or(0, |append| append.text.len()),
         ShardCall::Presence(PresenceCall::Ask(ask)) => BASE + ask.users.len() * ITEM,
-        ShardCall::Presence(PresenceCall::Shown(shown)) => BASE + shown.users.len() * ITEM,
+        ShardCall::Presence(PresenceCall::Shown(shown)) => BASE + (shown.users.len() + shown.offline.len()) * ITEM,
     }
 }

@@ -347,7 +347,9 @@ fn is_within(call: &ShardCall, extent: &Extent) -> bool {
         }
         ShardCall::Session(SessionCall::Locate(locate)) => std::slice::from_ref(&locate.user),
         ShardCall::Presence(PresenceCall::Ask(ask)) => &ask.users,
-        ShardCall::Presence(PresenceCall::Shown(shown)) => &shown.users,
+        ShardCall::Presence(PresenceCall::Shown(shown)) => {
+            return shown.users.iter().chain(&shown.offline).all(|user| extent.contains(Slot::of_user(user)));
+        }
         ShardCall::Command(_) | ShardCall::Query(_) | ShardCall::Run(_) | ShardCall::Stream(_) => &[],
     };
     users.iter().all(|user| extent.contains(Slot::of_user(user)))
@@ -422,7 +424,8 @@ mod tests {
         let from = Slot::of_user(&ann).get().into();
         let extent = Extent { from, to: from + 1, pending: None, committed: None, settled: 0 };
         let ask = |users| ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published: false }));
-        let shown = |users| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users }));
+        let shown = |users| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users, offline: vec![] }));
+        let offline = |offline| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users: vec![], offline }));
         let register = |user| {
             ShardCall::Session(SessionCall::Register(RegisterConnection {
                 user,
@@ -437,7 +440,7 @@ mod tests {
         for call in [register(ann.clone()), ask(vec![ann.clone()]), shown(vec![])] {
             assert!(is_within(&call, &extent), "{call:?}");
         }
-        for call in [register(bob.clone()), ask(vec![ann, bob.clone()]), shown(vec![bob])] {
+        for call in [register(bob.clone()), ask(vec![ann, bob.clone()]), offline(vec![bob.clone()]), shown(vec![bob])] {
             assert!(!is_within(&call, &extent), "{call:?}");
         }
     }

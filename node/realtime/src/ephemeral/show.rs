@@ -78,7 +78,7 @@ impl Show {
         let is_ranked = notice.number != 0 && notice.is_recent();
         match notice.item {
             Ephemeral::Typing(typing) => self.typing(typing, cutoff),
-            Ephemeral::Presence(change) => self.presence(change, &listeners, is_ranked),
+            Ephemeral::Presence(change) => self.presence(change, &listeners, cutoff, is_ranked),
             Ephemeral::Privacy(change) => self.privacy(change.user, cutoff),
             Ephemeral::Block(change) => self.block(change, cutoff),
             Ephemeral::Chunk(chunk) => {
@@ -137,7 +137,7 @@ impl Show {
     }
 
     /// `is_ranked` means that no later change of this user has arrived, so the change counts even if its leader has been replaced.
-    fn presence(&self, change: PresenceChange, listeners: &Listeners, is_ranked: bool) {
+    fn presence(&self, change: PresenceChange, listeners: &Listeners, cutoff: Instant, is_ranked: bool) {
         let told_in = change.leadership();
         let PresenceChange { of, threads, shard, mut away, version, .. } = change;
         let is_followed = !listeners.is_empty() || !self.hub.listeners(&threads, Instant::now()).is_empty();
@@ -147,7 +147,11 @@ impl Show {
             if is_ranked && !is_current {
                 shown_users.hear_late(shard, &of, is_followed);
             }
-            is_ranked || is_current
+            let believed = is_ranked || is_current;
+            if believed {
+                shown_users.provisional.note_published(shard, &of.user, cutoff.min(Instant::now()).into());
+            }
+            believed
         };
         if believed {
             self.now_blocked.complete(&of.user, version, &mut away);

@@ -146,14 +146,16 @@ async fn look(
         shards.entry(node.shard_of_user(&member)).or_default().push(member);
     }
     choose(node, &mut shards, whole)?;
-    let until = Instant::now() + DEADLINE;
-    let groups = node.router().presence_of(shards.into_values().flatten().collect(), false, until).await;
+    let asked_at = Instant::now();
+    let groups = node.router().presence_of(shards.into_values().flatten().collect(), false, asked_at + DEADLINE).await;
     let answers = groups.into_iter().map(|group| (group.shard, group.result)).collect();
     let (mut online, mut users) = (Vec::new(), BTreeMap::<ShardId, Vec<UserId>>::new());
     let is_shown = |of: &Presence| of.status != PresenceStatus::Offline && away.users.binary_search(&of.user).is_err();
     for (shard, answer) in heard(node, answers, whole)? {
         let Some(answer) = answer else { continue };
         let leadership = answer.leadership();
+        let offline = answer.people.iter().filter(|of| of.status == PresenceStatus::Offline).map(|of| &of.user);
+        node.shown_users().provisional.note_offline((shard, leadership), offline, asked_at);
         for presence in answer.people.into_iter().filter(is_shown) {
             users.entry(shard).or_default().push(presence.user.clone());
             online.push((shard, leadership, presence));

@@ -12,6 +12,7 @@ pub(super) mod greeting;
 mod last_known;
 mod masking;
 pub(super) mod prefetch;
+mod provisional;
 mod publisher;
 pub(super) mod shown_users;
 pub(super) mod silent;

@@ -193,7 +193,7 @@ impl PresencePublisher {
                 let last_known = lock(&self.shared.last_known);
                 let mut table = lock(&self.shared.table);
                 let known = |user| {
-                    let mut presence = table.ask((shard, term), user, last_known.of(user).cloned(), now.0);
+                    let mut presence = table.ask((shard, term), user, last_known.of(user).cloned(), now);
                     if presence.status == PresenceStatus::Offline {
                         presence.last_seen = presence.last_seen.or_else(|| last_known.latest(user)?.last_seen);
                     }
@@ -203,10 +203,15 @@ impl PresencePublisher {
             }
             PresenceCall::Shown(shown) => {
                 let last_known = lock(&self.shared.last_known);
-                lock(&self.shared.table).shown((shard, term), shown.users, |user| last_known.of(user).cloned(), now);
+                let mut table = lock(&self.shared.table);
+                table.shown((shard, term), shown.users, |user| last_known.of(user).cloned(), now);
+                table.shown_offline((shard, term), &shown.offline, now.0);
                 Vec::new()
             }
         };
+        if lock(&self.shared.table).is_stirred(shard) {
+            self.shared.stirred.notify_one();
+        }
         PresenceAnswer { term, leader: self.shared.node, people }
     }
 

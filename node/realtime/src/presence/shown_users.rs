@@ -6,6 +6,7 @@
 //! leader may have begun with an empty memory, or was not reached, is to be told whom the node shows.
 
 use super::moved_to;
+use super::provisional::Provisional;
 use messenger_proto::ephemeral::{Presence, PresenceAnswer, PresenceStatus};
 use messenger_proto::ids::{Leadership, ShardId, UserId};
 use messenger_proto::slot::Slot;
@@ -34,6 +35,8 @@ struct Shown {
 pub(crate) struct ShownUsers {
     shards: BTreeMap<ShardId, Shown>,
     count: usize,
+    /// The users who are shown as offline, but may not be.
+    pub(crate) provisional: Provisional,
 }
 
 impl ShownUsers {

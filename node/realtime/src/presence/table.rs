@@ -1,16 +1,17 @@
 //! Presence of users, at their shard's leader.
 //!
-//! Owns: the users of the shards that this node leads with their connections, the rule from these to a user's status, and
-//! what of it others have still to be told.
-//! Must not know: tokio, clocks, how others are told, which of a device's connections stays.
-//! Invariants: a user is online while any of its connections is, and away when all that are alive say so; it is offline
-//! [`GRACE`] after the last one closed, or once none is alive; others are told a user's changes no more often than every
-//! [`CALM`], the latest. A leader that begins with nothing tells nobody offline whom it was not told of: a user is known
-//! from its connections, or from a node that shows it, and then [`GRACE`] is the time to come back. What a shard's users are
-//! is forgotten with the term.
+//! Owns: the users of the shards that this node leads, their connections, and the changes that are still to be published.
+//! Must not know: tokio, clocks, how a change is published, or which of a device's connections stays.
+//! Invariants: a user is online while any connection is, away when all live connections are, and offline [`GRACE`] after the last
+//! one ended. A user's status is published at most once per [`CALM`]. If a lookup returns a status that turns out to be wrong, the
+//! true one is published. A new leader creates an entry for a user who connects, or whom a device may display as present, and then
+//! allows [`GRACE`] for reconnecting. A shard's state is discarded with its term.
 
+mod person;
+
+use self::person::Person;
 use super::moved_to;
-use crate::registry::{Connections, Leases, RENEWAL, Verdict};
+use crate::registry::{Leases, Verdict};
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, UserId};
 use messenger_proto::rpc::{LeaseOutcome, LeaseUpdate, RegisterConnection};
@@ -27,66 +28,8 @@ pub const NEW: Duration = Duration::from_secs(20);
 /// How long nodes need to register their connections with a new leader: a round of gossip, and a tick of their lease checks.
 /// It is shorter than the time in which a bot must acknowledge an interaction.
 const RECOVERY: Duration = Duration::from_millis(2_500);
-/// Connections of a user that its status follows from; of more the first are as good as all.
-const COUNTED_MAX: usize = 64;
 /// The most users per shard in [`Shard::presumed_offline`]. Beyond it, every user counts as listed.
 const PRESUMED_MAX: usize = 16_384;
-
-#[derive(Debug)]
-struct Person {
-    connections: Connections,
-    /// When it was last heard of, by this node's time and the cluster's.
-    seen: (Instant, Millis),
-    /// Since when it is known here.
-    known: Instant,
-    /// What others were told; `None`: it is not known that they were.
-    told: Option<PresenceStatus>,
-    told_at: Option<Instant>,
-    /// A node may have missed that the user went offline, so that is published again if no connection appears.
-    must_repeat: bool,
-}
-
-impl Person {
-    fn new(now: (Instant, Millis), told: PresenceStatus) -> Self {
-        Self {
-            connections: Connections::default(),
-            seen: now,
-            known: now.0,
-            told: Some(told),
-            told_at: None,
-            must_repeat: false,
-        }
-    }
-
-    fn status(&self, now: Instant) -> PresenceStatus {
-        match self.connections.alive(now).take(COUNTED_MAX).map(|connection| connection.away).min() {
-            Some(false) => PresenceStatus::Online,
-            Some(true) => PresenceStatus::Away,
-            None if now.saturating_duration_since(self.seen.0) >= GRACE => PresenceStatus::Offline,
-            // Nothing changes until then.
-            None => self.told.unwrap_or(PresenceStatus::Online),
-        }
-    }
-
-    fn presence(&self, user: &UserId, now: Instant) -> Presence {
-        let status = self.status(now);
-        let last_seen = (status == PresenceStatus::Offline).then_some(self.seen.1);
-        Presence { user: user.clone(), status, last_seen }
-    }
-
-    /// Whether others are to be told now.
-    fn is_due(&self, now: Instant) -> bool {
-        let calm = self.told_at.is_none_or(|told| now.saturating_duration_since(told) >= CALM);
-        let repeats = self.must_repeat && now.saturating_duration_since(self.seen.0) >= GRACE;
-        calm && (repeats || self.told != Some(self.status(now)))
-    }
-
-    /// Whether the user is connected, and there is nothing to publish or to remove.
-    fn is_steady(&self, now: Instant) -> bool {
-        let alive = self.connections.alive(now).count();
-        alive > 0 && alive == self.connections.len() && self.told == Some(self.status(now))
-    }
-}
 
 #[derive(Debug)]
 struct Shard {
@@ -96,7 +39,7 @@ struct Shard {
     leases: Leases,
     /// Those whom something was heard of since others were last told.
     stirred: BTreeSet<UserId>,
-    /// The users whom this leader reported as offline while it was new and knew nothing about them.
+    /// The users without an entry whom a lookup may have reported as offline. It is kept only while the leader is new.
     presumed_offline: BTreeSet<UserId>,
 }
 
@@ -237,13 +180,14 @@ impl PresenceTable {
         let shard = self.shard(place.0, place.1, at.0);
         for user in users {
             let fresh = || match last_known(&user).filter(|known| known.status == PresenceStatus::Offline) {
-                Some(left) => Person {
-                    must_repeat: true,
-                    ..Person::new((at.0, left.last_seen.unwrap_or(at.1)), PresenceStatus::Offline)
-                },
+                Some(left) => {
+                    let mut person = Person::new((at.0, left.last_seen.unwrap_or(at.1)), PresenceStatus::Offline);
+                    person.must_repeat = true;
+                    person
+                }
                 None => Person::new(at, PresenceStatus::Online),
             };
-            let person = shard.people.entry(user.clone()).or_insert_with(fresh);
+            let person = shard.person(&user, at.0, fresh);
             // That was lost on the way.
             if person.told == Some(PresenceStatus::Offline) && !person.must_repeat {
                 person.told = None;
@@ -252,25 +196,39 @@ impl PresenceTable {
         }
     }
 
-    /// How a user is. `last_known` is what this node heard of the user last, from whichever leader: while this one is new it
-    /// is the best there is, and later it says when the user was last seen.
+    /// Notes that a node displays these users as offline because an earlier leader reported that.
+    pub(super) fn shown_offline(&mut self, place: (ShardId, Term), users: &[UserId], now: Instant) {
+        let shard = self.shard(place.0, place.1, now);
+        for user in users {
+            shard.note_reported(user, PresenceStatus::Offline, now);
+        }
+    }
+
+    /// Looks up a user. `last_known` is the last change that this node received from any leader. A new leader trusts it for a user who
+    /// has not registered yet. Later, it only provides the last-seen time.
     pub(super) fn ask(
         &mut self,
         place: (ShardId, Term),
         user: &UserId,
         last_known: Option<Presence>,
-        now: Instant,
+        at: (Instant, Millis),
     ) -> Presence {
-        let shard = self.shard(place.0, place.1, now);
-        if let Some(person) = shard.people.get(user) {
-            return person.presence(user, now);
-        }
-        let new = shard.is_new(now);
-        if new && last_known.is_none() && shard.presumed_offline.len() < PRESUMED_MAX {
-            shard.presumed_offline.insert(user.clone());
-        }
-        let known = last_known.filter(|last_known| new || last_known.status == PresenceStatus::Offline);
-        known.unwrap_or_else(|| Presence { user: user.clone(), status: PresenceStatus::Offline, last_seen: None })
+        let (now, shard) = (at.0, self.shard(place.0, place.1, at.0));
+        let presence = match (shard.people.get(user), last_known) {
+            (Some(person), _) => person.presence(user, now),
+            (None, Some(left)) if left.status == PresenceStatus::Offline => left,
+            (None, Some(present)) if shard.is_new(now) => {
+                shard.person(user, now, || Person::new(at, present.status)).presence(user, now)
+            }
+            (None, _) => Presence::unknown(user.clone()),
+        };
+        shard.note_reported(user, presence.status, now);
+        presence
+    }
+
+    /// Whether a shard may have a change to publish before the next tick.
+    pub(super) fn is_stirred(&self, shard: ShardId) -> bool {
+        self.shards.get(&shard).is_some_and(|shard| !shard.stirred.is_empty())
     }
 
     /// Takes up to `max` changes that others are to be told now, of those whom something was heard of or, if `all`, of
@@ -351,6 +309,32 @@ impl PresenceTable {
 }
 
 impl Shard {
+    /// The entry of a user, which `create` makes if there is none.
+    fn person(&mut self, user: &UserId, now: Instant, create: impl FnOnce() -> Person) -> &mut Person {
+        let is_new = self.is_new(now);
+        self.people.entry(user.clone()).or_insert_with(|| {
+            let mut person = create();
+            // An established leader reports every user without an entry as offline.
+            if !is_new || self.presumed_offline.len() >= PRESUMED_MAX || self.presumed_offline.contains(user) {
+                person.note_reported(PresenceStatus::Offline);
+            }
+            person
+        })
+    }
+
+    /// Records a status that a device may display. `status` must be `Offline` if the user has no entry.
+    fn note_reported(&mut self, user: &UserId, status: PresenceStatus, now: Instant) {
+        if let Some(person) = self.people.get_mut(user) {
+            person.note_reported(status);
+            // Publishing before the next tick keeps a leader change from losing the update.
+            if person.is_due(now) {
+                self.stirred.insert(user.clone());
+            }
+        } else if self.is_new(now) && self.presumed_offline.len() < PRESUMED_MAX {
+            self.presumed_offline.insert(user.clone());
+        }
+    }
+
     fn register(
         &mut self,
         session: &RegisterConnection,
@@ -362,24 +346,12 @@ impl Shard {
         // Nobody is to be told again because the leader changed: of whom was rumoured or is settled, another one told.
         let settled = session.settled.then(|| status_of(session));
         let assumed = last_known.or(settled).filter(|_| self.is_new(now)).unwrap_or(PresenceStatus::Offline);
-        let person = self.people.entry(session.user.clone()).or_insert_with(|| Person::new(at, assumed));
+        let person = self.person(&session.user, now, || Person::new(at, assumed));
         let verdict = person.connections.register(session, holder, now);
+        let stirs = !verdict.replaced && person.note_registered(session.settled, at);
         if let Some((process, displaced)) = verdict.displaced_from.zip(verdict.displaced.as_ref()) {
             self.leases.replace(process, displaced.connection);
         }
-        if verdict.replaced {
-            return (verdict, false);
-        }
-        person.seen = at;
-        let was_presumed = self.presumed_offline.len() >= PRESUMED_MAX || self.presumed_offline.contains(&session.user);
-        if was_presumed && person.told_at.is_none() {
-            person.told = Some(PresenceStatus::Offline);
-        }
-        let learning = now.saturating_duration_since(person.known) <= RENEWAL && person.told_at.is_none();
-        if learning && session.settled && person.told != Some(PresenceStatus::Offline) {
-            person.told = Some(person.status(now));
-        }
-        let stirs = person.told != Some(person.status(now));
         if stirs {
             self.stirred.insert(session.user.clone());
         }
@@ -410,17 +382,10 @@ impl Shard {
     fn take(&mut self, user: &UserId, now: Instant) -> Option<Presence> {
         let person = self.people.get_mut(user)?;
         person.connections.sweep(now);
-        let due = person.is_due(now).then(|| person.presence(user, now));
-        if let Some(presence) = &due {
-            person.told = Some(presence.status);
-            person.must_repeat = false;
-            person.told_at = Some(now);
-        }
-        // Whoever went, and of whom others have been told for long enough to know that they were, is nobody to keep.
-        let told = person.told_at.is_none_or(|told| now.saturating_duration_since(told) >= GRACE);
-        let offline = person.told == Some(PresenceStatus::Offline) && person.status(now) == PresenceStatus::Offline;
-        if person.connections.len() == 0 && offline && told && !person.must_repeat {
+        let due = person.take_due(user, now);
+        if person.is_gone(now) {
             self.people.remove(user);
+            self.note_reported(user, PresenceStatus::Offline, now);
         }
         due
     }
@@ -429,6 +394,9 @@ impl Shard {
 fn status_of(session: &RegisterConnection) -> PresenceStatus {
     if session.away { PresenceStatus::Away } else { PresenceStatus::Online }
 }
+
+#[cfg(test)]
+mod convergence;
 
 #[cfg(test)]
 mod tests {
@@ -482,7 +450,7 @@ mod tests {
         for is_queried in [false, true] {
             let (mut table, now) = (PresenceTable::default(), Instant::now());
             if is_queried {
-                assert_eq!(table.ask(HERE, &user(), None, now).status, Offline);
+                assert_eq!(table.ask(HERE, &user(), None, (now, Millis(1))).status, Offline);
             }
             let published = [now, now + CALM].map(|now| {
                 table.register(HERE, &session(1, false, true), None, (now, Millis(1)));
@@ -567,7 +535,7 @@ mod tests {
         assert_eq!(world.heartbeat(&session(2, false, false)).told(), []);
         assert_eq!(world.gone(2).pass(9_999).told(), []);
         assert_eq!(world.pass(1).told(), [(Offline, Some(12_999))]);
-        let now = world.now().0;
+        let now = world.now();
         let known = world.table.ask(HERE, &user(), None, now);
         assert_eq!((known.status, known.last_seen), (Offline, Some(Millis(12_999))));
         assert_eq!((world.pass(10_000).told(), world.table.counts().0), (vec![], 0), "nobody to keep");
@@ -639,7 +607,7 @@ mod tests {
         for _node in 0..2 {
             world.table.shown(HERE, vec![user()], |_| Some(left.clone()), now);
         }
-        assert_eq!(world.table.ask(HERE, &user(), None, now.0), left);
+        assert_eq!(world.table.ask(HERE, &user(), None, now), left);
         assert_eq!(world.pass(9_999).told(), []);
         assert_eq!(world.pass(1).told(), [(Offline, Some(5))]);
         assert_eq!((world.pass(10_000).told(), world.table.counts().0), (vec![], 0));
@@ -651,9 +619,10 @@ mod tests {
         let last_known = |status, last_seen| Some(Presence { user: user(), status, last_seen });
         let now = world.now();
         world.table.shown(HERE, Vec::new(), |_| None, now);
-        let now = now.0;
         assert_eq!(world.table.ask(HERE, &user(), last_known(Online, None), now).status, Online);
-        let now = world.pass(20_000).now().0;
+        assert_eq!(world.pass(10_000).told(), [(Offline, Some(0))]);
+        assert_eq!((world.pass(10_000).told(), world.table.counts().0), (vec![], 0));
+        let now = world.now();
         assert_eq!(world.table.ask(HERE, &user(), last_known(Online, None), now).status, Offline, "it would have come");
         let known = world.table.ask(HERE, &user(), last_known(Offline, Some(Millis(5))), now);
         assert_eq!((known.status, known.last_seen), (Offline, Some(Millis(5))));

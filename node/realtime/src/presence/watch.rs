@@ -1,7 +1,8 @@
 //! Presence check: detects leaders that don't know whom this node shows as online.
 //!
 //! Owns: checking that a shard still has the same leader, and sending a new leader the users that this node shows. That leader
-//! publishes those who do not reconnect as offline.
+//! publishes those who do not reconnect as offline. It also receives the [provisional](super::provisional) offline users, and
+//! publishes those who are connected.
 //! Must not know: sockets; who is shown.
 //! Invariants: a check is one small call, however many users there are. The whole list is sent only after a leader changed or was
 //! unreachable, in parts of [`PART`].
@@ -12,9 +13,9 @@ use crate::shard_checks::{Cause, ShardChecks, TICK};
 use futures_util::future::join_all;
 use messenger_base::rpc::gossip::Gossip;
 use messenger_proto::ephemeral::{AskPresence, PresenceCall, ShownPresence};
-use messenger_proto::error::Refusal;
 use messenger_proto::ids::{Leadership, ShardId, UserId};
 use messenger_router::Router;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -38,11 +39,14 @@ pub(crate) async fn watch(router: Router, gossip: Gossip, shown_users: Weak<Mute
         let Some(shown_users) = shown_users.upgrade() else { return };
         // An update from a parent can arrive after its split, so this is repeated.
         if let Some(slots) = router.slot_table().filter(|_| now - regrouped >= INTERVAL) {
-            lock(&shown_users).regroup(&slots);
+            let mut shown_users = lock(&shown_users);
+            shown_users.regroup(&slots);
+            shown_users.provisional.regroup(&slots, now);
             regrouped = now;
         }
-        let shards = lock(&shown_users).shards();
-        let due = checks.take_due(shards, &gossip, now);
+        let mut shards = BTreeSet::from_iter(lock(&shown_users).shards());
+        shards.extend(lock(&shown_users).provisional.shards());
+        let due = checks.take_due(Vec::from_iter(shards), &gossip, now);
         let results = join_all(due.iter().map(|(shard, cause)| check(&router, &shown_users, *shard, *cause))).await;
         for ((shard, _), known_in) in due.into_iter().zip(results) {
             lock(&shown_users).checked(shard, known_in);
@@ -74,21 +78,30 @@ async fn check(
     let answer = router.presence(shard, call, Instant::now() + DEADLINE).await;
     let answer = answer.inspect_err(|refusal| tracing::debug!(%shard, %refusal, "presence query failed")).ok()?;
     lock(shown_users).prune(shard, &answer);
-    let users = lock(shown_users).unknown_in(shard, answer.leadership());
-    tell(router, shard, answer.leadership(), users).await
+    let leadership = answer.leadership();
+    let users = lock(shown_users).unknown_in(shard, leadership);
+    let offline = lock(shown_users).provisional.take_unknown(shard, leadership, Instant::now());
+    let known_in = tell(router, shard, leadership, &users, &offline).await;
+    if known_in.is_none() {
+        lock(shown_users).provisional.note_unsent(shard, &offline);
+    }
+    known_in
 }
 
-/// Tells the leader whom this node shows; the leadership in which it knows all of them.
-async fn tell(router: &Router, shard: ShardId, told: Leadership, users: Vec<UserId>) -> Option<Leadership> {
-    for part in users.chunks(PART) {
-        if ask(router, shard, part.to_vec()).await.ok() != Some(told) {
-            return None;
-        }
+/// Sends the leader the users whom this node shows as present and as offline. Returns `told` if that leadership has received all.
+async fn tell(
+    router: &Router,
+    shard: ShardId,
+    told: Leadership,
+    present: &[UserId],
+    offline: &[UserId],
+) -> Option<Leadership> {
+    let (mut present, mut offline) = (present.chunks(PART), offline.chunks(PART));
+    while present.len() + offline.len() > 0 {
+        let [users, offline] = [present.next(), offline.next()].map(|part| part.unwrap_or_default().to_vec());
+        let call = PresenceCall::Shown(ShownPresence { users, offline });
+        let answer = router.presence(shard, call, Instant::now() + DEADLINE).await;
+        answer.ok().filter(|answer| answer.leadership() == told)?;
     }
     Some(told)
-}
-
-async fn ask(router: &Router, shard: ShardId, users: Vec<UserId>) -> Result<Leadership, Refusal> {
-    let call = PresenceCall::Shown(ShownPresence { users });
-    router.presence(shard, call, Instant::now() + DEADLINE).await.map(|answer| answer.leadership())
 }

@@ -46,6 +46,8 @@ struct Lease {
     grant: Option<u64>,
     /// When the leader last confirmed a grant that it had confirmed before.
     upheld: Option<Instant>,
+    /// When the first of the consecutive failed updates was sent.
+    failing_since: Option<Instant>,
     /// Since this time, every member has been registered at the leader, or has had to check its device.
     listed_at: Option<Instant>,
 }
@@ -134,8 +136,18 @@ impl Ledger {
     }
 
     /// Settles an update that may not have been applied.
-    pub(super) fn fail(&mut self, shard: ShardId, batch: Batch) {
+    pub(super) fn fail(&mut self, shard: ShardId, batch: Batch, sent_at: Instant, now: Instant) {
         let lease = self.leases.entry(shard).or_default();
+        // A leader may publish these users as offline meanwhile, so its successor must not assume that they are shown as present.
+        if now - *lease.failing_since.get_or_insert(sent_at) >= RENEWAL {
+            for connection in &lease.members {
+                if let Some(open) = self.open.get_mut(connection).filter(|open| open.confirmed.is_some()) {
+                    (open.session.settled, open.confirmed) = (false, None);
+                    // Its confirmation lets it settle again, even if the lease has not expired.
+                    lease.repeated.push(*connection);
+                }
+            }
+        }
         lease.must_check = true;
         lease.closed.extend(batch.closed);
         lease.changed.extend(batch.opened.iter().map(|it| it.connection).filter(|it| lease.members.contains(it)));
@@ -144,6 +156,7 @@ impl Ledger {
     /// Settles an update that the leader applied under this grant.
     pub(super) fn grant(&mut self, shard: ShardId, batch: &Batch, grant: u64, now: Instant) {
         let lease = self.leases.entry(shard).or_default();
+        lease.failing_since = None;
         if lease.grant.replace(grant) != Some(grant) {
             let sent: BTreeSet<_> = batch.opened.iter().map(|session| session.connection).collect();
             lease.repeated = lease.members.difference(&sent).copied().collect();

@@ -222,7 +222,7 @@ impl Shared {
             }
             Err(refusal) => {
                 tracing::debug!(%shard, %refusal, "failed to update a lease; retrying later");
-                self.lock().fail(shard, batch);
+                self.lock().fail(shard, batch, sent_at, Instant::now());
                 false
             }
         }

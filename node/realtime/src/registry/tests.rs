@@ -175,6 +175,30 @@ async fn a_changed_status_is_not_registered_as_settled() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_connection_whose_lease_may_have_expired_is_not_registered_as_settled() {
+    let node = Node::new(Version::NINE);
+    node.open("alice", 1);
+    node.registered_in(3 * RENEWAL).await;
+    node.leader().silent = Some(shard_of(slot("alice")));
+    node.registered_in(4 * RENEWAL).await;
+    node.leader().term += 1;
+    node.leader().silent = None;
+    assert_eq!(node.registered_in(2 * RENEWAL).await, [session("alice", 1)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_settles_again_after_its_leader_recovers() {
+    let node = Node::new(Version::NINE);
+    node.open("alice", 1);
+    for silent in [None, Some(shard_of(slot("alice"))), None] {
+        node.leader().silent = silent;
+        node.registered_in(4 * RENEWAL).await;
+    }
+    node.leader().term += 1;
+    assert!(node.registered_in(2 * RENEWAL).await[0].settled);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_shard_without_a_leader_delays_no_other_renewal() {
     let node = Node::new(Version::EIGHT);
     node.leader().silent = Some(shard_of(slot("alice")));

@@ -90,7 +90,7 @@ pub(super) struct Shared {
     /// Nodes lead all shards in turn, from the first one in term 1.
     term: AtomicU64,
     /// Users whose connections nobody hears of.
-    forgotten: Mutex<BTreeSet<UserId>>,
+    pub(super) forgotten: Mutex<BTreeSet<UserId>>,
     pub(super) nodes: OnceLock<Vec<Realtime>>,
     pub(super) peers: Arc<Peers>,
     /// Whether queries for what was missed are answered.

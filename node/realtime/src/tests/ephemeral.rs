@@ -4,9 +4,10 @@ use super::cluster::Cluster;
 use super::device::Device;
 use crate::presence::table::GRACE;
 use messenger_proto::command::{Op, RemoveParticipant, SetPrivacy};
-use messenger_proto::ephemeral::{Ephemeral, PrivacyChange};
+use messenger_proto::ephemeral::{Ephemeral, Presence, PrivacyChange};
 use messenger_proto::ids::UserId;
 use messenger_proto::model::{PresenceAudience, Thread};
+use messenger_proto::rpc::{KnownPresence, NoticeCall};
 use messenger_proto::slot::Slot;
 use serde_json::{Value, json};
 
@@ -193,6 +194,27 @@ async fn a_new_leader_tells_who_went_with_the_old_one_and_nothing_else() {
     looks(&mut alice, "away").await;
     assert_eq!(presence(&mut bob).await, shown("alice", "away"), "she never went");
     drop(carol);
+}
+
+#[tokio::test]
+async fn a_user_whom_a_short_lived_leader_reported_as_offline_is_published_by_the_next() {
+    let cluster = Cluster::start(2).await;
+    cluster.group("alice", &["bob", "carol"]).await;
+    let mut carol = cluster.online(2, "carol", "phone").await;
+    let mut alice = cluster.online(1, "alice", "phone").await;
+    assert_eq!(presence(&mut carol).await, shown("alice", "online"));
+    assert_eq!(presence(&mut alice).await, shown("carol", "online"));
+    // The second leader has no record that Alice is online, and never receives her registration.
+    let people = vec![Presence::unknown(UserId::new("alice").unwrap())];
+    cluster.nodes[1].notices(NoticeCall::Remember(KnownPresence { people }));
+    cluster.forget("alice");
+    cluster.lead_elsewhere();
+    let mut bob = cluster.online(2, "bob", "phone").await;
+    assert_eq!(presence(&mut bob).await, shown("carol", "online"));
+    cluster.shared.forgotten.lock().unwrap().clear();
+    cluster.lead_elsewhere();
+    let (frame, _) = bob.until_within("presence", GRACE * 2).await;
+    assert_eq!((&frame["user_id"], &frame["status"]), (&json!("alice"), &json!("online")));
 }
 
 pub(super) async fn privacy(cluster: &Cluster, name: &str, presence: PresenceAudience) {
