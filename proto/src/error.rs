@@ -47,6 +47,7 @@ crate::wire_code! {
         44 => TooManyPrekeys = "too_many_prekeys",
         45 => DeviceRevoked = "device_revoked",
         46 => DeviceMismatch = "device_mismatch",
+        47 [Compatible] => HistoryChanged = "history_changed",
         50 => PresenceHidden = "presence_hidden",
         60 => TooManyBlocks = "too_many_blocks",
         70 => Suspended = "suspended",
@@ -133,6 +134,7 @@ impl ErrorCode {
             | Self::KeyConflict
             | Self::TooManyDevices
             | Self::StaleRegistration
+            | Self::HistoryChanged
             | Self::TooManyPrekeys
             | Self::DeviceMismatch
             | Self::TooManyBlocks
@@ -216,6 +218,7 @@ impl ErrorCode {
             | Self::KeyConflict
             | Self::TooManyDevices
             | Self::StaleRegistration
+            | Self::HistoryChanged
             | Self::TooManyPrekeys
             | Self::TooManyBlocks
             | Self::DeviceRevoked
@@ -299,6 +302,7 @@ impl ErrorCode {
             | Self::KeyConflict
             | Self::TooManyDevices
             | Self::StaleRegistration
+            | Self::HistoryChanged
             | Self::TooManyPrekeys
             | Self::DeviceRevoked
             | Self::DeviceMismatch
@@ -375,6 +379,7 @@ impl ErrorCode {
             Self::KeyConflict => "Another key has this key_id",
             Self::TooManyDevices => "The user has too many devices",
             Self::StaleRegistration => "The registration is no longer valid",
+            Self::HistoryChanged => "The server has a different history",
             Self::TooManyPrekeys => "The device has too many stored one-time keys",
             Self::DeviceRevoked => "The credential was revoked",
             Self::DeviceMismatch => "The envelopes do not match the current devices",

@@ -196,6 +196,9 @@ features! {
         UserRevisions: "A reconnecting client receives revisions of its user's data, and requests only what has changed.",
         UnfollowedReads: "Reading a reply thread clears its mentions of everyone, even for a member who does not follow it.",
     }
+    12 => {
+        Timelines: "A restore, a recovery or a detected rollback starts a timeline, which waits for an operator's confirmation. A device from another history receives a `reload` frame.",
+    }
 }
 
 impl Version {

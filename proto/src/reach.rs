@@ -93,6 +93,7 @@ names_slots! {
     crate::cold::OpenSegment => |op| [op.first, op.last].into_iter().map(Slot::of_thread);
     crate::cold::CommitBlocks => |op| op.blocks.iter().map(|block| Slot::of_thread(block.span.thread));
     crate::cold::RecallBlocks => |op| op.blocks.iter().map(|block| Slot::of_thread(block.span.thread));
+    crate::timeline::LostEventQuery => |query| once(Slot::from_low_bits(query.slot as u16));
     crate::cold::KnownSegmentsQuery => |query| once(Slot::from_low_bits(query.slot as u16));
     name_upgrade::UpgradeNames => |op| op.users.iter().map(|of| &of.user).chain([&op.last]).map(Slot::of_user);
     import::RecordImportedAuthors => |op| op.users.iter().map(Slot::of_user);

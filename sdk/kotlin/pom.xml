@@ -5,7 +5,7 @@
 
   <groupId>messenger</groupId>
   <artifactId>messenger-sdk</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <name>Messenger SDK for Kotlin</name>
   <description>An end-to-end encrypted client for a Messenger cluster.</description>
   <licenses>

@@ -12,6 +12,7 @@ use crate::feature::Feature;
 use crate::ids::{BackupId, ClusterId, IncarnationId, Millis, NodeId, RunId, ShardId, StoreId};
 use crate::secret_rotation::{RetireSigningSecrets, RotateSigningSecret};
 use crate::split::Split;
+use crate::timeline::{BeginTimeline, ClusterHistory};
 use crate::version::{Version, Versions};
 use crate::wire::{Field, Wire, WireError};
 use bytes::Bytes;
@@ -123,10 +124,12 @@ crate::wire_struct! {
         102 => concurrent_splits: Vec<Split>,
         /// The ACME account and certificate that all nodes share. Backups omit them. Since version 9.
         103 => acme: Option<Box<AcmeRevision>>,
-        /// The cluster was restored, and postpones deletions until [`MetaCommand::ConfirmRestore`].
+        /// The cluster is on a new timeline, which waits for [`MetaCommand::ConfirmRestore`].
         1900 [RestoreConfirmation] => restore_unconfirmed: bool,
         /// See [`crate::restore::NoteRestore`].
         1901 [RestoreNotes] => restore_note: Option<String>,
+        /// See [`crate::timeline`].
+        2300 [Timelines] => history: Option<ClusterHistory>,
     }
 }
 
@@ -219,8 +222,10 @@ crate::wire_enum! {
         95 => BeginRestore(BeginRestore),
         /// All of it is in.
         96 => EndRestore(EndRestore),
-        /// Allows a restored cluster to delete data.
+        /// Confirms the current timeline.
         1900 [RestoreConfirmation] => ConfirmRestore(crate::restore::ConfirmRestore),
+        /// Starts an unconfirmed timeline after a rollback.
+        2300 [Timelines] => BeginTimeline(BeginTimeline),
         /// Replaces the note of a restore that has not begun.
         1901 [RestoreNotes] => NoteRestore(crate::restore::NoteRestore),
         /// A new secret to sign with; the one before the last is worth nothing any more.
@@ -297,6 +302,8 @@ crate::wire_struct! {
         4 => replication: u32,
         /// The splits that created the last of `shards`. Since version 8.
         5 => splits: Vec<Split>,
+        /// The timeline that the restore starts.
+        6 [Timelines] => timeline: Option<BeginTimeline>,
     }
 }
 
@@ -326,6 +333,8 @@ crate::wire_struct! {
         5 => found: Option<RunId>,
         /// The store in which it keeps photos and files, if it does, as far as that is known.
         6 => files: Option<StoreId>,
+        /// No other node was ready when this one started, so the cluster begins a run.
+        7 [Timelines] => begins_run: bool,
     }
 }
 

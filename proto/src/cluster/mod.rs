@@ -15,3 +15,4 @@ pub mod scrub;
 mod size;
 pub mod slot;
 pub mod split;
+pub mod timeline;

@@ -62,7 +62,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Notifies a shard that its restore was confirmed. It has no effect on a shard that is not waiting.
+    /// Makes a shard store the [`crate::timeline::HistoryStamp`] of the batch, and resume its work if its timeline is confirmed.
     pub struct ResumeDeletions {}
 }
 

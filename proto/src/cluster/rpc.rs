@@ -411,6 +411,8 @@ crate::wire_struct! {
         90 => sending: Option<SendingSnapshot>,
         /// Shards whose replicas hold different rows, among those that this node compares.
         91 => differing: Vec<ShardId>,
+        /// Its replicas that have stopped because their groups have two histories.
+        92 [Compatible] => halted: Vec<crate::timeline::HaltedReplica>,
     }
 }
 

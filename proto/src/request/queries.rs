@@ -148,6 +148,7 @@ macro_rules! query_table {
             1884 => KnownSegments($crate::cold::KnownSegmentsQuery) -> KnownSegments($crate::cold::KnownSegments), ColdHistory, for_shard, |query| query.segments.len() * ITEM;
             1885 => ColdUsage($crate::cold::ColdUsageQuery) -> ColdUsage($crate::cold::ColdUsage), ColdHistory, for_shard;
             1886 => ColdHeartbeat($crate::cold::ColdHeartbeatQuery) -> ColdHeartbeat($crate::cold::ColdHeartbeatState), ColdHistory, webhooks;
+            2300 => LostEvent($crate::timeline::LostEventQuery) -> LostEvent($crate::timeline::LostEvent), Timelines, for_shard;
             1887 => NextSegment($crate::cold::NextSegmentQuery) -> NextSegment($crate::cold::StoredBlocks), Scrub, for_shard;
             1888 => ThreadBlocks($crate::cold::ThreadBlocksQuery) -> ThreadBlocks($crate::cold::StoredBlocks), Scrub, thread;
             1911 => StoredFiles($crate::scrub::StoredFilesQuery) -> StoredFiles($crate::scrub::StoredFiles), Scrub, for_shard;
