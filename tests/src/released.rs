@@ -18,6 +18,10 @@ pub const THIRD: &str = "cb330720";
 pub const FOURTH: &str = "10548a96";
 /// Release 0.4.0; its data is of version 10.
 pub const FIFTH: &str = "559b8c6c";
+/// Release 0.5.0; its data is of version 11.
+pub const SIXTH: &str = "a5212f19";
+/// Every release, oldest first.
+pub const ALL: [&str; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
 
 /// The folder of a release's samples.
 #[must_use]

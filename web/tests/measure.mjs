@@ -8,7 +8,7 @@ import { unpackRelease } from "./released/build.mjs";
 import { fillThread } from "./support/fill.mjs";
 import { DIST, serve } from "./support/serve.mjs";
 
-const RELEASE = "559b8c6c";
+const RELEASE = "a5212f19";
 const MESSAGES = Number(process.env.MESSAGES ?? 10_000);
 const ROUNDS = Number(process.env.ROUNDS ?? 7);
 assert.ok(Number.isInteger(MESSAGES) && MESSAGES >= 1000, "MESSAGES must be an integer of at least 1000");

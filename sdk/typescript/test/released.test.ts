@@ -26,29 +26,34 @@ for (const release of ["b0a0832", "cb330720", "10548a96"]) {
   });
 }
 
-void test("devices of 559b8c6c keep their history, their signed group and their backup", async (context) => {
-  const root = await startCluster("559b8c6c", context);
-  const { group, recoveryKey } = JSON.parse(await readFile(join(root, "devices/signed.json"), "utf8")) as { group: string; recoveryKey: string };
+// From a5212f19, a backup has a dedicated device, which also received the message that waits for Jon.
+const BACKED_UP = { "559b8c6c": HISTORY.slice(0, 2), a5212f19: HISTORY };
 
-  // The restore comes first, so that the backup contains only what the release wrote.
-  const laptop = await Messenger.signIn(optionsOf(root, "laptop"), { username: "jon", password: "correct horse battery" });
-  assert.equal(await laptop.encryption?.restoreBackup(recoveryKey), 3);
-  assert.equal(await laptop.encryption?.hasAccountKey(), true);
+for (const [release, backedUp] of Object.entries(BACKED_UP)) {
+  void test(`devices of ${release} keep their history, their signed group and their backup`, async (context) => {
+    const root = await startCluster(release, context);
+    const { group, recoveryKey } = JSON.parse(await readFile(join(root, "devices/signed.json"), "utf8")) as { group: string; recoveryKey: string };
 
-  const [ida, jon] = [await resume(root, "ida"), await resume(root, "jon")];
-  const direct = await checkHistory(jon);
-  assert.deepEqual(await textsOf(laptop, direct), HISTORY.slice(0, 2));
-  assert.equal(await jon.encryption?.recoveryKey(), recoveryKey);
+    // The restore comes first, so that the backup contains only what the release wrote.
+    const laptop = await Messenger.signIn(optionsOf(root, "laptop"), { username: "jon", password: "correct horse battery" });
+    assert.equal(await laptop.encryption?.restoreBackup(recoveryKey), backedUp.length + 1, "the direct messages and the group's message");
+    assert.equal(await laptop.encryption?.hasAccountKey(), true);
 
-  // The old devices have stored the membership log. The new one verifies it from its first entry.
-  for (const device of [ida, jon, laptop]) {
-    assert.deepEqual(await device.membership(group), { signed: true, unverified: [], unverifiedAdmins: [], outdated: [], signers: [ida.userId] });
-    assert.deepEqual(await textsOf(device, group), ["in a signed group"]);
-  }
-  await ida.thread(group).send("after the upgrade");
-  await until("the group's new message arrives", async () => (await textsOf(jon, group)).includes("after the upgrade"));
-  for (const device of [ida, jon, laptop]) await device.close();
-});
+    const [ida, jon] = [await resume(root, "ida"), await resume(root, "jon")];
+    const direct = await checkHistory(jon);
+    assert.deepEqual(await textsOf(laptop, direct), backedUp);
+    assert.equal(await jon.encryption?.recoveryKey(), recoveryKey);
+
+    // The old devices have stored the membership log. The new one verifies it from its first entry.
+    for (const device of [ida, jon, laptop]) {
+      assert.deepEqual(await device.membership(group), { signed: true, unverified: [], unverifiedAdmins: [], outdated: [], signers: [ida.userId] });
+      assert.deepEqual(await textsOf(device, group), ["in a signed group"]);
+    }
+    await ida.thread(group).send("after the upgrade");
+    await until("the group's new message arrives", async () => (await textsOf(jon, group)).includes("after the upgrade"));
+    for (const device of [ida, jon, laptop]) await device.close();
+  });
+}
 
 /** Starts a copy of a release's cluster, and returns its directory. */
 async function startCluster(release: string, context: TestContext): Promise<string> {

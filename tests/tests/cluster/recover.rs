@@ -98,7 +98,7 @@ async fn a_shard_without_a_survivor_comes_from_the_backup_or_starts_empty() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_directory_of_each_release_is_recovered_with_its_messages_and_files() {
-    for release in [released::FIRST, released::SECOND, released::THIRD, released::FOURTH, released::FIFTH] {
+    for release in released::ALL {
         let directory = tempfile::tempdir().expect("a temporary directory");
         released::unpack(release, "data", directory.path());
         let home = directory.path().join("data");

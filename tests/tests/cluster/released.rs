@@ -104,9 +104,23 @@ async fn data_of_the_fifth_release_gives_the_same_responses_and_accepts_writes()
 }
 
 #[tokio::test]
+async fn data_of_the_sixth_release_gives_the_same_responses_and_accepts_writes() {
+    opens_and_accepts_writes(released::SIXTH).await;
+}
+
+#[tokio::test]
 async fn an_encrypted_backup_of_the_fifth_release_is_restored_with_its_log() {
+    restores_with_its_log(released::FIFTH).await;
+}
+
+#[tokio::test]
+async fn an_encrypted_backup_of_the_sixth_release_is_restored_with_its_log() {
+    restores_with_its_log(released::SIXTH).await;
+}
+
+async fn restores_with_its_log(release: &str) {
     let directory = tempfile::tempdir().expect("a temporary directory");
-    released::unpack(released::FIFTH, "backup", directory.path());
+    released::unpack(release, "backup", directory.path());
     let path = |name: &str| directory.path().join(name).display().to_string();
     let recorded = std::fs::read(path("answers.json")).expect("responses were recorded");
     let recorded: Value = serde_json::from_slice(&recorded).expect("they are JSON");
@@ -122,7 +136,7 @@ async fn an_encrypted_backup_of_the_fifth_release_is_restored_with_its_log() {
         let mut history = cluster.device(1, "ann", "phone").history(thread).await;
         history.reverse();
         let mut messages = expected[thread].as_array().expect("a list").clone();
-        // One message disappears on 2028-01-01, so its content is not compared.
+        // One message disappears in January 2028, so its content is not compared.
         for message in messages.iter_mut().filter(|message| message["expires_at"].is_string()) {
             *message = json!({"id": message["id"], "expires_at": message["expires_at"]});
         }
@@ -156,6 +170,9 @@ async fn opens_and_accepts_writes(release: &str) {
         slack_app_keeps_its_channel_ids(&cluster).await;
     } else if release == released::FIFTH {
         assert_cold_history_was_read(&cluster);
+    } else if release == released::SIXTH {
+        assert_cold_history_was_read(&cluster);
+        service_account_keeps_its_threads_in_order(&cluster).await;
     }
 
     let ann = cluster.device(2, "ann", "new-phone");
@@ -183,6 +200,25 @@ async fn slack_app_keeps_its_channel_ids(cluster: &Cluster) {
     let app = Device::new(cluster.client_addr(1), "app", "app", text(&saved["credentials"], "bot_token"));
     let post = json!({"channel": format!("C{}", thread.replace('-', "").to_uppercase()), "text": "Hello"});
     assert_eq!(app.post("/slack/api/chat.postMessage", &[], &post).await.expect(200)["channel"], post["channel"]);
+}
+
+/// The order of a service account's threads is stored, and the released channel must still update it.
+async fn service_account_keeps_its_threads_in_order(cluster: &Cluster) {
+    let piet = sign_in(cluster, "piet").await;
+    let channel = thread_ids(&piet).await.pop().expect("he is in a channel");
+    let group = piet.readable_group("Support", &["ben"]).await;
+    wait_listed(&piet, [group.as_str(), channel.as_str()]).await;
+    sign_in(cluster, "olga").await.send_text(&channel, "Is anyone there?").await;
+    wait_listed(&piet, [channel.as_str(), group.as_str()]).await;
+}
+
+async fn thread_ids(device: &Device) -> Vec<String> {
+    let page = device.get("/v1/threads").await.expect(200);
+    ids(page["threads"].as_array().expect("a list"))
+}
+
+async fn wait_listed(device: &Device, order: [&str; 2]) {
+    wait::eventually("the threads are in order", async || (thread_ids(device).await == order).then_some(())).await;
 }
 
 /// Unpacks a release's cluster into a directory. The caller must hold [`PORTS`].

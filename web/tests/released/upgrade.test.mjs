@@ -103,6 +103,6 @@ async function checkProfile(release, t) {
   await page.getByRole("dialog", { name: "Verify encryption" }).getByText("Verified", { exact: true }).waitFor();
 }
 
-for (const release of ["559b8c6c", "10548a96", "cb330720"]) {
+for (const release of ["a5212f19", "559b8c6c", "10548a96", "cb330720"]) {
   test(`a profile of ${release} keeps its session, keys, history, settings and unsent messages`, (t) => checkProfile(release, t));
 }

@@ -20,7 +20,7 @@ const ACK_DELAY_MS = 20;
 export function releasedSdk({ data }) {
   const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
   const directory = mkdtempSync(join(data, "sdk-"));
-  execFileSync("tar", ["-xzf", path("../../../../tests/released/559b8c6c/sdk-code.tar.gz"), "-C", directory]);
+  execFileSync("tar", ["-xzf", path("../../../../tests/released/a5212f19/sdk-code.tar.gz"), "-C", directory]);
   symlinkSync(path("../../node_modules"), join(directory, "node_modules"));
   return import(pathToFileURL(join(directory, "sdk.mjs")).href);
 }

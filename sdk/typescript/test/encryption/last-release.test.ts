@@ -1,13 +1,14 @@
-/** The SDK of release 0.4.0: the current SDK opens what it wrote, and the two work together. */
+/** The current SDK opens what released SDKs wrote, and works together with that of the last release. */
 import assert from "node:assert/strict";
 import { Groups, Invites } from "messenger-sdk/team";
 import { TestDevice, unique, usersOf } from "../support/devices.js";
+import { LAST_RELEASE } from "../support/last-release.js";
 import { test } from "../support/test.js";
 
-const OLD = "0.4.0";
+const RELEASES = ["0.4.0", "0.5.0"] as const;
 const PAIRS = [
-  [OLD, "current"],
-  ["current", OLD],
+  [LAST_RELEASE, "current"],
+  ["current", LAST_RELEASE],
 ] as const;
 
 /** Checks that each device reads an edited message from each one, without a warning. */
@@ -29,29 +30,31 @@ async function assertVerified(id: string, ...devices: TestDevice[]): Promise<voi
   }
 }
 
-void test("a store, a backup and a signed group of 0.4.0 open whole, with a member whose link has expired", async (context) => {
-  const [ann, ben, cleo] = await usersOf(OLD, context, "ann", "ben", "cleo");
-  const [direct, group] = [await ann.direct(ben), await ann.group(ben)];
-  const { code } = await new Invites(ann.messenger.api).create(group, { expires_in_seconds: 60 });
-  await new Invites(cleo.messenger.api).accept(code);
-  await talk(direct, ann, ben);
-  await talk(group, ann, ben, cleo);
-  const historyOf = async (device: TestDevice): Promise<string[][]> => [await device.rows(direct), await device.rows(group)];
-  const [history, key, number] = [await historyOf(ben), await ben.backUp(), await ann.encryption.safetyNumber(ben.userId)];
+for (const release of RELEASES) {
+  void test(`a store, a backup and a signed group of ${release} open whole, with a member whose link has expired`, async (context) => {
+    const [ann, ben, cleo] = await usersOf(release, context, "ann", "ben", "cleo");
+    const [direct, group] = [await ann.direct(ben), await ann.group(ben)];
+    const { code } = await new Invites(ann.messenger.api).create(group, { expires_in_seconds: 60 });
+    await new Invites(cleo.messenger.api).accept(code);
+    await talk(direct, ann, ben);
+    await talk(group, ann, ben, cleo);
+    const historyOf = async (device: TestDevice): Promise<string[][]> => [await device.rows(direct), await device.rows(group)];
+    const [history, key, number] = [await historyOf(ben), await ben.backUp(), await ann.encryption.safetyNumber(ben.userId)];
 
-  // The devices' clock passes the link's expiry.
-  const now = Date.now.bind(Date);
-  context.mock.method(Date, "now", () => now() + 86_400_000);
-  const laptop = await ben.restored(key);
-  assert.deepEqual(await historyOf(laptop), history);
-  for (const device of [ann, ben, cleo]) await device.upgrade();
-  assert.deepEqual([await historyOf(ben), await ben.encryption.recoveryKey()], [history, key]);
-  assert.equal((await ann.encryption.safetyNumber(ben.userId)).digits, number.digits);
-  // The upgraded members do not need the admin. A device that first reads the log now needs the admin's confirmation of the join.
-  await assertVerified(group, ben, cleo, ann, laptop);
-  await talk(direct, ann, ben, laptop);
-  await talk(group, ann, ben, cleo, laptop);
-});
+    // The devices' clock passes the link's expiry.
+    const now = Date.now.bind(Date);
+    context.mock.method(Date, "now", () => now() + 86_400_000);
+    const laptop = await ben.restored(key);
+    assert.deepEqual(await historyOf(laptop), history);
+    for (const device of [ann, ben, cleo]) await device.upgrade();
+    assert.deepEqual([await historyOf(ben), await ben.encryption.recoveryKey()], [history, key]);
+    assert.equal((await ann.encryption.safetyNumber(ben.userId)).digits, number.digits);
+    // The upgraded members do not need the admin. A device that first reads the log now needs the admin's confirmation of the join.
+    await assertVerified(group, ben, cleo, ann, laptop);
+    await talk(direct, ann, ben, laptop);
+    await talk(group, ann, ben, cleo, laptop);
+  });
+}
 
 for (const [first, second] of PAIRS) {
   void test(`${first} and ${second} clients talk, and accept the changes that the other signs`, async (context) => {
@@ -93,14 +96,14 @@ for (const [first, second] of PAIRS) {
   });
 }
 
-for (const version of [OLD, "current"] as const) {
-  void test(`a 0.4.0 sender reaches the backup device without a warning (backup created by ${version})`, async (context) => {
-    const ann = await TestDevice.user(context, "ann", OLD);
+for (const version of [...RELEASES, "current"] as const) {
+  void test(`a ${LAST_RELEASE} sender reaches the backup device without a warning (backup created by ${version})`, async (context) => {
+    const ann = await TestDevice.user(context, "ann", LAST_RELEASE);
     let ben = await TestDevice.user(context, "ben", version);
     const threads = [await ann.direct(ben), await ann.group(ben)];
     for (const id of threads) await talk(id, ann, ben);
     const key = await ben.backUp();
-    if (version === OLD) await ben.upgrade();
+    if (version !== "current") await ben.upgrade();
     // The second round writes to the backup device that the first restore has replaced.
     for (const text of ["first absence", "second absence"]) {
       for (const id of threads) await ann.messenger.thread(id).edit((await ann.send(id, "original")).id, text);

@@ -10,15 +10,15 @@ import type { TestContext } from "node:test";
 import { memoryStorage, Messenger, type DeviceNews, type FullEncryption, type KeptMessage, type Message, type OpenEncryption } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
 import { memoryDisk } from "../../dist/encryption/disk.js";
-import { lastRelease } from "./last-release.js";
+import { sdkOf, type Release } from "./last-release.js";
 import { NodeProxy, type NodeRequest } from "./node-proxy.js";
 import { until, type Addresses } from "./place.js";
 import { openReleasedEncryption } from "../released-device.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
 
-/** What a device runs: `released` is the encryption module of 0.2.0 in the current SDK, and `0.4.0` is that whole SDK. */
-export type Version = "current" | "released" | "0.4.0";
+/** What a device runs: `released` is the encryption module of 0.2.0 in the current SDK, and a release number is that whole SDK. */
+export type Version = "current" | "released" | Release;
 
 /** The body of a send or an edit. */
 export interface Upload {
@@ -228,7 +228,7 @@ export class TestDevice {
   }
 
   async #open(): Promise<void> {
-    const sdk = this.#version === "0.4.0" ? await lastRelease() : { Messenger, openEncryption };
+    const sdk = this.#version === "current" || this.#version === "released" ? { Messenger, openEncryption } : await sdkOf(this.#version);
     const encryption: OpenEncryption = (options) =>
       this.#version === "released" ? openReleasedEncryption({ ...options, ...this.#released }) : sdk.openEncryption({ ...options, directory: this.directory });
     const { allowReadable, holdForVerified, storage } = this;

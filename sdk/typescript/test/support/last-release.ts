@@ -1,4 +1,4 @@
-/** The SDK of release 0.4.0 with its encryption module (see tests/released/README.md). */
+/** The SDKs of recent releases, with their encryption modules (see tests/released/README.md). */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
@@ -11,14 +11,22 @@ interface Sdk {
   openEncryption: typeof openEncryption;
 }
 
-let loading: Promise<Sdk> | undefined;
+const COMMITS = { "0.4.0": "559b8c6c", "0.5.0": "a5212f19" } as const;
 
-function load(): Promise<Sdk> {
+export type Release = keyof typeof COMMITS;
+
+export const LAST_RELEASE: Release = "0.5.0";
+
+const loading: Partial<Record<Release, Promise<Sdk>>> = {};
+
+function load(release: Release): Promise<Sdk> {
   // The module is unpacked beside the bundled tests, where it can import `ws`.
   const directory = mkdtempSync(fileURLToPath(new URL("release-", import.meta.url)));
-  const archive = fileURLToPath(new URL("../../../tests/released/559b8c6c/sdk-code.tar.gz", import.meta.url));
+  const archive = fileURLToPath(new URL(`../../../tests/released/${COMMITS[release]}/sdk-code.tar.gz`, import.meta.url));
   execFileSync("tar", ["-xzf", archive, "-C", directory]);
   return import(pathToFileURL(join(directory, "sdk.mjs")).href) as Promise<Sdk>;
 }
 
-export const lastRelease = (): Promise<Sdk> => (loading ??= load());
+export const sdkOf = (release: Release): Promise<Sdk> => (loading[release] ??= load(release));
+
+export const lastRelease = (): Promise<Sdk> => sdkOf(LAST_RELEASE);
