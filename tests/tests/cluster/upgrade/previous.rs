@@ -16,7 +16,7 @@ use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// Stores the entities that version 9 added through one node, and reads them through every node.
+/// Stores the entities that versions 9 and 11 added through one node, and reads them through every node.
 async fn store_and_read(cluster: &Cluster, node: u16) {
     let ann = with_role(cluster, "admin").await.at(cluster.client_addr(node));
     let name = username("cooks");
@@ -25,6 +25,7 @@ async fn store_and_read(cluster: &Cluster, node: u16) {
     let poll = json!({"content": "Lunch?", "poll": {"options": ["Soup", "Rice"]}, "group_mentions": [group["id"]]});
     let (group, poll) = (text(&group, "id"), text(&ann.send_body(&channel, poll).await, "id"));
     let guest = format!("/v1/admin/users/{}", register(cluster, &username("gus"), None).await.user);
+    let service = format!("/v1/admin/users/{}", register(cluster, &username("desk"), None).await.user);
     let (me, thread, tomorrow) = ("/v1/users/me", format!("/v1/threads/{channel}"), in_seconds(86_400));
     let sections = json!([{"id": "food", "name": "Food", "thread_ids": [channel]}]);
     let writes = [
@@ -38,6 +39,8 @@ async fn store_and_read(cluster: &Cluster, node: u16) {
         (Method::PATCH, format!("{thread}/limits"), json!({"slow_mode_seconds": 5})),
         (Method::PUT, format!("{guest}/guest"), json!({})),
         (Method::PUT, format!("{guest}/deactivation"), Value::Null),
+        (Method::PUT, format!("{service}/service-account"), json!({})),
+        (Method::PATCH, format!("/v1/messages/{poll}"), json!({"metadata": {"table": 7}})),
     ];
     for (method, path, body) in writes {
         ok(&ann, method, &path, body).await;
@@ -51,6 +54,8 @@ async fn store_and_read(cluster: &Cluster, node: u16) {
         ("/v1/notifications/preferences".to_owned(), "/keywords", json!(["soup"])),
         (format!("{thread}/limits"), "/own/slow_mode_seconds", json!(5)),
         (guest, "/is_guest", json!(true)),
+        (service, "/is_service", json!(true)),
+        (format!("/v1/messages/{poll}"), "/metadata", json!({"table": 7})),
     ];
     for reader in cluster.nodes() {
         let ann = ann.at(cluster.client_addr(reader));
