@@ -21,7 +21,7 @@ from api_schemas import Comparison, Json, resolve
 BASELINE = Path(__file__).resolve().parents[2] / "tests/released/api"
 DOCUMENTS = ("openapi", "asyncapi")
 METHODS = ("get", "put", "post", "patch", "delete")
-# Reported changes that break no client, each with its reason. `record` empties it.
+# Reported changes that break no client or that the compatibility policy permits, each with its reason. `record` empties it.
 ACCEPTED = BASELINE / "accepted.json"
 
 
