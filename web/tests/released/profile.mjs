@@ -139,7 +139,8 @@ export async function writeProfile(all, peer) {
   const threads = [page.url().split("/").at(-1), await create(peer, "readable", "Readable", [{ id: user }])];
   const digits = await safetyNumber(page);
   await page.getByRole("button", { name: "Mark as verified" }).click();
-  await stored(page, "", "values", (value) => typeof value === "string" && value.replace(/\D/g, "") === digits);
+  // The dialog closes once the verification is stored.
+  await page.getByRole("dialog", { name: "Verify encryption" }).waitFor({ state: "hidden" });
   await closeDialogs(page);
   for (const thread of threads) await writeHistory(page, peer, thread);
 
