@@ -1,10 +1,10 @@
 /**
  * The part of a device that `Messenger` and the chat stores share.
  *
- * Owns: the connection, the outbox, the upkeep of keys, and the order in which they start and stop.
+ * Owns: the connection, the outbox, the upkeep of keys, what they forget when the history changes, and the order in which they start and stop.
  * Must not know: events, the list of threads, and how messages are displayed.
  */
-import { Api } from "./api.js";
+import type { Api } from "./api.js";
 import type { DeviceNews, Encryption, EncryptionOptions, KeptMessage, QueuedMessage } from "./encryption/types.js";
 import { MessengerError } from "./errors.js";
 import { Contents, type ContentsOptions } from "./messages/contents.js";
@@ -13,9 +13,12 @@ import type { MarkedContent, Notes } from "./messages/marked.js";
 import { Outbox, type OutboxOptions } from "./messages/outbox.js";
 import { GapReader } from "./realtime/gap.js";
 import { Live, type LiveFrame, type LiveOptions, type LiveState } from "./realtime/live.js";
+import { HistoryPosition, type Reload } from "./realtime/position.js";
+import { PositionedApi } from "./realtime/positioned-api.js";
 import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Typing } from "./realtime/typing.js";
 import type { Servers } from "./servers.js";
+import type { Storage } from "./storage/types.js";
 import type { TokenSource } from "./token.js";
 import type { Upkeep, UpkeepHandlers } from "./upkeep.js";
 
@@ -30,6 +33,7 @@ export interface Access<E extends Encryption = Encryption> extends Identity {
   readonly api: Api;
   readonly sending: SendingApi;
   readonly sends: SendFields;
+  readonly position: HistoryPosition;
   readonly encryption: E | undefined;
 }
 
@@ -39,14 +43,16 @@ export function withMethod<N extends keyof Encryption>(encryption: Encryption | 
   return encryption as Required<Encryption>;
 }
 
+/** `storage` holds the position in the cluster's history. */
 export async function openAccess<E extends Encryption>(
-  servers: Servers,
+  { servers, storage }: { readonly servers: Servers; readonly storage: Storage },
   { userId, deviceId, tokens }: Identity,
   open: ((options: EncryptionOptions) => Promise<E>) | undefined,
   onNews: (news: DeviceNews) => void,
   holdForVerified = false,
 ): Promise<Access<E>> {
-  const sending = new SendingApi({ servers, tokens });
+  const position = new HistoryPosition(storage);
+  const sending = new SendingApi({ servers, tokens, position });
   const sends = new SendFields();
   const encryption = await open?.({
     userId,
@@ -54,18 +60,17 @@ export async function openAccess<E extends Encryption>(
     onNews,
     call: (call) => {
       const { method, path, idempotencyKey, body } = sends.call(call);
-      return sending.answer({ method, path, key: idempotencyKey, body });
+      return sending.relay({ method, path, key: idempotencyKey, body });
     },
   });
-  if (holdForVerified && encryption) {
-    try {
-      await withMethod(encryption, "holdForVerified").holdForVerified(true);
-    } catch (error) {
-      await encryption.close();
-      throw error;
-    }
+  try {
+    if (holdForVerified && encryption) await withMethod(encryption, "holdForVerified").holdForVerified(true);
+    await position.load(encryption);
+  } catch (error) {
+    await encryption?.close();
+    throw error;
   }
-  return { userId, deviceId, tokens, api: new Api({ servers, tokens }), sending, sends, encryption };
+  return { userId, deviceId, tokens, api: new PositionedApi({ servers, tokens, position }), sending, sends, position, encryption };
 }
 
 /** The classes that only a device with encryption needs. The owner supplies them, so that it can load them on demand. */
@@ -75,7 +80,7 @@ export interface EncryptionClasses {
 }
 
 export interface CoreOptions
-  extends Omit<ContentsOptions, "api" | "encrypted">, Pick<OutboxOptions, "onFailed" | "onHeld">, UpkeepHandlers {
+  extends Omit<ContentsOptions, "api" | "encrypted" | "position">, Pick<OutboxOptions, "onFailed" | "onHeld">, UpkeepHandlers {
   /** Required if the device has encryption. */
   readonly classes: EncryptionClasses | undefined;
   readonly notes: Notes;
@@ -92,6 +97,10 @@ export interface CoreOptions
   readonly defersKeyCheck?: () => boolean;
   readonly onState: (state: LiveState) => void;
   readonly onWake: () => void;
+  /** Durably resets the owner's state when the cluster's history changes. It must not send requests. */
+  readonly onReset: (reload: Reload) => Promise<void>;
+  /** Called after that, once the client works in the new history. */
+  readonly onReload: (reload: Reload) => Promise<unknown>;
 }
 
 export class Core {
@@ -108,7 +117,7 @@ export class Core {
   #unlisten: (() => void) | undefined;
 
   constructor(access: Access, options: CoreOptions) {
-    const { api, sending, sends, encryption } = access;
+    const { api, sending, sends, encryption, position } = access;
     this.#access = access;
     this.#options = options;
     this.gaps = new GapReader(api);
@@ -122,7 +131,7 @@ export class Core {
         onReadable: async (taken) => options.onReadable(await this.contents.converted(taken)),
       });
     }
-    this.contents = new Contents({ ...options, api: sending, encrypted });
+    this.contents = new Contents({ ...options, api: sending, encrypted, position });
     this.outbox = new Outbox({
       deliver: options.deliver,
       limitedFor: () => sending.limitedFor,
@@ -133,14 +142,31 @@ export class Core {
         options.onSent?.(clientSeq, message);
       },
     });
+    position.owner = {
+      reconnect: () => this.live?.reconnect(),
+      reset: (reload) => {
+        this.live?.reset();
+        this.gaps.reset();
+        this.contents.plain.forgetAll();
+        return options.onReset(reload);
+      },
+      report: (reload) => {
+        // The encryption has new prekeys to publish, and resend requests to repeat.
+        this.upkeep?.connected();
+        this.upkeep?.recover();
+        this.outbox.wake();
+        return options.onReload(reload);
+      },
+    };
   }
 
   connect(): void {
     if (this.live) return;
-    const { api, sending, tokens } = this.#access;
+    const { api, sending, tokens, position } = this.#access;
     const live = new Live({
       servers: api.servers,
       tokens,
+      position,
       resumeId: this.#options.resumeId,
       onArrival: (frame, link) => {
         if (this.#options.sendOverSocket !== false) sending.receive(frame, link);
@@ -176,6 +202,11 @@ export class Core {
     // The response was processed on arrival. It is queued only so that it is acknowledged in order.
     if (isSendResponse(frame)) return;
     await this.#greeted;
+    const { position } = this.#access;
+    // The replay is applied to the state that the change has reset. A report can also remain from before a restart.
+    await position.settle();
+    await position.report();
+    if (frame.t === "reload") return;
     if (frame.t === "prekeys_low") this.upkeep?.publish();
     else await this.#options.onFrame(frame);
     // A message may be waiting for a user's first device, or for a device to be linked or removed.
@@ -208,6 +239,7 @@ export class Core {
     this.upkeep?.close();
     await this.disconnect();
     await this.contents.close();
+    await this.#access.position.saved();
   }
 
   #forgetLive(): void {

@@ -12,6 +12,7 @@ import type {
   UserFrame,
 } from "./generated/schema.js";
 import type { LiveState } from "./realtime/live.js";
+import type { Reload } from "./realtime/position.js";
 import type { ReplyThreadState } from "./messages/replies.js";
 
 /** The events and their payloads. Payloads are plain data, except for errors and interactions. */
@@ -59,6 +60,11 @@ export interface MessengerEvents {
   asset: AssetFrame;
   /** A user's devices or encryption keys changed. */
   devices: DeviceNews;
+  /**
+   * The server no longer has everything that this device has seen, for example after a restore. Fetch again whatever you have stored. The
+   * replay waits for the handlers, and the event is repeated after a restart if they did not finish.
+   */
+  reload: Reload;
   /** All events missed while offline have been delivered. */
   caughtUp: undefined;
   state: LiveState;

@@ -29,6 +29,7 @@ export type * from "./generated/schema.js";
 export type { HistoryRange, MessageVersion, TimedReaction } from "./messages/history.js";
 export { Live } from "./realtime/live.js";
 export type { EndReason, LiveFrame, LiveOptions, LiveState } from "./realtime/live.js";
+export type { Reload } from "./realtime/position.js";
 export { fieldsOf, SendFields } from "./messages/fields.js";
 export { marked, unmarked } from "./messages/marks.js";
 export { groupOfTarget, groupTarget, mention, mentionsOf } from "./messages/mentions.js";

@@ -43,8 +43,8 @@ export interface MessengerOptions {
   /** URLs of one or more nodes of the same cluster, such as `https://chat.example`. */
   readonly servers: string | readonly string[];
   /**
-   * Persists the session and unsent messages. Without it, both are lost when the page closes or the process exits. Each account needs its
-   * own storage.
+   * Persists the session, unsent messages and the position in the cluster's history. Without it, they are lost when the page closes or the
+   * process exits. Each account needs its own storage.
    */
   readonly storage?: Storage;
   /** Enables end-to-end encryption. Without it, messages are sent as plaintext. */
@@ -126,6 +126,11 @@ export class Messenger {
       },
       onState: this.#hear.bind(this),
       onWake: this.files.wake.bind(this.files),
+      onReset: () => {
+        this.#members.clear();
+        return this.#deletions.reset();
+      },
+      onReload: (reload) => this.#events.emit("reload", reload),
       onReadable: (taken) => this.#show(taken, () => true),
       onError: (error) => void this.#events.emit("error", error),
       onFailed: (message, error) => void this.#events.emit("failed", { message, error }),
@@ -185,7 +190,7 @@ export class Messenger {
   static async #of(options: MessengerOptions, place: Place, tokens: TokenSource): Promise<Messenger> {
     const { userId, deviceId } = tokens instanceof Session ? tokens : identityOf(await tokens.token());
     let tell: (news: DeviceNews) => void = () => undefined;
-    const access = await openAccess(place.servers, { userId, deviceId, tokens }, options.encryption, (news) => {
+    const access = await openAccess(place, { userId, deviceId, tokens }, options.encryption, (news) => {
       tell(news);
     }, options.holdForVerified);
     const { encryption } = access;

@@ -17,6 +17,7 @@ import type { OwnDevices } from "./devices/own-devices.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import { isOver } from "./failure.js";
 import type { DeviceFiles } from "./files/index.js";
+import { LostMessages } from "./history/lost.js";
 import { HiddenMessages } from "./messages/hidden.js";
 import { between, END, streamed, UNKNOWN } from "./messages/holes.js";
 import { takeImport } from "./messages/imported.js";
@@ -74,6 +75,7 @@ export class Engine {
   readonly pending = new Pending(this);
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
+  readonly lost = new LostMessages(this);
   readonly lists = new ListSync(this);
   readonly revisions = new RevisionTracker(this);
   /** The revision at which the published keys were last found to be current, and that of the check in progress. */
@@ -120,7 +122,7 @@ export class Engine {
     if (await (await this.loadBackup())?.connected()) await this.restored();
   });
   private readonly erasing = new Retry(() => this.hidden.sync());
-  private readonly marking = new Retry(() => this.sendMarks());
+  readonly marking = new Retry(() => this.sendMarks());
   private readonly continuing = new Retry(async () => {
     const isDue = this.encryption && [...this.threads.values()].some((thread) => thread.isContinuing || mayContinue(thread, this.threads));
     if (isDue) await (await import("./threads/continuation.js")).linkContinuations(this);
@@ -144,7 +146,7 @@ export class Engine {
     this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
     this.pinning = encryption && classes && new classes.Pinning(encryption);
-    this.cache = new ReadableCache(database);
+    this.cache = new ReadableCache(database, () => this.lost.generation);
     this.core = new Core(access, {
       classes,
       storage: storageIn(this.cache.tables),
@@ -160,6 +162,16 @@ export class Engine {
       onWake: () => {
         this.runFiles();
         this.reactions?.wake();
+      },
+      onReset: (reload) => {
+        this.cache.reset();
+        this.unapplied.clear();
+        return this.lost.reset(reload);
+      },
+      onReload: ({ branchedAt }) => {
+        this.push({ t: "reload", branchedAt: branchedAt === null ? null : Date.parse(branchedAt) });
+        this.push({ t: "restored" });
+        return Promise.resolve();
       },
       onReadable: (taken) => this.took(taken),
       // The next connection tries again.
@@ -242,7 +254,7 @@ export class Engine {
       const thread = this.threads.get(kept.threadId);
       if (thread === undefined) continue;
       // A thread is stored later than its messages, so a crash can leave acknowledged ones uncounted.
-      this.threads.set(thread.id, { ...(kept.id > thread.newest ? withDoubt(thread) : thread), last: this.shown(kept) });
+      this.threads.set(thread.id, { ...(kept.id > thread.newest && !this.lost.has(kept.id) ? withDoubt(thread) : thread), last: this.shown(kept) });
       await this.hidden.replacePreview(thread.id);
     }
   }
@@ -257,7 +269,7 @@ export class Engine {
       database.value<string[]>(BLOCKS),
       database.value<boolean>(HAS_FILES),
       this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
-      this.hidden.load().then(() => this.loadPreviews()),
+      Promise.all([this.hidden.load(), this.lost.load()]).then(() => this.loadPreviews()),
       this.ownDevices?.load(),
       this.keys?.load(),
       this.lists.load(),
@@ -386,6 +398,8 @@ export class Engine {
     // A restored backup may contain the text of a hidden message.
     if (this.hidden.has(kept.id)) return { ...messageOf({ ...kept, kind: "deleted", text: "", files: [], reactions: [] }), hidden: true };
     const message = messageOf(kept, thread?.expiring[kept.id]);
+    if (this.lost.has(kept.id)) message.lost = true;
+    if (message.lost && message.stream === "open") message.stream = "stopped";
     if (message.stream === "open" && this.bots) message.text = this.bots.streams.textOf(kept);
     // The server cannot check the rule against an encrypted text.
     if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
@@ -498,7 +512,9 @@ export class Engine {
   }
 
   private connected(): void {
-    this.held = new Set([...this.threads.values()].filter(({ last }) => last !== null).map(({ id }) => id));
+    // A history that is marked as entirely outdated is fetched again when it is displayed, so a gap need not update it.
+    const isOutdated = ({ holes }: StoredThread): boolean => holes.length === 1 && holes[0]?.after === "" && holes[0].before === END;
+    this.held = new Set([...this.threads.values()].filter((thread) => thread.last !== null && !isOutdated(thread)).map(({ id }) => id));
     this.lists.connected();
     // The module could not be fetched once the device is offline.
     this.loadReactions().catch(() => undefined);
@@ -601,6 +617,7 @@ export class Engine {
         // A message from another of the user's devices accepts a request.
         if (frame.sender_id === this.user && this.thread(frame.thread_id).state !== "accepted") await this.lists.doubt(frame.thread_id);
         await countReply(this, frame);
+        await this.lost.set([frame], false);
         if (frame.notify) this.notifies.set(frame.id, frame.notify);
         return this.took(await this.contents.take(frame), true);
       case "gap":
@@ -744,7 +761,12 @@ export class Engine {
       if (this.isReadable(id) && !this.held.has(id)) {
         this.set({ ...this.thread(id), holes: [...this.thread(id).holes, { after: "", before: frame.before_id }] });
         this.push({ t: "imported", thread: id });
-      } else for await (const messages of this.core.gaps.pages(frame)) await this.took(await this.contents.takeMessages(messages));
+      } else {
+        for await (const messages of this.core.gaps.pages(frame)) {
+          await this.lost.set(messages, false);
+          await this.took(await this.contents.takeMessages(messages));
+        }
+      }
     } catch (error) {
       if (isOver(error)) return;
       throw error;
@@ -791,6 +813,7 @@ export class Engine {
     const fetched = given.filter(({ thread_id }) => thread_id === thread);
     for (const { id, expires_at: at } of fetched) if (at && this.threads.get(thread)?.readable) this.set(withExpiry(this.thread(thread), id, Date.parse(at)));
     await this.pin(thread);
+    await this.lost.set(fetched, false);
     const { messages, removed, recover } = await this.contents.takeMessages(fetched);
     await this.groups.prepare(messages);
     const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
@@ -842,7 +865,7 @@ export class Engine {
   /** Returns the messages among which those after `read` are counted. Replies do not count, so one page may not be enough. */
   private async latestAfter(id: string, read: string): Promise<KeptMessage[]> {
     const page = await this.contents.history(id, PAGE);
-    return (page[0]?.id ?? "") > read && page.some(({ rootId }) => rootId) ? this.contents.history(id, COUNTED_MAX) : page;
+    return this.lost.without((page[0]?.id ?? "") > read && page.some(({ rootId }) => rootId) ? await this.contents.history(id, COUNTED_MAX) : page);
   }
 
   private async recount(): Promise<void> {
@@ -858,7 +881,7 @@ export class Engine {
   private async noteRecovered(id: string): Promise<void> {
     const { read = "", seen = "" } = this.threads.get(id) ?? {};
     if (seen <= read || ((await this.contents.readUpTo(id, seen)) ?? "") <= read) return;
-    const recent = await this.contents.history(id, PAGE);
+    const recent = this.lost.without(await this.contents.history(id, PAGE));
     this.set(withUnread({ ...this.thread(id), seen: "" }, recent, this.user));
   }
 
@@ -873,15 +896,19 @@ export class Engine {
   }
 
   private async sendMarks(): Promise<void> {
-    for (const { id, read } of [...this.threads.values()].filter((thread) => thread.isReadUntold)) {
+    for (const id of [...this.threads.keys()]) {
+      const { read, isReadUntold, unchecked } = this.thread(id);
+      // The marker of an unchecked thread may name a lost message. It is sent after the comparison.
+      if (!isReadUntold || unchecked) continue;
+      const upTo = await this.lost.surviving(id, read);
       try {
-        await this.api.post("/v1/threads/{thread_id}/read", { path: { thread_id: id }, body: { up_to_msg_id: read } });
+        if (upTo) await this.api.post("/v1/threads/{thread_id}/read", { path: { thread_id: id }, body: { up_to_msg_id: upTo } });
       } catch (error) {
         // Where a thread is over, nobody wants to know.
         if (!isOver(error)) throw error;
       }
       const thread = this.thread(id);
-      if (thread.read === read) this.set({ ...thread, isReadUntold: false });
+      if (thread.read === read) this.set({ ...thread, read: upTo, isReadUntold: false });
     }
     await this.save();
   }
@@ -896,7 +923,7 @@ export class Engine {
     this.isClosed = true;
     this.opened?.close();
     this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.restoring, this.lists, this.marking, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
+    for (const work of [this.restoring, this.lists, this.lost, this.marking, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
     clearTimeout(this.flushing);
     await this.core.close();
     await this.save().catch(() => undefined);

@@ -163,6 +163,8 @@ export interface Message extends Extras {
   notify?: "silent" | "normal" | "urgent";
   /** The user deleted it for themselves. It is not displayed. */
   hidden?: boolean;
+  /** The server has lost it, for example in a restore, and only this device's copy remains. Offer no action that needs the server. */
+  lost?: boolean;
   /** Includes the user's changes that are waiting to be sent. */
   reactions: Reaction[];
   unsentReactions?: readonly UnsentReaction[];
@@ -254,6 +256,8 @@ export interface Note {
   title: string;
   /** For a change that no frame announced: the time of the newest message when it was detected. */
   after?: Millis;
+  /** The server's history has changed since, so a later event can have the same or a lower `seq`. */
+  beforeReload?: boolean;
 }
 
 /** What an app has set in a reply thread. */
@@ -471,6 +475,8 @@ export type Change =
   | { t: "unverified"; devices: UnverifiedDevice[] }
   /** The stored messages have changed or may be outdated, so pages must read them again. */
   | { t: "restored" }
+  /** The server has lost data, for example in a restore. Nothing before `branchedAt` was lost. The stores update themselves. */
+  | { t: "reload"; branchedAt: Millis | null }
   /** The engine must be replaced, so that it opens its stores again. */
   | { t: "restart" }
   | { t: "imported"; thread: string }

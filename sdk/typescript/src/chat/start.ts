@@ -5,6 +5,7 @@
 import { sleep } from "../backoff.js";
 import { openAccess, type Identity } from "../core.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption, type LiveState, type Servers } from "../index.js";
+import { storageIn } from "../storage/tables.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import { Engine } from "./engine.js";
 import { UNKNOWN } from "./messages/holes.js";
@@ -96,7 +97,13 @@ async function load(options: StartOptions): Promise<Engine> {
       await resetIfRequested(options);
       return openWhenFree(openEncryption, { ...given, storage, onStoreLost, mustExist: (await database.value(PUBLISHED)) === true });
     });
-  const opening = openAccess(servers, identity, open, (news) => engine?.heard(news), options.holdForVerified);
+  const opening = openAccess(
+    { servers, storage: storageIn(database.tables) },
+    identity,
+    open,
+    (news) => engine?.heard(news),
+    options.holdForVerified,
+  );
   const opened = opening.catch(() => undefined);
   try {
     // The list does not wait for the encryption, which adds only the last messages.

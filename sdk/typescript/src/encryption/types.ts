@@ -361,6 +361,13 @@ export interface Encryption {
   /** Republishes this device's keys if the server no longer has them, and returns whether it did. Call it after a reconnect. */
   publishIfGone(): Promise<boolean>;
 
+  /**
+   * Signals that the server has lost data, for example in a restore. It durably replaces this device's group keys, forgets which devices
+   * hold them, and discards the ciphertexts of queued messages. Call it before adopting the new history token, while no {@link deliver} or
+   * {@link edit} is running, and call {@link publishIfGone} afterward. It must send no request, and be safe to repeat.
+   */
+  historyChanged?(): Promise<void>;
+
   /** Signals a new connection: frames until `caught_up` are a replay, and device changes may have been missed. */
   connected(): Promise<void>;
   /** Processes an unmodified realtime frame: `msg`, `edit`, `del`, `reaction`, `device` or `caught_up`. Other frames are ignored. */

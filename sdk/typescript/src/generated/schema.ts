@@ -6149,7 +6149,7 @@ export interface components {
         /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. Devices without an envelope also receive that type. */
         EnvelopeType: unknown;
         /** @enum {string} */
-        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired";
+        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired" | "history_changed";
         /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
@@ -6432,8 +6432,12 @@ export interface components {
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            /** @description The token of the cluster's history. */
+            history?: string;
             /** Format: int32 */
             ping_interval_s: number;
+            /** @description Present and true if a `reload` frame follows. */
+            reload?: boolean;
             server_time: components["schemas"]["Time"];
             /** @enum {string} */
             t: "hello";
@@ -8435,6 +8439,17 @@ export interface components {
         /** @description Who can create an account. */
         RegistrationPolicy: "open" | "invitation" | "closed";
         /** @description A reminder of a message. */
+        ReloadFrame: {
+            branched_at: components["schemas"]["Time"] | null;
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            history: string;
+            /** @enum {string} */
+            t: "reload";
+        };
         Reminder: {
             /** @description When the reminder is due. */
             at: components["schemas"]["Time"];
@@ -8875,7 +8890,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["ReloadFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -10325,6 +10340,7 @@ export type RegisteredForNotifications = components['schemas']['RegisteredForNot
 export type Registration = components['schemas']['Registration'];
 export type RegistrationId = components['schemas']['RegistrationId'];
 export type RegistrationPolicy = components['schemas']['RegistrationPolicy'];
+export type ReloadFrame = components['schemas']['ReloadFrame'];
 export type Reminder = components['schemas']['Reminder'];
 export type ReminderChange = components['schemas']['ReminderChange'];
 export type ReminderPage = components['schemas']['ReminderPage'];

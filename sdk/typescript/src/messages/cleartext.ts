@@ -102,6 +102,11 @@ export class ClearText {
     for (const id of messageIds) this.#recent.delete(id);
   }
 
+  /** Drops all cached copies, because the server may have lost changes to them. */
+  forgetAll(): void {
+    this.#recent.clear();
+  }
+
   /** Converts the messages that may be displayed. Each is checked by its own thread id, which a dishonest server can choose freely. */
   async displayed(messages: readonly Message[]): Promise<KeptMessage[]> {
     const candidates = messages.filter((message) => isForPeople(message) && (!this.#isReadableOnly || hasContent(message)));

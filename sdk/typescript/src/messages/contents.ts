@@ -10,6 +10,7 @@ import type { KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
 import type { Message } from "../generated/schema.js";
 import { hasContent, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
+import type { HistoryPosition } from "../realtime/position.js";
 import type { MarkedContent } from "./marked.js";
 import type { Members } from "../members.js";
 import type { Storage } from "../storage/types.js";
@@ -21,6 +22,7 @@ export interface ContentsOptions {
   readonly encrypted: MarkedContent | undefined;
   readonly kinds: KindRules;
   readonly members: Pick<Members, "of">;
+  readonly position: HistoryPosition;
   /** With a cache, plain text is used only in readable threads, even without encryption. */
   readonly cache?: PlainCache;
 }
@@ -35,12 +37,14 @@ export class Contents {
   readonly encrypted: MarkedContent | undefined;
   readonly #kinds: KindRules;
   readonly #members: Pick<Members, "of">;
+  readonly #position: HistoryPosition;
 
-  constructor({ api, storage, encrypted, kinds, members, cache }: ContentsOptions) {
+  constructor({ api, storage, encrypted, kinds, members, position, cache }: ContentsOptions) {
     this.plain = new ClearText({ api, storage, kinds, cache, isReadableOnly: (encrypted ?? cache) !== undefined });
     this.encrypted = encrypted;
     this.#kinds = kinds;
     this.#members = members;
+    this.#position = position;
   }
 
   /** Returns the encryption module if it handles this thread. Sends a request only if the program uses both kinds of thread. */
@@ -83,14 +87,15 @@ export class Contents {
 
   async deliver(message: QueuedMessage): Promise<KeptMessage | null> {
     const queue = await this.#queueOf(message.clientSeq);
-    return queue instanceof ClearText ? queue.deliver(message.clientSeq, message.ttlSeconds) : queue.send(message, await this.#members.of(message.threadId));
+    if (queue instanceof ClearText) return queue.deliver(message.clientSeq, message.ttlSeconds);
+    return this.#encrypting(message.threadId, (members) => queue.send(message, members));
   }
 
   /** An encrypted edit can add mentions only if the original has some, or `parseMentions` is set. */
   async edit(threadId: string, messageId: string, text: string, reason?: string, parseMentions = false): Promise<KeptMessage | null> {
     const encryption = await this.encryptionOf(threadId);
     if (!encryption) return this.plain.edit(threadId, messageId, text, reason);
-    return encryption.edit(threadId, messageId, text, await this.#members.of(threadId), reason, parseMentions);
+    return this.#encrypting(threadId, (members) => encryption.edit(threadId, messageId, text, members, reason, parseMentions));
   }
 
   /** Returns the read marker to report once the messages up to `shownTo` have been displayed. */
@@ -140,6 +145,11 @@ export class Contents {
 
   get #isMixed(): boolean {
     return this.encrypted !== undefined && this.#kinds.allowsReadable;
+  }
+
+  /** Runs an operation that encrypts for a thread's members, and repeats it with new keys if a change of history made it fail. */
+  async #encrypting<T>(threadId: string, operation: (members: readonly string[]) => Promise<T>): Promise<T> {
+    return this.#position.encrypting(() => this.#members.of(threadId), operation);
   }
 
   async #isReadable(threadId: string): Promise<boolean> {

@@ -66,6 +66,12 @@ export class Deletions {
     }
   }
 
+  /** Forgets which deletions were applied, because the server may use their positions again. */
+  async reset(): Promise<void> {
+    const { storage } = this.#parts;
+    await storage.write((await storage.entries(APPLIED)).map(([key]) => [key]));
+  }
+
   async #erase(threadId: string, messageIds: readonly string[]): Promise<void> {
     await this.#parts.contents.erase(threadId, messageIds);
     for (const id of messageIds) {

@@ -19,6 +19,11 @@ export class GapReader {
     this.#api = api;
   }
 
+  /** Discards the positions of unfinished gaps. Call it after a `reload` frame. */
+  reset(): void {
+    this.#places.clear();
+  }
+
   async *pages({ thread_id, after_seq }: GapFrame): AsyncGenerator<readonly Message[], void, undefined> {
     const before = this.#places.get(thread_id);
     let cursor = before?.afterSeq === after_seq ? before.cursor : undefined;

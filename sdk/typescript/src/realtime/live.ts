@@ -4,6 +4,7 @@ import { Backoff, Pauses, requiredPause, USUAL_PAUSE, type Pause } from "../back
 import { Connection, type Link, type Over } from "./connection.js";
 import { MessengerError } from "../errors.js";
 import type { AuthenticatedFrame, HelloFrame, MsgFrame, PingFrame, ServerFrame } from "../generated/schema.js";
+import type { HistoryPosition } from "./position.js";
 import { Seen } from "./seen.js";
 import { Servers } from "../servers.js";
 import type { TokenSource } from "../token.js";
@@ -65,6 +66,8 @@ export interface LiveOptions {
   readonly lastSeenId?: string | undefined;
   /** @internal Returns the `resume_id` of the next connection. */
   readonly resumeId?: (() => string) | undefined;
+  /** @internal The position to present, which is updated from the frames. */
+  readonly position?: HistoryPosition | undefined;
   /** Timeout for the server's `hello` frame, in milliseconds. Default: 5,000. */
   readonly handshake?: number | undefined;
   readonly pause?: Pause | undefined;
@@ -126,6 +129,17 @@ export class Live {
     this.#connection?.probe();
   }
 
+  /** @internal Drops a connection to an earlier history. */
+  reconnect(): void {
+    this.#connection?.end({ code: BROKEN, reason: "the cluster's history has changed" });
+  }
+
+  /** @internal Forgets the read markers and the delivered messages of an earlier history. */
+  reset(): void {
+    this.#reads.clear();
+    this.#seen.clear();
+  }
+
   /** Signals that a frame is expected for a committed write. If no frame arrives, the connection is probed. */
   expect(): void {
     this.#connection?.expect();
@@ -169,17 +183,18 @@ export class Live {
   async #connect(at: number): Promise<Over> {
     const server = this.#servers.at(at);
     this.#tell({ state: "connecting", server });
+    const { lastSeenId, resumeId, position, handshake = 5_000 } = this.#options;
     let token: string;
     try {
       token = await this.#options.tokens.token(this.#refused);
+      while (position?.isChanging) await position.settle();
     } catch (error) {
       const isPassing = error instanceof MessengerError && (error.retryable || error.code === "suspended");
       if (!isPassing) this.#refusals = REFUSALS_MAX;
       return { code: isPassing ? BROKEN : UNAUTHENTICATED, reason: error instanceof Error ? error.message : String(error) };
     }
     if (this.#isClosed) return { code: BROKEN, reason: "closed" };
-    const { lastSeenId, resumeId, handshake = 5_000 } = this.#options;
-    const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.() })
+    const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.(), history: position?.value })
       .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
       .join("&");
     const connection = new Connection({
@@ -192,6 +207,9 @@ export class Live {
         this.#greet(connection, server, hello);
       },
       onFrame: (frame, length) => {
+        // This precedes `onArrival`, so that no message is sent over this connection with the keys of an earlier history.
+        if (frame.t === "reload") position?.reject(frame.history, { branchedAt: frame.branched_at });
+        else if (frame.t === "msg" || frame.t === "sent") position?.saw(frame.id);
         this.#options.onArrival?.(frame, connection);
         this.#queue(connection, frame, length);
       },
@@ -220,7 +238,9 @@ export class Live {
     this.#options.onState?.(state);
   }
 
-  #greet(connection: Connection, server: string, { user_id, device_id }: HelloFrame): void {
+  #greet(connection: Connection, server: string, { user_id, device_id, history, reload }: HelloFrame): void {
+    if (reload) this.reset();
+    else this.#options.position?.accept(history);
     this.#refusals = 0;
     this.#refused = undefined;
     for (const [threadId, upTo] of this.#reads) connection.send({ t: "read", thread_id: threadId, up_to: upTo });
@@ -269,11 +289,13 @@ export class Live {
   }
 
   async #give(frame: LiveFrame): Promise<void> {
+    const { position } = this.#options;
     if (frame.t === "msg") {
       const version = versionOf(frame);
       if (this.#seen.has(frame.id, version)) return;
       await this.#options.onFrame(frame);
       this.#seen.add(frame.id, version);
+      await position?.saved(frame.id);
       return;
     }
     await this.#options.onFrame(frame);

@@ -19,6 +19,10 @@ export class Seen {
     return this.#known.has(id);
   }
 
+  clear(): void {
+    this.#known.clear();
+  }
+
   add(id: string, version: string): void {
     // A map keeps the order in which keys were added.
     this.#known.delete(id);

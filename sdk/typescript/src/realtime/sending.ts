@@ -4,10 +4,11 @@
  * Invariants: both transports carry the same idempotency key and body. A response frame is used only if REST would return the same
  * result; otherwise the request is repeated over REST.
  */
-import { Api, type Call, type RawAnswer } from "../api.js";
+import type { Call, RawAnswer } from "../api.js";
 import type { ErrorFrame, SendFrame, SentFrame, ServerFrame } from "../generated/schema.js";
 import { problemOf } from "../problem.js";
 import type { Link } from "./connection.js";
+import { PositionedApi } from "./positioned-api.js";
 
 const SEND_PATH = /^\/v1\/threads\/([\w-]+)\/messages(\?allow_mismatch=true)?$/;
 const ID_PREFIX = "send-";
@@ -28,8 +29,8 @@ export function isSendResponse(frame: ServerFrame): boolean {
   return (frame.t === "sent" || frame.t === "error") && String(frame.request_id).startsWith(ID_PREFIX);
 }
 
-/** An {@link Api} that sends messages over a WebSocket that has caught up, if there is one. */
-export class SendingApi extends Api {
+/** A REST client that sends messages over a WebSocket that has caught up, if there is one. */
+export class SendingApi extends PositionedApi {
   #link: Link | undefined;
   /** The frames without a response, by `request_id`. A timeout or an abort keeps the entry, because the server may still read the frame. */
   readonly #inFlight = new Map<unknown, (response?: SendResponse) => void>();
@@ -51,9 +52,18 @@ export class SendingApi extends Api {
     }
   }
 
-  override async answer(call: Call): Promise<RawAnswer> {
+  override answer(call: Call): Promise<RawAnswer> {
+    return this.#send(call, () => super.answer(call));
+  }
+
+  /** Sends a request of the encryption. It rejects during a change of history instead of waiting, because the change waits for it. */
+  relay(call: Call): Promise<RawAnswer> {
+    return this.#send(call, () => this.answerOnce(call));
+  }
+
+  async #send(call: Call, overRest: () => Promise<RawAnswer>): Promise<RawAnswer> {
     const response = await this.#trySocket(call);
-    if (!response || needsRest(response)) return this.#overRest(call);
+    if (!response || needsRest(response)) return this.#noteLimit(await overRest());
     const body = JSON.stringify({ ...response, t: undefined, frame_seq: undefined, request_id: undefined });
     return { status: response.t === "sent" ? 202 : response.status, body, headers: new Headers(), retryAfter: null };
   }
@@ -63,8 +73,7 @@ export class SendingApi extends Api {
     return Math.max(0, this.#limitedUntil - performance.now()) / 1000;
   }
 
-  async #overRest(call: Call): Promise<RawAnswer> {
-    const response = await super.answer(call);
+  #noteLimit(response: RawAnswer): RawAnswer {
     // Slow mode applies to one thread, and must not delay the others.
     if (response.status === 429 && problemOf(429, response.body).code !== "slow_mode")
       this.#limitedUntil = performance.now() + (Number(response.retryAfter) || 0) * 1000;
@@ -86,6 +95,8 @@ export class SendingApi extends Api {
   async #trySocket(call: Call): Promise<SendResponse | undefined> {
     const link = this.#link;
     if (!link || this.#inFlight.size >= IN_FLIGHT_MAX || performance.now() < this.#suspendedUntil) return undefined;
+    // A frame has no position, so the server could not reject a ciphertext from an earlier history.
+    if (this.position?.isChanging) return undefined;
     const frame = frameOf(call);
     if (!frame || call.signal?.aborted) return undefined;
     const id = ID_PREFIX + String(++this.#lastId);

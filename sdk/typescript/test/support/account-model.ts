@@ -204,6 +204,24 @@ export class AccountModel {
     return thread;
   }
 
+  /** Returns a function that restores the current state, and returns the time of the copy. Sequence numbers are then used again. */
+  copy(): () => number {
+    const at = this.tick();
+    const threads = this.threads.map((thread) => {
+      const { title, seq, read, updated, members, messages } = thread;
+      return { thread, state: structuredClone({ title, seq, read, updated, members, messages }) };
+    });
+    return () => {
+      this.threads.splice(
+        0,
+        Infinity,
+        ...threads.map(({ thread, state }) => Object.assign(thread, structuredClone(state), { missed: [] })),
+      );
+      if (this.revisions) this.revisions.resume_id += "0";
+      return at;
+    };
+  }
+
   /** Returns the frames that the device has missed, and records them as acknowledged. */
   replay(): Json[] {
     return this.threads.flatMap((thread) => thread.missed.splice(0).map(({ frame }) => ({ thread_id: thread.id, ...frame() })));

@@ -29,12 +29,12 @@ function isRunning({ exitCode, signalCode }: ChildProcess): boolean {
   return exitCode === null && signalCode === null;
 }
 
-/** Starts a cluster with its data in `folder`. Pages from `origin` may use its API. */
-export async function startCluster(folder: string, origin?: string): Promise<Cluster> {
+/** Starts a cluster with its data in `folder`. Pages from `origin` may use its API. A restart must pass the earlier `basePort`. */
+export async function startCluster(folder: string, origin?: string, { nodes = NODES, basePort = 0 } = {}): Promise<Cluster> {
   const program = process.env["MESSENGER_BIN"];
   if (!program) throw new Error("MESSENGER_BIN is not set: name the messenger program to test against");
-  const base = await freePorts(NODES);
-  const size = ["--nodes", String(NODES), "--shards", String(SHARDS)];
+  const base = basePort || (await freePorts(nodes));
+  const size = ["--nodes", String(nodes), "--shards", String(SHARDS)];
   const args = ["dev", ...size, "--base-port", String(base), "--data", folder, ...(origin ? ["--origin", origin] : [])];
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   await once(child, "spawn");
@@ -47,11 +47,11 @@ export async function startCluster(folder: string, origin?: string): Promise<Clu
     child.kill("SIGTERM");
     await once(child, "exit");
   };
-  const servers = Array.from({ length: NODES }, (_, node) => `http://127.0.0.1:${String(base + node)}`);
+  const servers = Array.from({ length: nodes }, (_, node) => `http://127.0.0.1:${String(base + node)}`);
   const deadline = Date.now() + READY_WITHIN;
   for (const server of servers) {
     // The program lists its nodes after it has activated the newest cluster version.
-    while (pids().length < NODES || !(await acceptsUsers(server))) {
+    while (pids().length < nodes || !(await acceptsUsers(server))) {
       if (!isRunning(child)) throw new Error(`${program} exited with ${String(child.exitCode ?? child.signalCode)}: ${errors}`);
       if (Date.now() > deadline) {
         await stop();

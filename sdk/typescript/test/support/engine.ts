@@ -7,10 +7,11 @@ import type { Change } from "../../src/chat/model.js";
 import { Database } from "../../src/chat/storage/database.js";
 import type { FullEncryption } from "../../src/encryption/types.js";
 import { SendFields } from "../../src/messages/fields.js";
+import { HistoryPosition } from "../../src/realtime/position.js";
 import { SendingApi } from "../../src/realtime/sending.js";
 import { databasesIn } from "../../src/storage/json-tables.js";
 import { memoryStorage } from "../../src/storage/memory.js";
-import type { Databases } from "../../src/storage/tables.js";
+import { storageIn, type Databases } from "../../src/storage/tables.js";
 
 interface Script {
   api?: object;
@@ -18,23 +19,26 @@ interface Script {
   answer?: unknown;
   encryption?: object;
   databases?: Databases;
+  position?: HistoryPosition;
   push?: (changes: Change[]) => void;
 }
 
 export const inMemory = (): Databases => databasesIn(memoryStorage());
 
 /** Returns the device `phone` of the user `me`. It is closed after the test. */
-export function engineOf({ api = {}, answer, encryption, databases = inMemory(), push = () => undefined }: Script): Engine {
+export function engineOf({ api = {}, answer, encryption, databases = inMemory(), position, push = () => undefined }: Script): Engine {
+  const database = new Database(databases, "test");
   const access = {
     userId: "me",
     deviceId: "phone",
     tokens: { token: () => Promise.resolve("") },
     api: api as Api,
     sending: Object.assign(new SendingApi({ servers: "http://127.0.0.1" }), { answer }),
+    position: position ?? new HistoryPosition(storageIn(database.tables)),
     sends: new SendFields(),
     encryption: encryption as FullEncryption | undefined,
   };
-  const engine = new Engine(access, encryptionClasses, new Database(databases, "test"), push);
+  const engine = new Engine(access, encryptionClasses, database, push);
   onTestFinished(() => engine.close());
   return engine;
 }

@@ -17,7 +17,10 @@ export class Peer {
   readonly #socket: WebSocket;
   #frameSeq = 0;
 
-  constructor(socket: WebSocket) {
+  constructor(
+    socket: WebSocket,
+    readonly query: URLSearchParams,
+  ) {
     this.#socket = socket;
     socket.on("message", (data: Buffer) => this.heard.push(JSON.parse(data.toString()) as ClientFrame));
   }
@@ -31,8 +34,8 @@ export class Peer {
     this.#socket.send(JSON.stringify({ ...frame, frame_seq: this.#frameSeq }));
   }
 
-  greet(ping_interval_s = 30): void {
-    this.say({ t: "hello", connection_id: "c", user_id: "ann", device_id: "pc", server_time: new Date().toISOString(), ping_interval_s });
+  greet(ping_interval_s = 30, more: object = {}): void {
+    this.say({ t: "hello", connection_id: "c", user_id: "ann", device_id: "pc", server_time: new Date().toISOString(), ping_interval_s, ...more });
   }
 
   close(code: number): void {
@@ -70,7 +73,7 @@ export class FakeServer {
         this.rejections = Math.max(0, this.rejections - 1);
       },
     });
-    this.#sockets.on("connection", (socket) => this.peers.push(new Peer(socket)));
+    this.#sockets.on("connection", (socket, { url }) => this.peers.push(new Peer(socket, new URL(url ?? "/", "http://localhost").searchParams)));
   }
 
   static async start(): Promise<FakeServer> {

@@ -65,6 +65,7 @@ async function local(engine: Engine, id: string, high: string, downTo: string | 
 
 async function fill(engine: Engine, id: string, before: string): Promise<void> {
   const { resumeId } = engine.revisions;
+  const { generation } = engine.lost;
   let cursor: string | null = null;
   for (;;) {
     const query: { page_size: number; before?: string; cursor?: string } = {
@@ -78,7 +79,7 @@ async function fill(engine: Engine, id: string, before: string): Promise<void> {
     if (lowest === null && cursor !== null) continue;
     await engine.takeFetched(id, page.messages);
     // The page may predate the changes that the new resume id stands for, so the hole remains.
-    if (resumeId && resumeId !== engine.revisions.resumeId) return;
+    if ((resumeId && resumeId !== engine.revisions.resumeId) || generation !== engine.lost.generation) return;
     const thread = engine.thread(id);
     engine.set({ ...thread, holes: fetched(thread.holes, before, cursor === null ? null : lowest) });
     return engine.save();

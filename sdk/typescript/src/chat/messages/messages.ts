@@ -77,7 +77,7 @@ export function messageOf(kept: KeptMessage, expires: Millis | null = null): Mes
     ...(kept.mentionAll && { mentionAll: true }),
     ...(kept.kind === "plain" && !isOver && { poll: kept.poll, linkPreviews: kept.linkPreviews, card: kept.card, cardPictures: kept.cardPictures, stream: kept.stream?.state, persona: kept.persona, broadcast: kept.broadcast }),
     ...(kept.metadata && !isOver && { metadata: kept.metadata }),
-    reactions: isOver ? [] : [...reactions].map(([emoji, by]) => ({ emoji, by })),
+    reactions: isOver || kept.kind === "deleted" ? [] : [...reactions].map(([emoji, by]) => ({ emoji, by })),
     outgoing: null,
     error: null,
   };

@@ -93,7 +93,8 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       return engine.commit(withSettings(engine.thread(thread), me));
     },
     async deleteForMe({ thread, ids }) {
-      await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: ids } });
+      const known = ids.filter((id) => !engine.lost.has(id));
+      if (known.length > 0) await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: known } });
       await engine.hidden.erase(thread, ids);
       return null;
     },
@@ -105,7 +106,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       return engine.commit(withSettings({ ...engine.thread(thread), unreadFrom: from }, me));
     },
     async replyThread({ root, following, readUpTo }) {
-      const change = { ...(following !== undefined && { following }), ...(readUpTo !== undefined && { read_up_to_msg_id: readUpTo }) };
+      const change = { ...(following !== undefined && { following }), ...(readUpTo !== undefined && !engine.lost.has(readUpTo) && { read_up_to_msg_id: readUpTo }) };
       await syncReplyThread(engine, root, Object.keys(change).length === 0 ? undefined : change);
       return null;
     },

@@ -34,6 +34,11 @@ export interface StoredThread extends Thread {
   hasLoadedPins?: boolean;
   /** The revision of the cluster's limits when `limits` was requested, unless a frame has concerned them since. */
   limitsRevision?: string | undefined;
+  /**
+   * The history has changed, and the server may have lost the stored messages before the id `before` and from the time `since`, which
+   * is 0 if it is unknown. `hadLeft` is the value of `left` at the time of the change.
+   */
+  unchecked?: { before: string; since: Millis; hadLeft: boolean } | undefined;
   /** The newest event that was heard of. */
   seq: number;
 }

@@ -2,7 +2,7 @@
 //
 // Owns: merging pages, responses and frames, which can arrive in any order.
 // Must not know: how messages are sent.
-// Invariant: an outdated response never undoes an edit or a deletion.
+// Invariants: an outdated response never undoes an edit or a deletion. A change of history can undo an edit, but not a deletion.
 
 import type { KeptMessage } from "../../encryption/types.js";
 import {
@@ -23,6 +23,9 @@ import type { Database } from "./database.js";
 /** Changes of unknown messages that are remembered. Only pages that are in flight can be older than they are. */
 const EARLY_MAX = 1000;
 
+/** `generation` is the number of changes of history that preceded the stored text. It is absent if there were none. */
+type Row = KeptMessage & { readonly generation?: number };
+
 const keyOf = ({ threadId, id }: KeptMessage): [string, string] => [threadId, id];
 const rowOf = (message: KeptMessage): RowChange<"messages"> => ["messages", keyOf(message), message];
 
@@ -38,7 +41,10 @@ export class ReadableCache implements PlainCache {
   /** Changes that arrived before their message was stored, oldest first. */
   #early: ChangeFrame[] = [];
 
-  constructor(database: Database) {
+  constructor(
+    database: Database,
+    private readonly generation: () => number = () => 0,
+  ) {
     this.tables = database.open(".readable", { messages: null, queue: "clientSeq", values: null });
   }
 
@@ -53,12 +59,15 @@ export class ReadableCache implements PlainCache {
   async store(messages: readonly KeptMessage[], isResponse = false): Promise<KeptMessage[]> {
     if (messages.length === 0) return [];
     return this.#writers.take(async () => {
-      const known = await this.tables.get<KeptMessage>("messages", messages.map(keyOf));
-      const stored = messages.map((message, index) => {
-        const before = known[index];
+      const known = await this.tables.get<Row>("messages", messages.map(keyOf));
+      const stored = messages.map((given, index) => {
+        const [message, before] = [this.#current(given), known[index]];
         if (!before)
           return this.#early.filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId).reduce(apply, message);
-        if (isGone(before) || (!isGone(message) && isNewer(before, message))) return before;
+        if (isGone(before)) return before;
+        // The server may have lost the stored version.
+        if ((before.generation ?? 0) < this.generation()) return message;
+        if (!isGone(message) && isNewer(before, message)) return before;
         // Reactions, votes, previews and metadata may have arrived on the stream since the server wrote the response.
         const { reactions, poll, linkPreviews, cardPictures } = before;
         return isResponse && !isGone(message)
@@ -79,11 +88,22 @@ export class ReadableCache implements PlainCache {
   change(frame: ChangeFrame): Promise<KeptMessage | undefined> {
     return this.#writers.take(async () => {
       const [before] = await this.tables.get<KeptMessage>("messages", [[frame.thread_id, frame.id]]);
-      const after = before && apply(before, frame);
+      const applied = before && apply(before, frame);
+      const after = applied && frame.t === "edit" && applied !== before ? this.#current(applied) : applied;
       if (after) await this.tables.write([rowOf(after)], true);
       else this.#early = [...this.#early, frame].slice(-EARLY_MAX);
       return after;
     });
+  }
+
+  /** Drops the changes of an earlier history whose messages have not arrived. */
+  reset(): void {
+    this.#early = [];
+  }
+
+  #current(message: KeptMessage): Row {
+    const generation = this.generation();
+    return generation > 0 ? { ...message, generation } : message;
   }
 
   async history(thread: string, count: number, beforeId = END): Promise<KeptMessage[]> {

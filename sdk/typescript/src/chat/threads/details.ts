@@ -19,7 +19,9 @@ export async function loadDetails(engine: Engine, thread: string): Promise<Membe
     const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
     engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
   }
-  const own = (await contents.history(thread, 100)).findLast((message) => message.senderId === user && message.kind !== "deleted");
+  const own = engine.lost
+    .without(await contents.history(thread, 100))
+    .findLast((message) => message.senderId === user && message.kind !== "deleted");
   const isKnown = (mark: Mark | undefined): boolean => mark !== undefined && mark.read >= (own?.id ?? "");
   if (
     own !== undefined &&

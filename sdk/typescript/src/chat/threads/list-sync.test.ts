@@ -2,106 +2,17 @@
 
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { AccountModel, type ModelThread } from "../../../test/support/account-model.js";
-import { engineOf, goOnline, inMemory } from "../../../test/support/engine.js";
-import { MessengerError, type LiveFrame } from "../../index.js";
-import type { Engine } from "../engine.js";
+import { Device, settle } from "../../../test/support/model-device.js";
+import { MessengerError } from "../../index.js";
 import { historyOf } from "../messages/history.js";
-import type { Change } from "../model.js";
 
 const HOUR = 3_600_000;
 const offline = new MessengerError("No response", { code: "unreachable", retryable: true });
-const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
 
 // Fake timers do not wait for a module that is loaded on demand.
 beforeAll(async () => void (await Promise.all([import("./followed-list.js"), import("./unlisted.js")])));
 beforeEach(() => void vi.useFakeTimers({ now: Date.parse("2026-06-01T00:00:00Z") }));
 afterEach(() => void vi.useRealTimers());
-
-class Device {
-  engine!: Engine;
-  requests: string[] = [];
-  readonly changes: Change[] = [];
-  /** Runs after the server has computed a response, and before the device receives it. */
-  beforeResponse: (path: string) => unknown = () => undefined;
-  readonly #databases = inMemory();
-
-  constructor(readonly model: AccountModel) {}
-
-  async start(): Promise<this> {
-    const get = async (route: string, { path = {}, query = {} }: Record<string, Record<string, string>> = {}) => {
-      const pathname = route.replace(/\{(\w+)\}/, (_, name: string) => path[name] ?? "");
-      this.requests.push(pathname);
-      const response = this.model.get(new URL(`http://server${pathname}?${new URLSearchParams(query).toString()}`));
-      await this.beforeResponse(pathname);
-      if (response === undefined) throw new MessengerError("Not found", { code: "not_found", status: 404 });
-      return response;
-    };
-    this.engine = engineOf({ api: { get }, databases: this.#databases, push: (changes) => this.changes.push(...changes) });
-    await this.engine.load(await this.engine.database.known());
-    return this;
-  }
-
-  /** Starts again. A crash loses the threads that were not stored yet. */
-  async restart(isCrash = false): Promise<void> {
-    if (isCrash) this.engine.save = () => Promise.resolve();
-    await this.engine.stop();
-    await this.start();
-  }
-
-  async take(frames: object[]): Promise<void> {
-    for (const frame of frames) await this.engine.take(frame as LiveFrame);
-  }
-
-  connect(): void {
-    this.engine.core.setState({ state: "offline", reason: "sleep", retryIn: 0 });
-    this.requests = [];
-    goOnline(this.engine);
-  }
-
-  /** Reconnects, and returns the requests. */
-  async wake(frames: object[] = this.model.replay()): Promise<string[]> {
-    this.connect();
-    await this.take([...frames, this.model.caughtUp()]);
-    await settle();
-    return this.requests;
-  }
-
-  /** Reconnects after another client has acknowledged the missed frames. */
-  wakeWithNewId(): Promise<string[]> {
-    this.model.replay();
-    this.model.revisions!.resume_id += "0";
-    return this.wake();
-  }
-
-  /** Opens a thread, scrolls to its start, and returns the texts. */
-  async texts(thread: string): Promise<string[]> {
-    let page = await historyOf(this.engine, thread, null);
-    const { messages } = page;
-    while (page.more) messages.unshift(...(page = await historyOf(this.engine, thread, messages[0]!.id)).messages);
-    return messages.map(({ text }) => text);
-  }
-
-  /** What the conversation list displays. */
-  list() {
-    const threads = this.engine.snapshot().threads.sort((a, b) => (a.id < b.id ? -1 : 1));
-    return threads.map(
-      ({ id, title, unread, mentioned = false, read, newest, active, archived, favourite, mutedUntil, state, ...more }) => ({
-        ...{ id, title, unread, mentioned, read, newest, active, archived, favourite, mutedUntil, state },
-        members: more.members.map((member) => member.id).sort(),
-        unreadReplies: Object.fromEntries(
-          Object.entries(more.followed ?? {}).flatMap(([root, it]) => (it.unread ? [[root, it.unread]] : [])),
-        ),
-      }),
-    );
-  }
-
-  async expectCurrent(context?: string): Promise<void> {
-    const fresh = await new Device(this.model).start();
-    await fresh.wake([]);
-    await fresh.engine.stop();
-    expect(this.list(), context).toEqual(fresh.list());
-  }
-}
 
 /** Returns a device that has connected once. Each thread has one unread message, and the first thread is the least recently active. */
 async function synced(count = 3): Promise<{ device: Device; model: AccountModel; thread: ModelThread }> {

@@ -150,6 +150,7 @@ export class ListSync {
     this.#wantProfiles();
 
     if (!isCaughtUp) return;
+    engine.lost.reconcile();
     if (this.#some(({ isUnlisted }) => isUnlisted)) this.#checking.start();
     const { blocks, revisions } = engine;
     await revisions.ifChanged("blocks", revisions.of("account"), () => engine.loadBlocks());

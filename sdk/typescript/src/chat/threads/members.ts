@@ -35,7 +35,7 @@ export function reconciled(before: StoredThread | undefined, given: StoredThread
   if (thread.members === before.members && thread.group === before.group) return thread;
   if (!before.group) return { ...thread, group: false, members: before.members };
   const after = before.last?.at ?? 0;
-  const common = { seq: Math.max(thread.seq, thread.notes.at(-1)?.seq ?? 0), at: Math.max(Date.now(), after), by: "", title: "", after };
+  const common = { seq: Math.max(thread.seq, thread.notes.findLast((note) => !note.beforeReload)?.seq ?? 0), at: Math.max(Date.now(), after), by: "", title: "", after };
   const changes: Note[] = [
     ...missingFrom(before.members, thread.members).map((who) => ({ ...common, kind: "removed" as const, who })),
     ...missingFrom(thread.members, before.members).map((who) => ({ ...common, kind: "added" as const, who })),
@@ -61,7 +61,8 @@ export function withNote(thread: StoredThread, note: Note): StoredThread {
       at = Math.max(at, thread.last?.at ?? 0);
     }
   }
-  return { ...thread, notes: [...notes, { ...note, at }].sort((a, b) => a.seq - b.seq).slice(-NOTES_MAX) };
+  const order = ({ seq, beforeReload }: Note): number => (beforeReload ? -1 : seq);
+  return { ...thread, notes: [...notes, { ...note, at }].sort((a, b) => order(a) - order(b)).slice(-NOTES_MAX) };
 }
 
 /** Applies a change of recipients that the encryption reported. Returns the same thread if it already displays that change. */

@@ -253,8 +253,10 @@ function notesOf(frame: ThreadFrame): Note[] {
 /** Notes what happened to a group. Frames may come again, and later than what the cluster's list says of the thread. */
 export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThread {
   if ((thread.channel?.count ?? 0) > ANNOUNCED_MAX && frame.op !== "updated") return thread;
-  const added = thread.group && !thread.notes.some((note) => note.seq === frame.seq && note.by !== "") ? notesOf(frame) : [];
-  return added.reduce(withNote, thread);
+  const added = thread.group ? notesOf(frame) : [];
+  const isSame = (a: Note, b: Note): boolean => a.kind === b.kind && a.by === b.by && a.who === b.who && a.title === b.title;
+  const isKnown = thread.notes.some((note) => note.seq === frame.seq && note.by !== "" && (!note.beforeReload || added.some((other) => isSame(note, other))));
+  return isKnown ? thread : added.reduce(withNote, thread);
 }
 
 /** Whether a group claims to continue a known one, and this device has not confirmed that. */

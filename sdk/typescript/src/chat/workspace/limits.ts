@@ -16,7 +16,7 @@ export function limitsOf(thread: Thread | undefined): Limits {
 export function mayChange(thread: Thread, message: Message, user: string | undefined, action: "edit" | "delete"): boolean {
   // An edit of the text would remove the card, and the server rejects an edit of an open stream. An edit would also turn the
   // post of a webhook into a message of its creator.
-  if (message.system || (action === "edit" && (message.card || message.webhook || message.stream === "open"))) return false;
+  if (message.system || message.lost || (action === "edit" && (message.card || message.webhook || message.stream === "open"))) return false;
   const seconds = limitsOf(thread)[`${action}Seconds`];
   // The device's clock may be behind the server's, which makes the age negative.
   return message.sender === user && seconds > 0 && Date.now() - message.at < seconds * 1000;
