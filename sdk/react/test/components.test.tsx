@@ -65,6 +65,26 @@ test("strict mode starts one engine, leaves the focus alone and sends once", asy
   expect([field().value, engines.length]).toEqual(["", 1]);
 });
 
+test("a lost message is labelled, and offers only local actions", async () => {
+  // The test DOM has no popovers.
+  HTMLElement.prototype.showPopover = HTMLElement.prototype.hidePopover = () => undefined;
+  const own = { sender: "ann", reactions: [{ emoji: "👍", by: ["ben"] }] };
+  const { chat, calls } = fakeChat([message("1", "kept", own), message("2", "gone", { ...own, lost: true })]);
+  render(chat);
+  await shows("The server lost this message");
+  const [kept, lost] = page.querySelectorAll(".message");
+  expect([kept, lost].map((row) => row!.getAttribute("aria-label")!.endsWith(". The server lost this message"))).toEqual([false, true]);
+  expect([kept, lost].map((row) => row!.querySelector<HTMLButtonElement>(".reactions button")!.disabled)).toEqual([false, true]);
+  expect([kept, lost].map((row) => row!.querySelector("[aria-label=Sent]") !== null)).toEqual([true, false]);
+  for (const key of ["r", "e"]) press(lost!, key);
+  expect(page.querySelector(".composer")!.textContent).not.toContain("gone");
+  expect(field().value).toBe("");
+  press(lost!, "Enter");
+  const entries = () => [...document.querySelectorAll("[role=menuitem]")].map(({ textContent }) => textContent);
+  await until(() => expect(entries()).toEqual(["Copy text", "Delete for me"]));
+  expect(calls.react).toBeUndefined();
+});
+
 test("edits, reactions, names, typing and receipts are updated", async () => {
   const { chat, push } = fakeChat([message("1", "first"), message("2", "mine", { sender: "ann" })]);
   render(chat);

@@ -22,7 +22,7 @@ function attachmentsIn(block: CardBlock): (string | null | undefined)[] {
 }
 
 export const Card = /* @__PURE__ */ replaceable("Card", function Card({ thread, card, source, message }) {
-  const clicks = useClicks(thread.left || thread.channel?.archived ? undefined : source);
+  const clicks = useClicks(thread.left || thread.channel?.archived || message?.lost ? undefined : source);
   const used = card.blocks.flatMap(attachmentsIn);
   const files = message?.files.filter(({ id }) => !used.includes(id)) ?? [];
   // The viewer finds a file by its message's key and its index, so a part of the files needs another key.

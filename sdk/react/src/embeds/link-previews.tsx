@@ -50,7 +50,7 @@ export const LinkPreviews = /* @__PURE__ */ replaceable("LinkPreviews", function
   // An edit can remove a link before the frame that removes its preview arrives.
   const isShown = ({ url }: LinkPreview): boolean =>
     /^https?:\/\//i.test(url) && URL.canParse(url) && message.text.includes(url) && ownTarget(chat, linkBase, url) === null;
-  const mayRemove = message.sender === me && !message.system && !thread.left && !thread.channel?.archived;
+  const mayRemove = message.sender === me && !message.system && !message.lost && !thread.left && !thread.channel?.archived;
   const remove = (preview: number): void => void attempt("removeLinkPreview", { thread: message.thread, id: message.id, preview });
   return (
     <>

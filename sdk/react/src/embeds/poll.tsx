@@ -27,7 +27,7 @@ const countsOf = ({ options }: PollState): string => options.map(({ votes }) => 
  * A frame does not identify the voter, who may be this user on another device. A request after each frame would multiply the load by the
  * number of viewers, so the vote is requested only when the poll appears or the window gets the focus.
  */
-function useOwnVote({ thread, id, outgoing }: Message, poll: PollState): void {
+function useOwnVote({ thread, id, outgoing, lost }: Message, poll: PollState): void {
   const { chat, isOnline } = useUi();
   const latest = useRef(poll);
   latest.current = poll;
@@ -40,7 +40,7 @@ function useOwnVote({ thread, id, outgoing }: Message, poll: PollState): void {
   // A new device can display a replayed poll before it receives the votes.
   const isUnknown = poll.voters > 0 && !poll.own_votes;
   useEffect(() => {
-    if (!isOnline || outgoing !== null) return undefined;
+    if (!isOnline || outgoing !== null || lost) return undefined;
     const check = (): void => {
       const { voters, own_votes: own } = latest.current;
       const counts = countsOf(latest.current);
@@ -75,7 +75,8 @@ export const Poll = /* @__PURE__ */ replaceable("Poll", function Poll({ thread, 
       .then(() => setSending((latest) => (latest === chosen ? null : latest)));
   };
 
-  const isOpen = !closed && message.outgoing === null && !thread.left && !thread.channel?.archived && thread.state === "accepted";
+  const isOpen =
+    !closed && message.outgoing === null && !message.lost && !thread.left && !thread.channel?.archived && thread.state === "accepted";
   const mayClose = message.sender === me || (thread.group && thread.members.some((member) => member.admin && member.id === me));
   const percent = new Intl.NumberFormat(locale, { style: "percent" });
   const kind = closed ? words.closed : multiple ? words.chooseAny : words.chooseOne;
@@ -110,7 +111,7 @@ export const Poll = /* @__PURE__ */ replaceable("Poll", function Poll({ thread, 
       })}
       <p className="summary">
         <span className="total">{multiple ? words.voters(voters) : words.votes(voters)}</span>
-        {!anonymous && voters > 0 && !thread.left && (
+        {!anonymous && voters > 0 && !message.lost && !thread.left && (
           <button type="button" className="link" onClick={() => openDialog(<Voters id={message.id} poll={poll} />)}>
             {words.showVoters}
           </button>

@@ -30,7 +30,7 @@ export function handlersIn({ onForward, onShowDetails, onShowEdits, messageMenu 
 }
 
 export const canReact = (thread: Thread, message: Message): boolean =>
-  message.outgoing === null && isSaid(message) && !thread.left && !thread.channel?.archived;
+  message.outgoing === null && !message.lost && isSaid(message) && !thread.left && !thread.channel?.archived;
 
 export function toggleReaction(ui: Ui, message: Message, emoji: string): void {
   const { me, attempt } = ui;

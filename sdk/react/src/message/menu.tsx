@@ -26,13 +26,15 @@ export function askDeleteForMe(ui: Ui, thread: string, messages: readonly Messag
   const run = async (): Promise<void> => {
     if ((await attempt("deleteForMe", { thread, ids: messages.map(({ id }) => id) })) !== undefined) onDone?.();
   };
-  ask(ui, wordsOf(t).deleteForMeAsk(messages.length), wordsOf(t).deleteForMeHint, t.delete, () => void run());
+  // The deletion of a lost message does not reach the user's other devices.
+  const hint = messages.every(({ lost }) => lost) ? t.lost : wordsOf(t).deleteForMeHint;
+  ask(ui, wordsOf(t).deleteForMeAsk(messages.length), hint, t.delete, () => void run());
 }
 
 /** Whether this user can delete a message for everyone. */
 export function canDelete(ui: Ui, thread: Thread, message: Message): boolean {
   const { me } = ui;
-  if (message.system) return false;
+  if (message.system || message.lost) return false;
   return mayChange(thread, message, me, "delete") || (thread.group && thread.members.some((member) => member.admin && member.id === me));
 }
 
@@ -59,12 +61,13 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     label: t.select,
     run: () => actions.onSelectMessage?.(message),
   };
-  const hide: MenuItem | false = !thread.left && {
+  const hide: MenuItem | false = (message.lost === true || !thread.left) && {
     icon: "trash",
     label: t.deleteForMe,
     danger: true,
     run: () => askDeleteForMe(ui, thread.id, [message]),
   };
+  if (message.lost) return [isSaid(message) && copied, hide].filter((item) => item !== false);
   const link: MenuItem | false = ui.linkBase !== undefined && {
     icon: "link",
     label: stringsOf(t, links).copyLink,

@@ -196,6 +196,7 @@ const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ 
             .map((user) => (user === me ? t.you : nameOf(user)))
             .join(", ")}
           aria-label={t.reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
+          disabled={message.lost}
           onClick={() => toggleReaction(ui, message, emoji)}
         >
           <span>
@@ -283,8 +284,8 @@ const MessageBubble = /* @__PURE__ */ replaceable(
     const cards = useLazy(cardsChunk, !!(persona ?? broadcast));
     const hasAuthor = isCompact || ((thread.group || !!(persona ?? webhook)) && !isOwn && !system);
     // A screen reader repeats the label of the focused message whenever it changes.
-    const label = `${isOwn ? t.you : name}${persona?.name ? ` (${persona.name})` : ""}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}`;
-    const isSent = !isPending(message.id);
+    const label = `${isOwn ? t.you : name}${persona?.name ? ` (${persona.name})` : ""}, ${when(message.at)}: ${message.stream === "open" ? t.typing : spoken(ui, message)}${message.lost ? `. ${t.lost}` : ""}`;
+    const isSent = !isPending(message.id) && !message.lost;
     const isSelecting = selected !== undefined;
     const keys = (event: React.KeyboardEvent): void => {
       const row = event.currentTarget;
@@ -392,6 +393,11 @@ const MessageBubble = /* @__PURE__ */ replaceable(
               <Meta thread={thread} message={message} actions={actions} isCompact={isCompact} />
             </div>
           </div>
+          {message.lost && (
+            <p className="held">
+              <Icon name="alert" size={13} /> {t.lost}
+            </p>
+          )}
           {message.reactions.length > 0 && <Reactions message={message} />}
           {message.unsentReactions?.some(({ error }) => error) && <Rejected message={message} />}
           {replies > 0 && <ReplyCount thread={thread} root={message.id} count={replies} actions={actions} />}

@@ -26,7 +26,7 @@ export function Meta({
 }: ThreadMessageProps & { actions: MessageActions; isCompact: boolean }): ReactElement {
   const { t, me, when } = useUi();
   const said = isSaid(message);
-  const receipt = said && isWrittenBy(message, me) && (
+  const receipt = said && !message.lost && isWrittenBy(message, me) && (
     <Receipt thread={message.rootId === undefined ? thread : { ...thread, marks: {} }} message={message} />
   );
   // A channel has no read receipts, so every sent message would have the same tick.
@@ -42,7 +42,7 @@ export function Meta({
       )}
       {message.edited !== null &&
         said &&
-        (actions.onShowEdits ? (
+        (actions.onShowEdits && !message.lost ? (
           <button type="button" className="edited" tabIndex={-1} title={t.editHistory} onClick={() => actions.onShowEdits?.(message)}>
             {t.edited}
           </button>

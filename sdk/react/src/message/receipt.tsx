@@ -40,6 +40,7 @@ function reached(
 
 export const Receipt = /* @__PURE__ */ replaceable("Receipt", function Receipt({ thread, message }): ReactElement {
   const { t, me, chat } = useUi();
+  if (message.lost) return <Icon name="alert" size={14} label={t.lost} />;
   if (message.outgoing === "waiting") return <Icon name="clock" size={14} label={t.waiting} />;
   if (message.outgoing === "failed")
     return (
