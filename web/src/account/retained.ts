@@ -5,7 +5,7 @@
 // Invariants: the browser keeps nothing that decrypts retained data; the secret is only on the server (see `escrow.ts`). Every step can be
 // repeated after a crash.
 
-import { EncryptionError, type Api } from "messenger-sdk";
+import { EncryptionError, type Api, type KeptMessage } from "messenger-sdk";
 import { forgetEncryption, lockEncryption, unlockEncryption } from "messenger-sdk/encryption";
 import type { Millis } from "messenger-sdk/chat";
 import type { Database, Known, StoreName } from "#sdk/chat/storage/database";
@@ -35,7 +35,13 @@ interface Content extends Known {
   values: [key: string, value: unknown][];
   /** The unsent messages of readable threads. Those of encrypted threads are in the locked store. */
   outbox?: [key: string, value: unknown][];
+  /** The readable messages that the server may be unable to return. */
+  messages?: KeptMessage[];
 }
+
+/** The most readable messages that are retained, of one thread and of all. */
+const THREAD_MESSAGES_MAX = 500;
+const MESSAGES_MAX = 5000;
 
 const TABLES: StoreName[] = ["threads", "people", "values"];
 
@@ -74,6 +80,21 @@ async function unsentIn(database: Database): Promise<{ outbox: Content["values"]
   }
 }
 
+/** Returns the newest readable messages. A restore can both end the session and lose them on the server. */
+async function recentIn(database: Database): Promise<KeptMessage[]> {
+  const cache = new ReadableCache(database);
+  try {
+    const threads = (await database.known()).threads.filter(({ readable }) => readable);
+    let recent: KeptMessage[] = [];
+    for (const { id } of threads) {
+      recent = [...recent, ...(await cache.history(id, THREAD_MESSAGES_MAX))].sort((a, b) => (a.id < b.id ? 1 : -1)).slice(0, MESSAGES_MAX);
+    }
+    return recent;
+  } finally {
+    cache.tables.close();
+  }
+}
+
 /** Locks the data of an account whose encryption is closed, and returns whether it did. Without a secret on the server, it deletes the store. */
 export async function retain(database: Database): Promise<boolean> {
   const escrow = await escrowOf(database);
@@ -97,7 +118,9 @@ export async function retain(database: Database): Promise<boolean> {
     await database.tables.write((await Promise.all(rows)).flat());
   };
   try {
-    await seal({ ...(await database.known()), values: await database.tables.entries("values"), outbox }, uploads);
+    const content = { ...(await database.known()), values: await database.tables.entries("values"), outbox };
+    // The messages are the first to be left out if the cache is damaged or the quota is too small.
+    await recentIn(database).then((messages) => seal({ ...content, messages }, uploads)).catch(() => seal(content, uploads));
   } catch {
     // The quota may have no room for a copy. Names and titles can be fetched again, but the locked messages cannot.
     await clear();
@@ -127,11 +150,13 @@ export async function resume(api: Api, database: Database, user: string, device:
   const secret = await fetchSecret(api, device);
   const content = secret === undefined ? undefined : await unlock(retained, secret);
   if (content === undefined) return discard(user, device);
-  // The outbox comes first, because the next write marks the account as resumed.
+  // The cache comes first, because the next write marks the account as resumed.
   const cache = new ReadableCache(database).tables;
-  await cache.write((content.outbox ?? []).map((entry) => ["values", ...entry] as const), true).finally(() => cache.close());
+  const outbox = (content.outbox ?? []).map((entry) => ["values", ...entry] as const);
+  const messages = (content.messages ?? []).map((message): RowChange<"messages"> => ["messages", [message.threadId, message.id], message]);
+  await cache.write([...outbox, ...messages], true).finally(() => cache.close());
   await database.tables.write([
-    // The messages of readable threads were not retained, and are fetched again.
+    // Only the newest messages of readable threads were retained, so their pages are fetched again.
     ...content.threads.map((thread): RowChange<StoreName> => ["threads", thread.id, thread.readable ? { ...thread, holes: [...UNKNOWN] } : thread]),
     ...content.people.map((person) => ["people", person.id, person] as const),
     ...content.values.map((entry) => ["values", ...entry] as const),
