@@ -55,7 +55,9 @@ type Own =
   | "unexpected_recipient"
   | "kind_changed";
 /** Whatever else people can meet has a sentence, which the compiler checks. */
-type Explained = Own | Exclude<ErrorCode, Mistake | FileError | ChannelError | AdminError | BotError | "unavailable" | "outcome_unknown">;
+type Explained =
+  | Own
+  | Exclude<ErrorCode, Mistake | FileError | ChannelError | AdminError | BotError | "unavailable" | "outcome_unknown" | "history_changed">;
 
 export const en = {
   ...shared,

@@ -4,7 +4,14 @@ import { EncryptionError, MessengerError } from "../index.js";
 import { CallError } from "./tabs/calls.js";
 
 /** Nobody answered, or nobody who could say more. */
-export const UNREACHED: ReadonlySet<string> = new Set(["unreachable", "timed_out", "aborted", "unavailable", "outcome_unknown"]);
+export const UNREACHED: ReadonlySet<string> = new Set([
+  "unreachable",
+  "timed_out",
+  "aborted",
+  "unavailable",
+  "outcome_unknown",
+  "history_changed",
+]);
 
 /** Whether a rejection is due to a deactivated account. The API uses existing codes for it, which released clients handle. */
 export const isDeactivation = (detail: string): boolean => detail.includes("deactivated");
