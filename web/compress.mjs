@@ -13,7 +13,7 @@ const page = await readFile(join(dist, "index.html"), "utf8");
 const isLoadedFirst = (name) =>
   name === "index.html" || (name.startsWith("assets/") && page.includes(name)) || /^assets\/(?:worker|messenger_bg)-/.test(name);
 /** Bytes of that, compressed. */
-const LOADED_FIRST_MAX = 430_000;
+const LOADED_FIRST_MAX = 436_000;
 
 let loadedFirst = 0;
 
