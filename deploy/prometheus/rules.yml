@@ -208,6 +208,22 @@ groups:
           summary: "Replicas of {{ $value }} shards have diverged"
           description: "Clients can get different results from different nodes. `messenger cluster status` lists the shards."
           runbook: docs/troubleshooting/replicas-differ.md
+      - alert: MessengerReplicaContradicted
+        expr: messenger_replicas_contradicted{job="messenger"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} replicas on {{ $labels.instance }} have another history than their leaders"
+          description: "They have stopped, and shards without a majority reject writes. `messenger cluster resolve` compares the histories."
+          runbook: docs/troubleshooting/copies.md
+      - alert: MessengerHistoryLost
+        expr: sum(increase(messenger_history_lost_total{job="messenger"}[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Devices have seen messages that the cluster lacks"
+          description: "The data directories and file storage may have gone back together. Later revocations and legal holds would then be lost."
+          runbook: docs/troubleshooting/copies.md
       - alert: MessengerJobsDead
         expr: sum by (kind) (messenger_jobs_dead{job="messenger"}) > 0
         labels:
@@ -396,12 +412,11 @@ groups:
           runbook: docs/operating/push.md
       - alert: MessengerRestoreUnconfirmed
         expr: max(messenger_restore_unconfirmed{job="messenger"}) == 1
-        for: 15m
         labels:
-          severity: warning
+          severity: critical
         annotations:
-          summary: "A restored cluster is waiting for confirmation"
-          description: "It deletes no files and applies no maximum age. Place any lost legal holds again, then run `messenger cluster confirm-restore`."
+          summary: "A new timeline is waiting for confirmation"
+          description: "After a restore or a rollback, users cannot connect. Review it with `messenger cluster confirm-restore --dry-run`."
           runbook: docs/troubleshooting/unconfirmed-restore.md
       - alert: MessengerMovesPaused
         expr: max(messenger_moves_paused{job="messenger"}) == 1

@@ -370,16 +370,30 @@ tests:
         exp_samples:
           - { labels: '{alertname="MessengerRateLimitsNotShared"}', value: 1 }
 
+  - name: a replica is contradicted, and a device has seen a lost message
+    interval: 1m
+    input_series:
+      - series: 'messenger_replicas_contradicted{job="messenger", instance="a"}'
+        values: 0x4 2x5
+      - series: 'messenger_history_lost_total{job="messenger", instance="a"}'
+        values: 0x4 1x5
+    promql_expr_test:
+      - eval_time: 4m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Contradicted|HistoryLost)"})
+        exp_samples: []
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Contradicted|HistoryLost)"})
+        exp_samples:
+          - { labels: '{alertname="MessengerHistoryLost"}', value: 1 }
+          - { labels: '{alertname="MessengerReplicaContradicted"}', value: 1 }
+
   - name: a restore is confirmed after half an hour
     interval: 1m
     input_series:
       - series: 'messenger_restore_unconfirmed{job="messenger", instance="a"}'
         values: 1x30 0x10
     promql_expr_test:
-      - eval_time: 10m
-        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
-        exp_samples: []
-      - eval_time: 20m
+      - eval_time: 1m
         expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
         exp_samples:
           - { labels: '{alertname="MessengerRestoreUnconfirmed"}', value: 1 }

@@ -416,7 +416,8 @@ mod tests {
     #[test]
     fn a_batch_s_version_is_read_though_its_commands_can_t_be() {
         for version in [Version::FIRST, Version(9)] {
-            let mut batch = CommandBatch { traced: vec![], stamp: Millis(7), version, commands: vec![], history: None }.to_wire();
+            let mut batch =
+                CommandBatch { traced: vec![], stamp: Millis(7), version, commands: vec![], history: None }.to_wire();
             // A command with an operation that is not known here.
             batch.extend([0x12, 4, 0x0a, 2, 0x22, 0]);
             assert!(CommandBatch::from_wire(&batch).is_err());

@@ -325,6 +325,25 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
+    /// Requests a shard's first waiting jobs of a kind, even if they are postponed.
+    pub struct WaitingJobsQuery {
+        1 => kind: JobKind,
+        /// At most [`DEAD_JOBS_PAGE_MAX`] are returned.
+        2 => limit: u32,
+    }
+}
+
+crate::wire_struct! {
+    /// See [`WaitingJobsQuery`]. The jobs are in order of time.
+    pub struct WaitingJobs { 1 => jobs: Vec<WaitingJob> }
+}
+
+crate::wire_struct! {
+    /// A job and the time at which it is due.
+    pub struct WaitingJob { 1 => due: Millis, 2 => job: Job }
+}
+
+crate::wire_struct! {
     /// A dead job, and what there is to know of it.
     pub struct KeptDeadJob { 1 => key: DeadJob, 2 => job: Job }
 }

@@ -132,6 +132,7 @@ shard_wide! {
     crate::retention::LegalHoldsQuery,
     job::JobCountsQuery,
     job::DeadJobsQuery,
+    job::WaitingJobsQuery,
     profile::SearchUsers,
     profile::PeopleDirectoryQuery,
     crate::channel_names::NameInUseQuery,

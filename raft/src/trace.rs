@@ -187,7 +187,8 @@ mod tests {
         let traced: Vec<_> = [3, 200]
             .map(|position| TracedCommand { position, span: SpanName { trace: [position as u8; 16], span: 1 } })
             .into();
-        let batch = CommandBatch { stamp: Millis(5), version: Version(7), commands: vec![], traced: vec![] };
+        let batch =
+            CommandBatch { stamp: Millis(5), version: Version(7), commands: vec![], traced: vec![], history: None };
         let bare = batch.to_wire();
         assert_eq!(prefix(bare.clone(), &[]), bare);
         let prefixed = prefix(bare.clone(), &traced);

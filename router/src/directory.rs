@@ -353,6 +353,10 @@ impl Directory {
         self.cluster.borrow().version
     }
 
+    pub(crate) fn with_record<T>(&self, read: impl FnOnce(&ClusterState) -> T) -> T {
+        read(&self.cluster.borrow())
+    }
+
     pub(crate) fn is_large(&self) -> bool {
         self.cluster.borrow().is_large()
     }

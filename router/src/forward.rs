@@ -15,7 +15,7 @@ use messenger_erased::{BoxFuture, Opaque, boxed};
 use messenger_proto::command::{Command, CommandResult, Reply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{NodeId, ShardId};
+use messenger_proto::ids::{Millis, NodeId, ShardId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::query::{Query, QueryResult};
 use messenger_proto::request::{CommandHeader, Operation, Replied, ReplyType, Routed, ShardQuery};
@@ -293,6 +293,17 @@ impl Router {
     #[must_use]
     pub fn watch_record(&self) -> watch::Receiver<Arc<ClusterState>> {
         self.shared.directory.watch()
+    }
+
+    /// Reads the cluster's record, which cannot change meanwhile.
+    pub fn with_record<T>(&self, read: impl FnOnce(&ClusterState) -> T) -> T {
+        self.shared.directory.with_record(read)
+    }
+
+    /// When the current timeline began, if it waits for an operator's confirmation.
+    #[must_use]
+    pub fn unconfirmed_since(&self) -> Option<Millis> {
+        self.with_record(|record| record.history_stamp().filter(|it| it.is_unconfirmed()).map(|it| it.timeline))
     }
 
     /// See [`ClusterState::is_large`].

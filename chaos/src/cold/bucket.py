@@ -19,15 +19,15 @@ import time
 SETTINGS = json.loads(os.environ["SERVER"])
 DIRECTORY = pathlib.Path(SETTINGS["directory"])
 RANDOM = random.Random(SETTINGS["seed"])
-# The share of requests for segments and heartbeats that fail while the server is flaky.
+# The share of requests for segments and timeline records that fail while the server is flaky.
 FAULT_RATE = 0.1
 FAULTS = {
     "PUT": ["not-stored", "response-lost", "error", "slow"],
     "GET": ["corrupted", "truncated", "error", "slow"],
     "DELETE": ["response-lost", "error"],
 }
-SEGMENTS, HEARTBEATS = "/history/", "/history-owners/"
-CYCLES = {(folder, method): itertools.cycle(faults) for folder in (SEGMENTS, HEARTBEATS) for method, faults in FAULTS.items()}
+SEGMENTS, TIMELINES = "/history/", "/timelines/"
+CYCLES = {(folder, method): itertools.cycle(faults) for folder in (SEGMENTS, TIMELINES) for method, faults in FAULTS.items()}
 
 sys.path.insert(0, SETTINGS["scripts"])
 bench_s3 = importlib.import_module("bench_s3")
@@ -81,7 +81,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     def serve(self) -> None:
         body, fault = self.rfile.read(int(self.headers.get("Content-Length", 0))), self.choose_fault()
         if fault:
-            report(fault=f"heartbeat-{fault}" if HEARTBEATS in self.path else fault)
+            report(fault=f"timeline-{fault}" if TIMELINES in self.path else fault)
         if fault == "error":
             self.respond(503, [])
         elif fault == "not-stored":

@@ -20,7 +20,7 @@ const VARIABLES: [&str; 4] = ["AWS_ENDPOINT", "AWS_ACCESS_KEY_ID", "AWS_SECRET_A
 pub enum Health {
     /// All succeed.
     Up,
-    /// Some requests for segments and heartbeats fail, with or without an error.
+    /// Some requests for segments and timeline records fail, with or without an error.
     Flaky,
     /// None receives a response.
     Down,

@@ -94,6 +94,7 @@ pub(super) async fn source(
     json(&BackupSource {
         cluster_id: record.cluster.to_string(),
         incarnation: record.incarnation.map(|incarnation| incarnation.to_string()),
+        timeline: record.timelines().last().map(|timeline| timeline.id.to_string()),
         now: Rfc3339(context.now()),
         shards: record.shards.len() as u32,
         splits: record.splits.iter().map(|split| BackupSplit { parent: split.parent.0, at: split.at }).collect(),

@@ -239,6 +239,7 @@ mod tests {
             clock_off: false,
             sending: None,
             differing: Vec::new(),
+            halted: Vec::new(),
         };
         (NodeId(node), status)
     }

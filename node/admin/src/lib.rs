@@ -69,6 +69,7 @@ use messenger_raft::setting::Setting;
 use messenger_router::Router;
 use messenger_service::access::revocations::Revocations;
 use messenger_service::accounts::Accounts;
+use messenger_service::cluster::timelines::Location;
 use messenger_service::files::media::Media;
 use messenger_service::integrations::webhooks::WebhookSender;
 use messenger_service::moderation::audit::Audit;
@@ -120,6 +121,8 @@ pub struct AdminContext {
     pub files_bytes_max: Option<u64>,
     /// File storage, if it is configured.
     pub media: Option<Media>,
+    /// The locations that record the timeline.
+    pub locations: Vec<Location>,
     /// Has the settings that webhooks must satisfy.
     pub webhook_sender: WebhookSender,
     /// This node's replicas.

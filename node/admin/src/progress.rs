@@ -122,6 +122,7 @@ mod tests {
             clock_off,
             sending,
             differing: vec![],
+            halted: Vec::new(),
         };
         [(NodeId(1), status)].into()
     }

@@ -5,6 +5,9 @@
 //! Invariants: rows go through the shards' logs, so that what was answered is on disk at a majority and whoever dies is
 //! replaced; all that is asked here may be asked again; nodes serve only when every shard says that it has all.
 
+mod confirm;
+pub(super) mod histories;
+
 use super::AdminContext;
 use super::answer::{Asked, Problem, json};
 use super::auth::Named;
@@ -19,28 +22,32 @@ use base64::engine::general_purpose::STANDARD;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{
-    BackupSplit, RestoreBegun, RestoreConfirmed, RestoreKnown, RestoreRequest, RowsTaken,
-};
+use messenger_base::operator_api::{BackupSplit, RestoreBegun, RestoreKnown, RestoreRequest, RowsTaken};
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{BackupId, CommandId, Millis, ShardId};
+use messenger_proto::ids::{BackupId, CommandId, Millis, ShardId, TimelineId};
 use messenger_proto::meta::{BeginRestore, ClusterState, EndRestore, MetaCommand};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::restore::{LoadRows, Loaded, NoteRestore, Whole};
 use messenger_proto::slot::Slot;
+use messenger_proto::timeline::{BeginTimeline, TimelineCause};
 use messenger_proto::version::Versions;
 use messenger_router::placement;
-use messenger_service::cluster::{cold, restore_confirmation};
+use messenger_service::cluster::{cold, timelines};
 use messenger_service::files::assets;
 use messenger_service::integrations::webhooks;
 
 pub(super) const ROUTES: &[Route] = &[
     Route { path: "/admin/restore", methods: || get(known).merge(post(begin)), role: Role::Full, recorded: true },
     Route { path: "/admin/restore/end", methods: || post(end), role: Role::Full, recorded: true },
-    Route { path: "/admin/restore/confirm", methods: || post(confirm), role: Role::Full, recorded: true },
+    Route {
+        path: "/admin/restore/confirm",
+        methods: || get(confirm::preview).merge(post(confirm::confirm)),
+        role: Role::Full,
+        recorded: true,
+    },
     Route {
         path: "/admin/restore/note",
         methods: || post(note).layer(DefaultBodyLimit::max(NOTE_MAX)),
@@ -115,7 +122,7 @@ pub(super) async fn begin(
     }
     let record = record(&context).await?;
     if record.restored == Some(backup) {
-        return begun(backup, &record);
+        return json(&begun(backup, &record));
     }
     let readable = Versions::SPOKEN.oldest.0..=record.version.0;
     if !readable.contains(&asked.store_format) {
@@ -136,16 +143,30 @@ pub(super) async fn begin(
         return Err(conflict("the backup has split shards, which require data version 8".into()));
     }
     let splits = BackupSplit::restored(asked.shards, &asked.splits);
-    let begin = BeginRestore { backup, secret: secret.into(), shards, replication, splits };
+    let parent = asked
+        .timeline
+        .map(|id| id.parse())
+        .transpose()
+        .map_err(|_| ApiError::field("timeline", "must be a timeline id"))?;
+    let timeline = record.version.has(Feature::Timelines).then(|| BeginTimeline {
+        id: TimelineId(rand::random()),
+        parent,
+        cause: if asked.recovered { TimelineCause::Recovery } else { TimelineCause::Restore },
+        branched_at: asked.made_at.0,
+        after: asked.made_at.0,
+    });
+    let begin = BeginRestore { backup, secret: secret.into(), shards, replication, splits, timeline };
     context.meta.decide(MetaCommand::BeginRestore(begin), AdminContext::deadline()).await?;
-    begun(backup, &record)
+    let record = self::record(&context).await?;
+    let warnings = timelines::fence_old_cluster(&context.locations, &record, context.now()).await?;
+    json(&RestoreBegun { warnings, ..begun(backup, &record) })
 }
 
-fn begun(backup: BackupId, record: &ClusterState) -> Result<Response, Problem> {
+fn begun(backup: BackupId, record: &ClusterState) -> RestoreBegun {
     let (backup_id, restored) = (backup.to_string(), record.restored == Some(backup));
     let will_wait = record.restore.is_some() && record.version.has(Feature::RestoreConfirmation);
     let unconfirmed = will_wait || record.restore_unconfirmed;
-    json(&RestoreBegun { backup_id, nodes: record.nodes.len(), restored, unconfirmed })
+    RestoreBegun { backup_id, nodes: record.nodes.len(), restored, unconfirmed, warnings: Vec::new() }
 }
 
 /// What a query string says of rows.
@@ -245,14 +266,5 @@ pub(super) async fn end(State(context): State<Opaque<AdminContext>>, _: Named, u
         }
         context.meta.decide(MetaCommand::EndRestore(EndRestore { backup }), AdminContext::deadline()).await?;
     }
-    begun(backup, &record)
-}
-
-/// `POST /admin/restore/confirm`
-async fn confirm(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
-    let (deadline, mut local) = (AdminContext::deadline(), context.record.clone());
-    let was_waiting = restore_confirmation::confirm(&context.meta, deadline).await?;
-    // The operator's next request should see the change, but the confirmation is valid even if this node lags.
-    let _ = tokio::time::timeout_at(deadline, local.wait_for(|record| !record.restore_unconfirmed)).await;
-    json(&RestoreConfirmed { was_waiting })
+    json(&begun(backup, &record))
 }

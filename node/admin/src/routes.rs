@@ -82,6 +82,7 @@ const FEATURES: &[&[Route]] = &[
     files::cold_history::ROUTES,
     super::status::scrub::ROUTES,
     restore::ROUTES,
+    restore::histories::ROUTES,
     certificate::ROUTES,
     super::signing_secret::ROUTES,
 ];

@@ -11,8 +11,8 @@ use super::progress::{self, Pace};
 use super::splits;
 use futures_util::future::join_all;
 use messenger_base::operator_api::{
-    ClusterStatus, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, RegionsRow, ReplicaRow, Role,
-    SettingsRow, ShardRow,
+    ClusterStatus, ContradictionRow, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, RegionsRow,
+    ReplicaRow, Role, SettingsRow, ShardRow, TimelineRow,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::NodeHandler;
@@ -164,11 +164,21 @@ fn assemble(
         moves,
         splits: splits::summary(record, answers),
         differing,
+        contradictions: answers.values().flat_map(contradictions).collect(),
+        timeline: (record.epoch > 0).then(|| TimelineRow::of(record)),
         restore_unconfirmed: record.restore_unconfirmed,
         settings: SettingsRow::default(),
         regions: RegionsRow::default(),
         shards: shards.collect(),
     }
+}
+
+fn contradictions(status: &NodeStatus) -> impl Iterator<Item = ContradictionRow> {
+    status.halted.iter().map(|halted| ContradictionRow {
+        node: status.node.0,
+        shard: halted.shard.map(|shard| shard.0),
+        leader: halted.contradicted_by.map(|leader| leader.0),
+    })
 }
 
 /// Adds the comparison of the settings that nodes reported.
@@ -308,6 +318,7 @@ mod tests {
             restored: None,
             restore_unconfirmed: false,
             restore_note: None,
+            history: None,
             incarnation: None,
             signing_secrets: Vec::new(),
             splits: Vec::new(),
@@ -345,6 +356,7 @@ mod tests {
                     clock_off,
                     sending: None,
                     differing: vec![],
+                    halted: Vec::new(),
                 },
             )
         };

@@ -107,7 +107,11 @@ pub const CLUSTER_NODES: &str = "messenger_cluster_nodes";
 pub const NOT_SPREAD: &str = "messenger_shards_not_spread";
 /// 1 while an operator lets no shard begin to move.
 pub const MOVES_PAUSED: &str = "messenger_moves_paused";
-/// 1 while a restored cluster postpones deletions.
+/// Replicas on this node that have stopped because their groups have two histories.
+pub const REPLICAS_CONTRADICTED: &str = "messenger_replicas_contradicted";
+/// Positions of devices that named an event which the current timeline lacks.
+pub const HISTORY_LOST: &str = "messenger_history_lost_total";
+/// 1 while the timeline waits for an operator's confirmation.
 pub const RESTORE_UNCONFIRMED: &str = "messenger_restore_unconfirmed";
 /// The number of shards in the cluster. It grows by one with each split.
 pub const CLUSTER_SHARDS: &str = "messenger_cluster_shards";
@@ -353,7 +357,21 @@ fn describe_placement() {
     describe_gauge!(SPLIT_AGE_SECONDS, Unit::Seconds, "How long the current split has been in progress, or 0");
     describe_counter!(SPLITS, Unit::Count, "Shard splits that this node completed");
     describe_gauge!(MOVES_PAUSED, Unit::Count, "1 while shard moves are paused by an operator");
-    describe_gauge!(RESTORE_UNCONFIRMED, Unit::Count, "1 while a restore is waiting for an operator to confirm it");
+    describe_gauge!(
+        RESTORE_UNCONFIRMED,
+        Unit::Count,
+        "1 while a new timeline is waiting for an operator to confirm it"
+    );
+    describe_gauge!(
+        REPLICAS_CONTRADICTED,
+        Unit::Count,
+        "Replicas that have stopped because their groups have two histories"
+    );
+    describe_counter!(
+        HISTORY_LOST,
+        Unit::Count,
+        "Requests from devices that have seen an event which the cluster lacks"
+    );
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use super::session::{Frame, FrameBody};
 use bytes::Bytes;
 use messenger_base::api::frames::{
     AssetFrame, CaughtUpFrame, ChangedFrame, DeviceFrame, GapFrame, Head, HelloFrame, MsgFrame, PingFrame,
-    PrekeysLowFrame, ReadFrame, ReplyThreadFrame, RevisionsView, UserFrame,
+    PrekeysLowFrame, ReadFrame, ReloadFrame, ReplyThreadFrame, RevisionsView, UserFrame,
 };
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{AssetView, KindView, MessageView, ProfileView, ReplyThreadView, Text, Told};
@@ -34,6 +34,7 @@ use messenger_proto::model::{Message, ReceiptKind};
 use messenger_proto::profile::ProfileEvent;
 use messenger_proto::query::Gap;
 use messenger_proto::replies::ReplyThread;
+use messenger_service::devices::history::{HistoryToken, Reload};
 use serde::Serialize;
 use std::cell::Cell;
 use std::io::Write;
@@ -140,7 +141,7 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
             (kind, events::receipt(&head, receipt))
         }
     };
-    SharedEvent { thread, rev, seq, kind, body, for_sender, for_device: Bytes::new(), span: None }
+    SharedEvent { thread, rev, seq, at, kind, body, for_sender, for_device: Bytes::new(), span: None }
 }
 
 fn message_members(message: &Message, sealed: bool) -> (Bytes, Bytes) {
@@ -231,14 +232,28 @@ fn gap_members(thread: ThreadId, gap: &Gap) -> Bytes {
 
 /// The first frame of a connection.
 #[must_use]
-pub fn hello(identity: &Identity, connection: ConnectionId, now: Millis, ping_interval_s: u64) -> Bytes {
+pub fn hello(
+    identity: &Identity,
+    connection: ConnectionId,
+    now: Millis,
+    ping_interval_s: u64,
+    (history, reloads): (Option<HistoryToken>, bool),
+) -> Bytes {
     members(&HelloFrame {
         connection_id: Text(connection),
         user_id: &identity.user,
         device_id: &identity.device,
         server_time: Rfc3339(now),
         ping_interval_s,
+        history: history.map(|token| token.to_string()),
+        reload: reloads.then_some(true),
     })
+}
+
+/// The frame for a device from another history.
+#[must_use]
+pub fn reload(history: HistoryToken, reload: Reload) -> Bytes {
+    members(&ReloadFrame { history: history.to_string(), branched_at: reload.branched_at.map(Rfc3339) })
 }
 
 /// The frame that ends the replay.

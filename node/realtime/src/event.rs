@@ -6,7 +6,7 @@
 //! envelope) is not in it.
 
 use bytes::Bytes;
-use messenger_proto::ids::{DeviceId, MessageId, Position, Rev, Seq, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, MessageId, Millis, Position, Rev, Seq, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::trace::SpanName;
 use messenger_proto::weight::ITEM;
@@ -20,6 +20,8 @@ pub struct SharedEvent {
     pub rev: Rev,
     /// Its place among events; `None` for receipts.
     pub seq: Option<Seq>,
+    /// When it happened.
+    pub at: Millis,
     /// What a session needs to know of it.
     pub kind: EventKind,
     /// The frame's members as JSON text, with neither the outer braces nor `frame_seq`.

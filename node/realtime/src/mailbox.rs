@@ -426,6 +426,7 @@ mod tests {
         let thread = ThreadId([thread; 16]);
         let for_sender = Bytes::new();
         Mail::Event(Arc::new(SharedEvent {
+            at: messenger_proto::ids::Millis(0),
             thread,
             rev: Rev(rev),
             seq: Some(Seq(rev)),

@@ -29,7 +29,9 @@ pub(super) fn start(
         let (host, clock, readiness) = (node.host.clone(), node.clock.clone(), node.readiness.clone());
         AbortOnDropHandle::new(messenger_erased::spawn(Backups { config, make, host, clock, readiness }.follow()))
     });
-    let ship = |config| LogShipping::start(config, node.host.clone(), node.clock.clone(), node.media.clone());
+    let ship = |config| {
+        LogShipping::start(config, (node.host.clone(), node.meta.clone()), node.clock.clone(), node.media.clone())
+    };
     (schedule, config.backup.clone().filter(|backup| backup.continuous).map(ship))
 }
 

@@ -1,9 +1,11 @@
 //! Bootstrap of a cluster: its first record.
 //!
-//! Owns: what the node with `cluster.bootstrap` proposes once the meta group leads.
+//! Owns: what the node with `cluster.bootstrap` proposes once the meta group leads, and whether it may.
 //! Must not know: how it is replicated.
-//! Invariants: proposing it again changes nothing: the meta group refuses a second record.
+//! Invariants: the setting creates a cluster once. The evidence for that is outside the data directory, because an emptied disk looks
+//! like a new one.
 
+use super::BootError;
 use messenger_base::config::Config;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ClusterId, IncarnationId};
@@ -11,6 +13,9 @@ use messenger_proto::meta::{ClusterState, Restore};
 use messenger_proto::version::Version;
 use messenger_router::placement::auto_split::FIRST_SHARDS_PER_NODE;
 use messenger_router::placement::{self, PlacementError};
+use messenger_service::cluster::timelines::Location;
+use rustix::fs::{Access, access};
+use std::path::{Path, PathBuf};
 
 /// The record a cluster starts with; its secret is drawn here. One that is to take a backup in has that one's shards and secret
 /// later on.
@@ -40,6 +45,7 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
         restored: None,
         restore_unconfirmed: false,
         restore_note: None,
+        history: None,
         incarnation: Some(IncarnationId(rand::random())),
         signing_secrets: Vec::new(),
         splits: Vec::new(),
@@ -68,5 +74,50 @@ mod tests {
         assert_eq!(first(None, Version::EIGHT), (2, true));
         assert_eq!(first(Some(2), Version::EIGHT), (2, false));
         assert_eq!(first(None, Version::SEVEN), (2, false));
+    }
+}
+
+/// The file beside the configuration that records the bootstrap. It holds the cluster id, or nothing if systemd has created it.
+fn marker(config: &Config) -> Option<PathBuf> {
+    config.file.as_ref().map(|file| file.with_added_extension("bootstrapped"))
+}
+
+/// Rejects an empty data directory if the cluster has existed.
+pub(super) async fn check_is_first(config: &Config, locations: &[Location]) -> Result<(), BootError> {
+    let (cluster, marker) = (config.cluster_id()?, marker(config));
+    let refuse = |evidence: String| {
+        Err(BootError::Refused(format!(
+            "{} is empty, but {evidence} shows that cluster {cluster} exists. Mount the node's disk, replace the node, or restore \
+             a backup; see docs/troubleshooting/copies.md",
+            config.node.data_dir.display()
+        )))
+    };
+    if let Some(path) = &marker
+        && std::fs::read_to_string(path).is_ok_and(|id| id.trim().is_empty() || id.trim() == cluster.to_string())
+    {
+        return refuse(path.display().to_string());
+    }
+    // The absence of the file proves nothing if the node could not have written it.
+    let directory = marker.as_deref().and_then(Path::parent).map(|it| Path::new(".").join(it));
+    let keeps_marker = directory.is_some_and(|directory| access(directory, Access::WRITE_OK).is_ok());
+    for location in locations {
+        match location.has_cluster(cluster).await {
+            Ok(true) => return refuse(location.to_string()),
+            Ok(false) => {}
+            Err(error) if keeps_marker => tracing::warn!(%error, "creating the cluster without checking this location"),
+            Err(error) => {
+                return Err(BootError::Unreachable(format!("cannot check that the cluster is new, because {error}")));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Records that the cluster exists, if the directory of the configuration is writable.
+pub(super) fn mark_created(config: &Config, cluster: ClusterId) {
+    let id = format!("{cluster}\n");
+    let is_missing = |path: &PathBuf| std::fs::read_to_string(path).ok().as_ref() != Some(&id);
+    if let Some(Err(error)) = marker(config).filter(is_missing).map(|path| std::fs::write(path, &id)) {
+        tracing::debug!(%error, "cannot record the bootstrap beside the configuration");
     }
 }

@@ -80,6 +80,7 @@ pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShi
     Leaders::new(node.host.clone(), node.transport.clone()).hand_over(&node.readiness, rest).await;
     let shipping = shipping.map(|shipping| (shipping, node.host.replicas()));
     node.stop().await;
+    node.history.finish().await;
     if let Some((shipping, replicas)) = shipping {
         shipping.finish(&replicas).await;
     }

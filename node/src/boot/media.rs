@@ -12,6 +12,8 @@ pub(super) fn open(config: &Config, threads: Handle) -> Result<Option<Media>, Bo
     let Some(settings) = &config.media else { return Ok(None) };
     let media = Media::open(settings, threads).map_err(|error| BootError::Config(format!("media.place: {error}")))?;
     media.forbid(Forbidden::configured(settings).map_err(BootError::Config)?);
+    // In a simulation, no node compares its disk with the store.
+    media.allow_deletions(messenger_raft::blocking::is_here());
     super::backups::guard_deletions(config, &media);
     Ok(Some(media))
 }

@@ -14,6 +14,7 @@ mod bootstrap;
 mod bug_injection;
 mod check_in;
 mod drain;
+mod history;
 mod identity;
 mod join;
 mod limits;
@@ -98,6 +99,9 @@ pub enum BootError {
     /// No node of the cluster that it should join answers.
     #[error("{0}")]
     Unreachable(String),
+    /// The node has stopped in good order, and must start again in a new process.
+    #[error("the node must restart, because the cluster has changed its history")]
+    Restart,
     /// A second signal came while it drained.
     #[error("a second signal stopped the node before it finished draining, while it still led {led} of its groups")]
     CutShort {

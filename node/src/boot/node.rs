@@ -4,7 +4,7 @@
 //! Must not know: what flows through them.
 
 use super::Threads;
-use super::bootstrap::first_record;
+use super::bootstrap::{check_is_first, first_record};
 use super::drain::{PARENT_ENV, Signals, drain};
 use super::identity::{identify, unreadable};
 use super::join::Joining;
@@ -14,6 +14,7 @@ use super::reload::{Believed, Reload, Reloads, compared_settings};
 use super::secured::{self, Secured};
 use super::{BootError, acme, backups, location, serving, systemd};
 use crate::control::backups::MakeBackup;
+use crate::control::history_watch::{HistoryWatch, check_not_replaced};
 use crate::control::leaders::Leaders;
 use crate::control::moves::Moves;
 use crate::control::sessions::NodeSessions;
@@ -33,14 +34,15 @@ use messenger_proto::meta::ClusterState;
 use messenger_proto::version::Versions;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
-use messenger_raft::group::host::{Host, HostParts};
+use messenger_raft::group::host::{Host, HostParts, stored_record};
 use messenger_raft::group::registry::Registry;
 use messenger_raft::group::timing::Timing;
 use messenger_raft::search::SearchOptions;
 use messenger_raft::store::{Store, StoreOptions};
 use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig, measure_round_trips};
-use messenger_raft::types::Identity;
+use messenger_raft::types::{Identity, META_GROUP};
 use messenger_router::Router;
+use messenger_service::cluster::timelines::Location;
 use messenger_service::files::media::Media;
 use messenger_service::integrations::send_hook::HookEndpoint;
 use messenger_service::integrations::webhooks::{SenderSettings, WebhookSender, Webhooks};
@@ -111,7 +113,11 @@ pub async fn run(
     // Until the process ends: also a node that goes is watched over.
     let _told = systemd::SystemdNotifier::from_env()
         .map(|notifier| AbortOnDropHandle::new(messenger_erased::spawn(notifier.follow(readiness.clone()))));
+    // A simulation cannot wait for the threads of a store.
+    let locations =
+        if blocking::is_here() { Vec::new() } else { Location::configured(media.as_ref(), config.backup.as_ref()) };
     let life = async {
+        let stored = Box::pin(check_history(&config, &store, &locations)).await?;
         let known = tokio::select! {
             known = identify(&config, join, &this, &store) => known?,
             // Nothing has begun that would have to end.
@@ -123,7 +129,7 @@ pub async fn run(
         let runs = store.begin_run().and_then(|history| Runs::new(Arc::new(history)));
         let runs = runs.map_err(|error| unreadable(&config, &error))?;
         sizing.log();
-        let data = Data { store, identity: known.0, peers: known.1, runs };
+        let data = Data { store, identity: known.0, peers: known.1, runs, stored, locations };
         let (senders, storage, cluster) = ((mailer, pusher, sender), media.clone(), data.identity.cluster);
         let checked = Checked { believed, first, backup, reloads, secured, limits, senders, media, pages };
         let running = Box::pin(live(&config, checked, raft, listeners, data, readiness, &mut signals));
@@ -149,6 +155,28 @@ struct Data {
     peers: Peers,
     /// Its starts, and those of others.
     runs: Runs,
+    /// The cluster record that it has.
+    stored: Option<ClusterState>,
+    locations: Vec<Location>,
+}
+
+/// Rejects a data directory that was emptied, or whose cluster a restore has replaced. Returns its cluster record.
+async fn check_history(
+    config: &Config,
+    store: &Store,
+    locations: &[Location],
+) -> Result<Option<ClusterState>, BootError> {
+    let unreadable = |error| unreadable(config, &error);
+    let stored = stored_record(store).map_err(unreadable)?;
+    if let Some(record) = &stored {
+        check_not_replaced(locations, record).await.map_err(BootError::Refused)?;
+    } else if config.cluster.bootstrap
+        && !config.cluster.restore
+        && store.vote(META_GROUP).map_err(unreadable)?.is_none()
+    {
+        check_is_first(config, locations).await?;
+    }
+    Ok(stored)
 }
 
 /// What a configuration comes to that was found good, and the way to a newer one.
@@ -184,13 +212,14 @@ async fn live(
     checked: Checked,
     raft: Handle,
     listeners: Listeners,
-    data: Data,
+    mut data: Data,
     readiness: Readiness,
     signals: &mut Signals,
 ) -> Result<(), BootError> {
     let secured = checked.secured.with_peers(&config.tls, data.identity)?;
     acme::load(config, &data.store, secured.client.as_ref());
     let wire = location::transport(config, secured.peer.clone(), data.store.format().spoken())?;
+    let stored = data.stored.take();
     let node =
         assemble(config, checked.limits, (checked.senders, checked.media), &raft, data, wire.clone(), &readiness)?;
     let Listeners { client, peer, admin, redirect } = listeners;
@@ -207,9 +236,9 @@ async fn live(
         AbortOnDropHandle::new(messenger_erased::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
     let (_scheduled, shipping) = backups::start(config, checked.backup, &node);
     let ended = tokio::select! {
-        lived = node.live(checked.first, config) => match lived {
+        lived = node.live((checked.first, stored), config) => match lived {
             // One that is removed still has clients.
-            Ok(()) | Err(BootError::Refused(_)) => lived,
+            Ok(()) | Err(BootError::Refused(_) | BootError::Restart) => lived,
             Err(error) => return Err(error),
         },
         () = checked.reloads.follow(serving.in_force(), config) => Ok(()),
@@ -266,6 +295,7 @@ pub struct Node {
     pub(super) spoken: Versions,
     peers: watch::Receiver<Arc<Peers>>,
     pub(super) runs: Runs,
+    pub(super) history: HistoryWatch,
     registry: Registry,
     stop: CancellationToken,
 }
@@ -281,7 +311,7 @@ fn assemble(
 ) -> Result<Node, BootError> {
     let main = Handle::current();
     let _on_raft_threads = raft.enter();
-    let Data { store, identity, peers, runs } = data;
+    let Data { store, identity, peers, runs, locations, .. } = data;
     let (clock, spoken, peers) = (HybridClock::system(), wire.versions, watch::Sender::new(Arc::new(peers)));
     let (registry, listed) = (Registry::new(store.clone()), peers.subscribe());
     let links = Links::start(identity, clock.clone(), listed.clone(), runs.clone(), wire);
@@ -323,8 +353,17 @@ fn assemble(
     let transport = NodeTransport::new(identity.node, handler.clone(), links.clone());
     let router = Router::new(transport.clone(), host.record());
     cross.connect(router.clone());
+    let (meta, changed_at) = (MetaClient::new(host.clone(), links.clone()), host.last_change()?);
+    let history = HistoryWatch::new(
+        locations,
+        (host.clone(), meta.clone()),
+        runs.clone(),
+        (clock.clone(), readiness.clone()),
+        changed_at,
+    );
     Ok(Node {
-        meta: MetaClient::new(host.clone(), links.clone()),
+        meta,
+        history,
         host,
         clock,
         links,
@@ -365,14 +404,19 @@ impl Drop for Node {
 
 impl Node {
     /// Starts and then lives until it is removed.
-    async fn live(&self, first: Option<ClusterState>, config: &Config) -> Result<(), BootError> {
+    async fn live(
+        &self,
+        (first, stored): (Option<ClusterState>, Option<ClusterState>),
+        config: &Config,
+    ) -> Result<(), BootError> {
         let leaders = Leaders::new(self.host.clone(), self.transport.clone());
         let (host, transport) = (self.host.clone(), self.transport.clone());
         let (meta, caps, replace_after) = (self.meta.clone(), self.limits.moves.clone(), self.replace_after);
         let moves = Moves { host, transport, meta, caps, replace_after };
         let splits = Splits::beside(&moves, self.router.clone(), self.limits.splits.clone());
         let life = async {
-            let version = self.start(first, config).await?;
+            let version = self.start(first, stored.as_ref(), config).await?;
+            let started_on = self.host.record().borrow().clone();
             let mut check =
                 SettingsCheck::new(Arc::clone(&self.settings), self.transport.clone(), self.readiness.clone());
             check.compare().await;
@@ -382,6 +426,8 @@ impl Node {
             }
             tokio::select! {
                 () = check.follow() => Ok(()),
+                stop = self.history.follow() => Err(stop.into()),
+                () = self.timeline_changed(&started_on) => Err(BootError::Restart),
                 failed = self.announce_after_upgrade(config, version) => failed,
                 () = self.removed() => Err(BootError::Refused("it was removed from the cluster".into())),
                 // Its replicas are started by now: what has none yet begins with nothing.
@@ -394,6 +440,7 @@ impl Node {
             // First: such a node takes no further step.
             biased;
             why = self.links.supplanted() => Err(BootError::Outdated(why)),
+            () = self.host.discarded() => Err(BootError::Restart),
             ended = life => ended,
             // Also while it starts: what it leads by then it may not be able to serve.
             () = leaders.balance(self.readiness.clone(), &self.settings) => Ok(()),

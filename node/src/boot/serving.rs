@@ -169,8 +169,6 @@ fn watch_for_cuts(node: &Node, realtime: &Realtime, stop: &CancellationToken) {
 fn update_led_shards(node: &Node, stop: &CancellationToken) {
     let digests = crate::control::digest_window::follow(node.host.clone(), node.router.clone(), node.mailer.clone());
     spawn(stop.clone().run_until_cancelled_owned(digests));
-    let confirmation = crate::control::restore_confirmation::follow(node.host.clone(), node.router.clone());
-    spawn(stop.clone().run_until_cancelled_owned(confirmation));
 }
 
 /// The REST API, with the routes of the crates above the gateway.
@@ -381,6 +379,7 @@ impl Shared {
             accounts: self.accounts.clone(),
             files_bytes_max: node.media.as_ref().map(|media| media.config().user_bytes),
             media: node.media.clone(),
+            locations: node.history.locations(),
             host: node.host.clone(),
             reads: Arc::new(Semaphore::new(READS)),
             read_bytes_per_second: node.limits.move_bytes_per_second.clone(),

@@ -175,6 +175,10 @@ impl Backups {
             Some(newest) => log::marked_damaged(&store, cluster).await.map_err(one_line)? == Some(newest.backup_id),
             None => false,
         };
+        // The backups of the abandoned history must stay the newest until the operator has decided against restoring them.
+        if self.host.record().borrow().is_unconfirmed() {
+            return Ok(());
+        }
         if !self.leads() || !(needs_base || is_damaged || rule.is_due(known, self.clock.agreed())) {
             return Ok(());
         }

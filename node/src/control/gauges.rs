@@ -6,9 +6,9 @@
 use super::sessions::NodeSessions;
 use messenger_base::metric_names::{
     ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, CLUSTER_SHARDS, DIFFERING, DISK_FREE_BYTES, DISK_STALLED,
-    ENTRIES_BEHIND_MAX, FRAMES_REFUSED, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND, LEADERLESS,
-    MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS, RESTORE_UNCONFIRMED, RESULT,
-    ROLE, SHORT_OF_DISK, SPLIT_AGE_SECONDS, SPLITS,
+    ENTRIES_BEHIND_MAX, FRAMES_REFUSED, HISTORY_LOST, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND,
+    LEADERLESS, MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS,
+    REPLICAS_CONTRADICTED, RESTORE_UNCONFIRMED, RESULT, ROLE, SHORT_OF_DISK, SPLIT_AGE_SECONDS, SPLITS,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::Sessions;
@@ -40,7 +40,7 @@ const ROLES: [(&str, ReplicaRole); 5] = [
 
 /// Counters that alerts and dashboards are about, and that are counted elsewhere: one that was never counted would not be
 /// there, and nobody could tell that from a name that is wrong.
-const FROM_THE_START: [&str; 4] = [AUDIT_LOST, ACKS_WRITTEN, FRAMES_REFUSED, SPLITS];
+const FROM_THE_START: [&str; 5] = [AUDIT_LOST, HISTORY_LOST, ACKS_WRITTEN, FRAMES_REFUSED, SPLITS];
 
 /// What the replicas of a node come to.
 #[derive(Debug, PartialEq, Eq)]
@@ -79,6 +79,7 @@ fn show(host: &Host, sessions: &NodeSessions, readiness: &Readiness) {
     gauge!(LEADERLESS).set(leaderless);
     gauge!(ENTRIES_BEHIND_MAX).set(large(behind));
     gauge!(DIFFERING).set(sessions.differing().len() as u32);
+    gauge!(REPLICAS_CONTRADICTED).set(host.halted().borrow().len() as u32);
     let record = host.record();
     let record = record.borrow();
     let present = record.nodes.iter().filter(|node| node.state != NodeState::Removed);

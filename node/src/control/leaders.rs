@@ -229,6 +229,7 @@ mod tests {
                 clock_off,
                 sending,
                 differing,
+                halted: Vec::new(),
             })
         };
         assert_eq!(says(true, false, false, false), Some(Standing::Ready));

@@ -5,8 +5,11 @@
 //! Invariants: no request waits for a shipment, and a shutdown waits up to [`FINISH_WITHIN`].
 
 use super::backups::{open_store, seconds};
+use super::history_watch::rollback;
 use messenger_base::config::BackupConfig;
 use messenger_base::metric_names::{BACKUP_LOG_BYTES, BACKUP_LOG_FAILURES, BACKUP_LOG_PENDING_PARTS, BACKUP_LOG_TIME};
+use messenger_base::rpc::meta::MetaClient;
+use messenger_proto::ids::Millis;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::Host;
 use messenger_raft::group::replica::Replica;
@@ -36,19 +39,25 @@ pub(crate) struct LogShipping {
 struct Worker {
     config: BackupConfig,
     host: Host,
+    meta: MetaClient,
     shipper: Shipper,
     store: OnceCell<BackupStore>,
     shipped: Notify,
 }
 
 impl LogShipping {
-    pub(crate) fn start(config: BackupConfig, host: Host, clock: HybridClock, media: Option<Media>) -> Self {
+    pub(crate) fn start(
+        config: BackupConfig,
+        (host, meta): (Host, MetaClient),
+        clock: HybridClock,
+        media: Option<Media>,
+    ) -> Self {
         gauge!(BACKUP_LOG_TIME).set(0);
         gauge!(BACKUP_LOG_PENDING_PARTS).set(0);
         counter!(BACKUP_LOG_BYTES).increment(0);
         counter!(BACKUP_LOG_FAILURES).increment(0);
         let shipper = Shipper::new(host.node(), clock, media, config.files);
-        let worker = Arc::new(Worker { config, host, shipper, store: OnceCell::new(), shipped: Notify::new() });
+        let worker = Arc::new(Worker { config, host, meta, shipper, store: OnceCell::new(), shipped: Notify::new() });
         let running = Arc::clone(&worker);
         let task = AbortOnDropHandle::new(messenger_erased::spawn(async move {
             tokio::join!(running.follow_log(), running.follow_files());
@@ -107,12 +116,16 @@ impl Worker {
     /// Returns whether more entries are waiting.
     async fn ship(&self, replicas: &[Replica], patience: Duration) -> Result<bool, String> {
         let record = self.host.record().borrow().clone();
-        if record.shards.is_empty() || record.restore.is_some() {
+        if record.shards.is_empty() || record.is_unconfirmed() {
             return Ok(false);
         }
         let store = self.store.get_or_try_init(|| open_store(&self.config)).await?;
         let logs: Vec<&dyn ShardLog> = replicas.iter().map(|replica| replica as &dyn ShardLog).collect();
         let shipment = self.shipper.ship(store, &record, &logs, patience).await.map_err(|error| error.to_string())?;
+        if shipment.found_rollback {
+            let timeline = rollback(Millis(0), record.timeline().began_at);
+            self.meta.begin_timeline(timeline).await.map_err(|refusal| refusal.detail)?;
+        }
         counter!(BACKUP_LOG_BYTES).increment(shipment.bytes);
         if let Some(through) = shipment.through {
             gauge!(BACKUP_LOG_TIME).set(seconds(through));

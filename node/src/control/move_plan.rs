@@ -78,6 +78,7 @@ mod tests {
             clock_off: false,
             sending: None,
             differing: vec![],
+            halted: Vec::new(),
         }
     }
 

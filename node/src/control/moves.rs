@@ -85,8 +85,11 @@ impl Moves {
             let placed = placed_on(&record, self.host.node());
             for shard in &placed {
                 if self.host.shard(*shard).is_none() && !self.host.awaits_split(&record, *shard)? {
-                    tracing::info!(%shard, "starting a new, empty replica");
-                    self.host.start_shard(*shard).await?;
+                    match self.host.start_shard(*shard).await {
+                        Ok(_) => tracing::info!(%shard, "started a new, empty replica"),
+                        Err(HostError::Halted) => {}
+                        Err(error) => return Err(error),
+                    }
                 }
             }
             for replica in self.host.replicas() {

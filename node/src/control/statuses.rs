@@ -16,10 +16,10 @@ use tokio::time::timeout;
 /// How long a node may take to report its status.
 const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 
-pub(super) type Statuses = BTreeMap<NodeId, NodeStatus>;
+pub(crate) type Statuses = BTreeMap<NodeId, NodeStatus>;
 
 /// The statuses of those of `nodes` that respond in time.
-pub(super) async fn query(transport: &NodeTransport, nodes: BTreeSet<NodeId>) -> Statuses {
+pub(crate) async fn query(transport: &NodeTransport, nodes: BTreeSet<NodeId>) -> Statuses {
     let one = |node: NodeId| async move {
         let response = timeout(RESPONSE_WITHIN, transport.tell(node, NodeCall::Status(StatusQuery {}))).await;
         Some((node, NodeStatus::decode_from(response.ok()?.ok()?).ok()?))

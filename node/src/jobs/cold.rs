@@ -16,7 +16,6 @@ use messenger_service::files::media::Media;
 use messenger_service::notifications::account_mail::Mails;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// Erasure depends on these jobs, so they are retried until they succeed. A successor must not start before its job has ended.
 const POLICY: Policy = Policy { concurrency: 1, pause_max: Duration::from_mins(1), ..super::deletions::POLICY };
@@ -27,7 +26,6 @@ struct Runner {
     media: Option<Media>,
     blocks: BlockCache,
     background: Background,
-    node_started: Instant,
 }
 
 /// Adds the three kinds, and gives the node's replicas access to offloaded blocks.
@@ -37,13 +35,7 @@ pub(super) fn register(kinds: Kinds, mails: &Mails, media: Option<Media>) -> Kin
     }
     let blocks = media.as_ref().map(|media| media.block_cache(kinds.runtime().clone())).unwrap_or_default();
     let kinds = kinds.with_blocks(blocks.clone());
-    let runner = Runner {
-        cross: Arc::clone(&mails.cross),
-        media,
-        blocks,
-        background: kinds.background().clone(),
-        node_started: Instant::now(),
-    };
+    let runner = Runner { cross: Arc::clone(&mails.cross), media, blocks, background: kinds.background().clone() };
     [COLD_SCHEDULE, COLD_OFFLOAD, COLD_CLEANUP].into_iter().fold(kinds, |kinds, kind| {
         let runner = runner.clone();
         kinds.with(kind.clone(), POLICY, move |task| runner.clone().run(kind.clone(), task))
@@ -52,7 +44,7 @@ pub(super) fn register(kinds: Kinds, mails: &Mails, media: Option<Media>) -> Kin
 
 impl Runner {
     async fn run(self, kind: JobKind, task: Task) -> Result<(), Failure> {
-        let Self { cross, media, blocks, background, node_started } = self;
+        let Self { cross, media, blocks, background } = self;
         let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
         let JobSubject::Thread(subject) = task.subject else {
             return cold::schedule(&router, media.as_ref(), task.id, task.payload.is_empty())
@@ -68,7 +60,7 @@ impl Runner {
             metrics::counter!(COLD_SEGMENTS, OUTCOME => "failed").increment(1);
             return Err(Failure::new("the node has no [media] section"));
         };
-        let pass = Pass { router, media, blocks, background, subject: subject.thread, node_started };
+        let pass = Pass { router, media, blocks, background, subject: subject.thread };
         let result = if kind == COLD_OFFLOAD {
             pass.offload(OffloadCursor::decode_from(task.payload).map_err(Failure::for_good)?).await
         } else {

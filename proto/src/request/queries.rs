@@ -149,6 +149,7 @@ macro_rules! query_table {
             1885 => ColdUsage($crate::cold::ColdUsageQuery) -> ColdUsage($crate::cold::ColdUsage), ColdHistory, for_shard;
             1886 => ColdHeartbeat($crate::cold::ColdHeartbeatQuery) -> ColdHeartbeat($crate::cold::ColdHeartbeatState), ColdHistory, webhooks;
             2300 => LostEvent($crate::timeline::LostEventQuery) -> LostEvent($crate::timeline::LostEvent), Timelines, for_shard;
+            2301 => WaitingJobs($crate::job::WaitingJobsQuery) -> WaitingJobs($crate::job::WaitingJobs), Timelines, for_shard;
             1887 => NextSegment($crate::cold::NextSegmentQuery) -> NextSegment($crate::cold::StoredBlocks), Scrub, for_shard;
             1888 => ThreadBlocks($crate::cold::ThreadBlocksQuery) -> ThreadBlocks($crate::cold::StoredBlocks), Scrub, thread;
             1911 => StoredFiles($crate::scrub::StoredFilesQuery) -> StoredFiles($crate::scrub::StoredFiles), Scrub, for_shard;

@@ -137,7 +137,8 @@ fn a_send() -> Vec<u8> {
         stamp: Millis(1),
         version: Version::FIRST,
         commands: vec![command.clone(), command.clone()],
-        traced: vec![], history: None
+        traced: vec![],
+        history: None,
     };
     let mut bytes = batch.to_wire();
     let call = ShardCall::Command(command);

@@ -26,12 +26,13 @@ mod search;
 mod threads;
 mod users;
 
-pub use cluster::{cold, meta, replay, split};
+pub use cluster::{cold, history, meta, replay, split};
 pub use engine::{caching, memo, rows, tables};
 pub use files::assets;
 pub use integrations::webhooks;
 pub use search::message_search;
 
+pub use cluster::confirmation::{is_outdated, runs_unconfirmed};
 pub use cluster::restore::{is_restored, still_restoring};
 pub use engine::apply::{Applied, Omitted, Outputs, apply, apply_for};
 pub use engine::jobs::{adds_timed_rows, first_jobs, job_at, job_counts};

@@ -7,14 +7,17 @@
 //! do without it (see [`retire`]); one that was destroyed here and is back is guarded (see [`super::rejoin_guard`]).
 
 mod calls;
+mod history;
 mod lead;
 mod retire;
 mod split;
 mod steer;
 
 pub use super::fitness::Troubles;
+pub use history::HaltedReplicas;
 
 use super::disk_pressure::DiskPressure;
+use super::divergence::HistoryGuard;
 use super::erase::Erasures;
 use super::fitness::Fitness;
 use super::hook::{self, MetaHook, ShardHook};
@@ -51,7 +54,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 use tokio::runtime::Handle;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -69,6 +72,9 @@ pub enum HostError {
     /// The node is shutting down.
     #[error("the node is shutting down")]
     Stopped,
+    /// The replica is halted; see [`Host::halt`].
+    #[error("the replica is halted, because its group has two histories")]
+    Halted,
     /// The consensus core refused to start.
     #[error("group {group}: {message}")]
     Raft {
@@ -86,7 +92,7 @@ impl HostError {
         match self {
             Self::Store(StoreError::Stopped(fatal)) => fatal.is_corruption(),
             Self::Store(error) => matches!(error, StoreError::Corrupt(_)),
-            Self::Stopped => false,
+            Self::Stopped | Self::Halted => false,
             Self::Raft { message, .. } => tells_of_corruption(message),
         }
     }
@@ -152,9 +158,11 @@ struct Inner {
     /// What is to leave the disk.
     erasures: Erasures,
     groups: RwLock<BTreeMap<GroupId, Replica>>,
-    /// Held while a shard starts. False once the host has stopped.
+    /// Held while a replica starts or halts. False once the host has stopped.
     may_start: tokio::sync::Mutex<bool>,
     record: watch::Sender<Arc<ClusterState>>,
+    halted: watch::Sender<HaltedReplicas>,
+    discarded: Notify,
     /// The zones in which leaders should be; empty for no preference.
     leader_zones: Mutex<Vec<String>>,
     /// When each group that this node leads, or led, was last handed over.
@@ -186,6 +194,7 @@ pub(super) fn no_record() -> ClusterState {
         restored: None,
         restore_unconfirmed: false,
         restore_note: None,
+        history: None,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),
@@ -244,6 +253,8 @@ impl Host {
             erasures,
             groups: RwLock::new(BTreeMap::new()),
             record,
+            halted: watch::Sender::default(),
+            discarded: Notify::new(),
             leader_zones: Mutex::default(),
             may_start: tokio::sync::Mutex::new(true),
             moving: Mutex::default(),
@@ -281,6 +292,10 @@ impl Host {
     /// # Errors
     /// [`HostError`].
     pub async fn start_meta(&self) -> Result<(), HostError> {
+        let _no_halt = self.inner.may_start.lock().await;
+        if self.is_halted(META_GROUP) {
+            return Err(HostError::Halted);
+        }
         let reader = self.inner.parts.store.reader(META_GROUP)?;
         let (record, format) = (self.inner.record.clone(), self.inner.parts.store.format().clone());
         let hook = Arc::new(MetaHook { reader: reader.clone(), record, format });
@@ -303,6 +318,9 @@ impl Host {
         }
         if !*may_start {
             return Err(HostError::Stopped);
+        }
+        if self.is_halted(group) {
+            return Err(HostError::Halted);
         }
         let reader = self.inner.parts.store.reader(group)?;
         let (tail, outbox) = (Tail::new(self.inner.parts.tail_bytes), Outbox::new(reader.clone()));
@@ -330,6 +348,7 @@ impl Host {
         let parts = &self.inner.parts;
         let mut log = parts.store.log(group)?;
         let (leader_commit, log_end) = (log.leader_commit(), log.end());
+        let history = Arc::new(HistoryGuard::new(log.clone(), reader.clone(), self.contradiction_handler(group)));
         let rejoin_guard = RejoinGuard(parts.store.forgotten(group)?);
         let may_campaign =
             rejoin_guard.is_lifted(reader.view().applied()?) && self.troubles().fitness() == Fitness::Fit;
@@ -356,13 +375,20 @@ impl Host {
         let _on_raft_threads = parts.runtime.enter();
         let liveness = LeaderLiveness::begin().with_timing(parts.timing);
         let quiescence = Quiescence::new(raft.clone(), liveness.clone(), agreements, parts.timing);
-        let port = Port::new(raft.clone(), rejoin_guard, liveness.clone(), quiescence.clone(), leader_commit);
+        let port = Port::new(
+            raft.clone(),
+            (rejoin_guard, Arc::clone(&history)),
+            liveness.clone(),
+            quiescence.clone(),
+            leader_commit,
+        );
         parts.registry.insert(group, port);
         let replica = Replica::start(Parts {
             log_end,
             group,
             raft,
             rejoin_guard,
+            history,
             liveness,
             quiescence,
             reader,

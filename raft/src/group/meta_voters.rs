@@ -91,6 +91,7 @@ mod tests {
             restored: None,
             restore_unconfirmed: false,
             restore_note: None,
+            history: None,
             incarnation: None,
             signing_secrets: Vec::new(),
             splits: Vec::new(),

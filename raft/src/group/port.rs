@@ -4,16 +4,17 @@
 //! Must not know: how calls arrive.
 //! Invariants: the core hears of nothing that could change the log or who leads before the replica's timers run.
 
-use super::divergence::{self, ProtectedStream};
+use super::divergence::HistoryGuard;
 use super::leader_liveness::LeaderLiveness;
 use super::proposer::Raft;
 use super::quiescence::Quiescence;
 use super::rejoin_guard::RejoinGuard;
 use crate::store::{LeaderCommit, StateMachine};
 use crate::transport::{Append, AppendResult, RaftPort};
-use crate::types::{SnapshotMeta, TypeConfig, Vote};
-use futures_util::stream::BoxStream;
-use futures_util::{Stream, StreamExt, TryStreamExt};
+use crate::types::{LogId, SnapshotMeta, TypeConfig, Vote};
+use futures_util::stream::{self, BoxStream};
+use futures_util::{Stream, StreamExt};
+use messenger_proto::bug_injection::{self, Bug};
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{
@@ -21,13 +22,15 @@ use openraft::raft::{
     VoteResponse,
 };
 use openraft::storage::RaftStateMachine;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::future::ready;
+use std::sync::Arc;
 
 /// A replica as its peers reach it.
 #[derive(Clone)]
 pub struct Port {
     raft: Raft<StateMachine>,
     rejoin_guard: RejoinGuard,
+    history: Arc<HistoryGuard>,
     liveness: LeaderLiveness,
     quiescence: Quiescence,
     leader_commit: LeaderCommit,
@@ -36,12 +39,12 @@ pub struct Port {
 impl Port {
     pub(super) fn new(
         raft: Raft<StateMachine>,
-        rejoin_guard: RejoinGuard,
+        (rejoin_guard, history): (RejoinGuard, Arc<HistoryGuard>),
         liveness: LeaderLiveness,
         quiescence: Quiescence,
         leader_commit: LeaderCommit,
     ) -> Self {
-        Self { raft, rejoin_guard, liveness, quiescence, leader_commit }
+        Self { raft, rejoin_guard, history, liveness, quiescence, leader_commit }
     }
 
     pub(super) fn quiescence(&self) -> &Quiescence {
@@ -56,6 +59,14 @@ impl Port {
     /// The consensus handle, for what is this node's own affair.
     pub(super) fn raft(&self) -> &Raft<StateMachine> {
         &self.raft
+    }
+
+    fn committed(&self) -> Option<LogId> {
+        self.with_metrics(|metrics| metrics.local_committed)
+    }
+
+    fn acknowledges_falsely(&self) -> bool {
+        bug_injection::is(Bug::FalseMatch) && self.history.is_contradicted()
     }
 
     /// The answer of one that does not vote now, or not for a candidate that lacks what this replica had.
@@ -79,32 +90,37 @@ impl RaftPort for Port {
         &self,
         input: impl Stream<Item = Append> + Send + 'static,
     ) -> BoxStream<'static, Result<AppendResult, String>> {
-        let (liveness, quiescence) = (self.liveness.clone(), self.quiescence.clone());
+        if self.acknowledges_falsely() {
+            return input
+                .map(|append| Ok(Ok(append.entries.last().map(|entry| entry.log_id).or(append.prev_log_id))))
+                .boxed();
+        }
+        let liveness = self.liveness.clone();
         let taken = move |result: &Result<AppendResult, String>| {
             if matches!(result, Ok(Ok(_))) {
                 liveness.note();
             }
         };
-        let (leader_commit, mut is_first) = (self.leader_commit.clone(), true);
-        let protected = Arc::new(Mutex::new(ProtectedStream::default()));
-        let (metrics, incoming) = (self.raft.metrics(), Arc::clone(&protected));
-        let input = input.map(move |mut append| {
-            quiescence.appended(&append);
-            let committed = metrics.borrow_watched().local_committed;
-            incoming.lock().unwrap_or_else(PoisonError::into_inner).on_append(&mut append, committed);
+        // The input ends before an append that fails the check.
+        let checked = stream::unfold((Box::pin(input), self.clone(), true), |(mut input, port, is_first)| async move {
+            let append = input.next().await?;
+            port.history.check_append(&append, port.committed()).await.ok()?;
+            port.quiescence.appended(&append);
             // The first append can be a probe, whose sync the leader waits for.
-            leader_commit.set(append.leader_commit.filter(|_| !is_first));
-            is_first = false;
-            append
+            port.leader_commit.set(append.leader_commit.filter(|_| !is_first));
+            Some((append, (input, port, false)))
         });
-        let restore = move |result| protected.lock().unwrap_or_else(PoisonError::into_inner).on_result(result);
-        RaftPort::append_stream(&self.raft, input).map_ok(restore).inspect(taken).boxed()
+        let history = Arc::clone(&self.history);
+        let refusal = stream::once(ready(())).filter_map(move |()| ready(history.check().err().map(Err)));
+        RaftPort::append_stream(&self.raft, checked).inspect(taken).chain(refusal).boxed()
     }
 
-    async fn append(&self, mut request: Append) -> Result<AppendEntriesResponse<TypeConfig>, String> {
+    async fn append(&self, request: Append) -> Result<AppendEntriesResponse<TypeConfig>, String> {
+        if self.acknowledges_falsely() {
+            return Ok(AppendEntriesResponse::Success);
+        }
+        self.history.check_append(&request, self.committed()).await?;
         self.quiescence.appended(&request);
-        // A successful response covers the whole request, so it needs no position.
-        divergence::protect(&mut request, self.with_metrics(|metrics| metrics.local_committed));
         let answer = RaftPort::append(&self.raft, request).await?;
         if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
             self.liveness.note();
@@ -144,6 +160,7 @@ impl RaftPort for Port {
     }
 
     async fn install_snapshot(&self, vote: Vote, meta: SnapshotMeta, data: Self::SnapshotData) -> Result<Vote, String> {
+        self.history.check_snapshot(&vote, (meta.last_log_id, &data), self.committed())?;
         self.quiescence.wake();
         RaftPort::install_snapshot(&self.raft, vote, meta, data).await
     }

@@ -30,6 +30,8 @@ use messenger_proto::command::{Command, CommandResult, Op, Retention, TracedComm
 use messenger_proto::delivery::BATCH_MAX;
 use messenger_proto::ids::{Millis, NodeId};
 use messenger_proto::limits::PACK_MAX;
+use messenger_proto::meta::ClusterState;
+use messenger_proto::timeline::HistoryStamp;
 use messenger_proto::trace::SpanName;
 use messenger_proto::version::Version;
 use messenger_proto::wire::Field;
@@ -40,16 +42,17 @@ use openraft::raft::ClientWriteResult;
 use openraft::type_config::alias::OneshotReceiverOf;
 use opentelemetry::trace::SpanKind;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 use tokio::time::MissedTickBehavior;
 
 /// Commands that may wait at one group.
 const QUEUE: usize = 16 * 1024;
 /// How often a batch that can't leave is looked through for those whose callers have given up.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// Bytes of a batch's time stamp and version, tags included, at most.
-const STAMP_MAX: usize = 17;
+/// The most bytes of a batch's time stamp, version and history, with their tags.
+const STAMP_MAX: usize = 52;
 
 /// Elements of `CommandBatch::commands`, ready to be concatenated.
 enum Encoded {
@@ -105,6 +108,7 @@ impl Proposer {
         admission: Admission,
         format: Format,
         quiescence: Quiescence,
+        record: watch::Receiver<Arc<ClusterState>>,
     ) -> Self
     where
         S: openraft::storage::RaftStateMachine<TypeConfig>,
@@ -113,7 +117,8 @@ impl Proposer {
         let (in_flight, pace) = (FuturesUnordered::new(), Pace::for_round_trip(quiescence.round_trip()));
         let background = admission.background.clone();
         messenger_erased::spawn(
-            Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence, background }.run(),
+            Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence, background, record }
+                .run(),
         );
         Self { blocks: BlockCache::default(), queue, admission, format }
     }
@@ -245,11 +250,17 @@ impl Gathered {
     }
 
     /// The commands strung together behind stamp and version, and whom to answer; without those whose callers left meanwhile.
-    fn batch(mut self, stamp: Millis, version: Version) -> (Vec<u8>, Vec<Caller>, Vec<OwnedSemaphorePermit>) {
+    fn batch(
+        mut self,
+        stamp: Millis,
+        version: Version,
+        history: Option<HistoryStamp>,
+    ) -> (Vec<u8>, Vec<Caller>, Vec<OwnedSemaphorePermit>) {
         sequence::by_number(&mut self.commands, |waiting| waiting.place);
         let mut batch = Vec::with_capacity(self.bytes + STAMP_MAX);
         stamp.write(1, &mut batch);
         version.write(3, &mut batch);
+        history.write(5, &mut batch);
         let (mut callers, mut admitted) =
             (Vec::with_capacity(self.commands.len()), Vec::with_capacity(self.commands.len()));
         let (mut traced, mut position) = (Vec::new(), 0);
@@ -280,6 +291,7 @@ struct Worker<S: openraft::storage::RaftStateMachine<TypeConfig>> {
     pace: Pace,
     quiescence: Quiescence,
     background: Background,
+    record: watch::Receiver<Arc<ClusterState>>,
 }
 
 impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
@@ -353,7 +365,8 @@ impl<S: openraft::storage::RaftStateMachine<TypeConfig>> Worker<S> {
         let (sends, size) = (gathered.end_queue_phase(proposed), gathered.size());
         let waits = gathered.commands.iter().map(|it| (proposed.saturating_duration_since(it.queued), it.sends));
         self.background.record_sends(waits, self.quiescence.round_trip());
-        let (batch, callers, admitted) = gathered.batch(stamp, self.format.in_force());
+        let history = self.record.borrow().history_stamp();
+        let (batch, callers, admitted) = gathered.batch(stamp, self.format.in_force(), history);
         if callers.is_empty() {
             return;
         }
@@ -462,7 +475,7 @@ mod tests {
             assert_eq!(pace.advise(gathered.size(), now), Advice::Go, "{other:?}");
             let _behind = add(&mut gathered, &acknowledge(CommandHeader::HOLDABLE), 3, now);
             assert_eq!(pace.advise(gathered.size(), now), Advice::Go, "{other:?}");
-            let (batch, ..) = gathered.batch(Millis(1), Version::FIRST);
+            let (batch, ..) = gathered.batch(Millis(1), Version::FIRST, None);
             assert_eq!(batch[gathered_batch_of_nothing().len()..], [1, 2, 3]);
         }
     }
@@ -491,7 +504,7 @@ mod tests {
         let mut expected = Vec::new();
         stamp.write(1, &mut expected);
         expected.extend([7; 3]);
-        let (batch, answers, admitted) = gathered.batch(stamp, Version::FIRST);
+        let (batch, answers, admitted) = gathered.batch(stamp, Version::FIRST, None);
         assert_eq!((&batch, answers.len(), admitted.len()), (&expected, 1, 1));
         drop(admitted);
         assert!(admission.admit(100).is_ok(), "what was left out is not counted any more");
@@ -531,11 +544,11 @@ mod tests {
             answers.push(answered);
         }
         let stamp_bytes = gathered_batch_of_nothing().len();
-        let (batch, ..) = gathered.batch(Millis(1), Version::FIRST);
+        let (batch, ..) = gathered.batch(Millis(1), Version::FIRST, None);
         assert_eq!(batch[stamp_bytes..], [1, 2, 3]);
     }
 
     fn gathered_batch_of_nothing() -> Vec<u8> {
-        Gathered::default().batch(Millis(1), Version::FIRST).0
+        Gathered::default().batch(Millis(1), Version::FIRST, None).0
     }
 }

@@ -16,6 +16,7 @@ mod whole;
 
 use super::backfill;
 use super::balance::Voter;
+use super::divergence::HistoryGuard;
 use super::jobs::{Jobs, Means};
 use super::leader_liveness::LeaderLiveness;
 use super::members::Members;
@@ -64,6 +65,7 @@ struct Inner {
     clock: HybridClock,
     store: Store,
     rejoin_guard: RejoinGuard,
+    history: Arc<HistoryGuard>,
     liveness: LeaderLiveness,
     quiescence: Quiescence,
     stall: Stall,
@@ -83,6 +85,8 @@ pub struct Parts {
     pub raft: Raft<StateMachine>,
     /// What it may say, if it was destroyed here before.
     pub rejoin_guard: RejoinGuard,
+    /// The check of its leader's history.
+    pub(super) history: Arc<HistoryGuard>,
     /// When it heard from its leader.
     pub liveness: LeaderLiveness,
     /// Whether its timers run.
@@ -123,8 +127,14 @@ impl Replica {
     pub fn start(parts: Parts) -> Self {
         let Parts { group, raft, rejoin_guard, reader, tail, outbox, jobs, clock, record, .. } = parts;
         let Parts { liveness, quiescence, admission, cross, links, store, stall, search, .. } = parts;
-        let mut proposer =
-            Proposer::spawn(raft.clone(), clock.clone(), admission, store.format().clone(), quiescence.clone());
+        let mut proposer = Proposer::spawn(
+            raft.clone(),
+            clock.clone(),
+            admission,
+            store.format().clone(),
+            quiescence.clone(),
+            record.clone(),
+        );
         proposer.blocks = jobs.kinds.blocks.clone();
         let gate = ReadGate::spawn(&raft, group, links, parts.log_end);
         let (stop, stopped) = watch::channel(());
@@ -139,6 +149,7 @@ impl Replica {
             clock,
             store: store.clone(),
             rejoin_guard,
+            history: parts.history,
             liveness,
             quiescence,
             stall,
@@ -150,8 +161,8 @@ impl Replica {
             stop,
         }));
         messenger_erased::spawn(replica.outbox_task(cross, stopped.clone()));
-        messenger_erased::spawn(replica.jobs_task(jobs.clone(), record, stopped.clone()));
         if group != META_GROUP {
+            messenger_erased::spawn(replica.jobs_task(jobs.clone(), record, stopped.clone()));
             messenger_erased::spawn(replica.backfill_task(stopped.clone()));
         }
         messenger_erased::spawn(replica.core_task(store, jobs, stopped));
@@ -173,7 +184,7 @@ impl Replica {
 
     /// Jobs wait until a restore is complete. They would use up their attempts on shards that are still loading, and would find the
     /// users' thread lists incomplete.
-    /// Only a new cluster can be restored, so the wait never has to begin again.
+    /// They start again whenever the cluster's run, timeline or confirmation changes.
     fn jobs_task(
         &self,
         jobs: Jobs,
@@ -183,8 +194,15 @@ impl Replica {
         let leads = mandate(&self.0.raft);
         let (proposer, gate, clock) = (self.0.proposer.clone(), self.0.gate.clone(), self.0.clock.clone());
         let work = async move {
-            if record.wait_for(|state| state.restore.is_none()).await.is_ok() {
-                jobs.work(Means { proposer, gate, clock, leads }).await;
+            let means = Means { proposer, gate, clock, leads };
+            let standing = |state: &ClusterState| (state.history_stamp(), state.is_unconfirmed());
+            while let Ok(current) =
+                record.wait_for(|state| state.restore.is_none()).await.map(|state| Arc::clone(&state))
+            {
+                tokio::select! {
+                    () = jobs.work(&means, &current) => return,
+                    _ = record.wait_for(|state| standing(state) != standing(&current)) => {}
+                }
             }
         };
         async move {

@@ -221,10 +221,15 @@ impl Group {
         self: &Arc<Self>,
         writer: &LogWriter,
         permit: Permit,
+        guards_votes: bool,
         done: tokio::sync::oneshot::Sender<Result<(), StoreError>>,
     ) -> Result<(), StoreError> {
         self.submit(writer, permit, |log, _| {
             log.forget();
+            if !guards_votes {
+                // Any position prevents a second initialization of the group.
+                log.forgotten = Some(crate::entry::log_id(0, 0, 0));
+            }
             Ok(Some(Task::Destroy { forgotten: log.forgotten, done }))
         })
     }

@@ -14,6 +14,7 @@
 //! | `meta` | `04`, number `BE64` | [`super::runs`]: a run of this node |
 //! | `meta` | `05`, node `BE64` | [`super::runs`]: the latest run that another node was met in |
 //! | `meta` | `06` | why the directory is outdated, once that was found |
+//! | `meta` | `07` | the timeline that the cluster must begin, if this node has discarded history |
 //! | `meta`; `log` | `02`; all ones, `BE32` | the log writer's last batch, `BE64` |
 //! | `meta` | `10`, group `BE32`, [`Kind`] | [`super::codec`] |
 //! | `meta` | all ones, of any length | never stored; see [`super::manifest`] |
@@ -47,6 +48,8 @@ const RUN: u8 = 0x04;
 const PEER_RUN: u8 = 0x05;
 /// Why the directory is outdated.
 pub(crate) const OUTDATED: &[u8] = &[0x06];
+/// The timeline that the cluster must begin, because this node has discarded history.
+pub(crate) const REQUIRED_TIMELINE: &[u8] = &[0x07];
 const GROUP: u8 = 0x10;
 
 /// A key of `meta` that no row has, and that is the last of any file.

@@ -64,6 +64,10 @@ impl LogStore {
         LogEnd(Arc::clone(&self.group))
     }
 
+    pub(crate) fn vote(&self) -> Option<Vote> {
+        self.group.log().vote
+    }
+
     pub(crate) fn leader_commit(&self) -> LeaderCommit {
         LeaderCommit(Arc::clone(&self.group))
     }
@@ -102,7 +106,7 @@ impl LogStore {
     }
 
     /// The log position at `index`, if the log has an entry there.
-    pub(super) async fn position(&self, index: u64) -> Result<Option<LogId>, StoreError> {
+    pub(crate) async fn position(&self, index: u64) -> Result<Option<LogId>, StoreError> {
         let entries = self.read(index..index.saturating_add(1), usize::MAX).await?;
         Ok(entries.first().map(|entry| entry.log_id))
     }

@@ -376,13 +376,22 @@ impl Store {
     /// # Errors
     /// [`StoreError::Misuse`] when something still writes the group's rows; another one when storage fails.
     pub async fn destroy_group(&self, group: GroupId) -> Result<(), StoreError> {
+        self.destroy(group, true).await
+    }
+
+    /// Like [`Store::destroy_group`], but also gives up the group's acknowledgements, so that it can vote for another history.
+    pub(crate) async fn discard_group(&self, group: GroupId) -> Result<(), StoreError> {
+        self.destroy(group, false).await
+    }
+
+    async fn destroy(&self, group: GroupId, guards_votes: bool) -> Result<(), StoreError> {
         self.0.engine.fatal.check()?;
         let log = self.log(group)?;
         let Ok(_no_writers) = timeout(WRITERS_END_WITHIN, log.group.writers.write()).await else {
             return Err(StoreError::Misuse(format!("group {group} is still in use")));
         };
         let writer = &self.0.writer;
-        log.carry_out(|group, permit, done| group.destroy(writer, permit, done)).await?;
+        log.carry_out(|group, permit, done| group.destroy(writer, permit, guards_votes, done)).await?;
         log.group.forget_rows();
         self.0.engine.replaced.forget(log.group.id);
         Ok(())

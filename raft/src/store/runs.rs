@@ -11,6 +11,7 @@ use super::mark::SyncedMark;
 use super::{Inner, Store, keys};
 use crate::types::{Run, RunProgress};
 use messenger_proto::ids::{NodeId, RunId, StoreId};
+use messenger_proto::timeline::BeginTimeline;
 use messenger_proto::wire::Wire;
 use messenger_proto::wire_struct;
 use rocksdb::WriteBatch;
@@ -61,6 +62,21 @@ impl Store {
     pub fn outdated(&self) -> Result<Option<String>, StoreError> {
         let why = self.0.engine.get(keys::META, keys::OUTDATED)?;
         Ok(why.map(|why| String::from_utf8_lossy(&why).into_owned()))
+    }
+
+    /// Records that the cluster needs a new timeline, because this node has discarded history. On disk when it returns.
+    pub(crate) fn require_timeline(&self, timeline: &BeginTimeline) -> Result<(), StoreError> {
+        let mut batch = WriteBatch::default();
+        batch.put_cf(self.0.engine.family(keys::META), keys::REQUIRED_TIMELINE, timeline.to_wire());
+        self.0.engine.write(batch)?;
+        self.0.engine.sync()
+    }
+
+    /// The argument of the last call to [`Store::require_timeline`].
+    pub(crate) fn required_timeline(&self) -> Result<Option<BeginTimeline>, StoreError> {
+        let row = self.0.engine.get(keys::META, keys::REQUIRED_TIMELINE)?;
+        let timeline = row.map(|row| BeginTimeline::from_wire(&row)).transpose();
+        timeline.map_err(|error| StoreError::Corrupt(format!("cannot read the required timeline: {error}")))
     }
 
     /// Begins a run: once for each start, before this node says anything to others. On disk when it returns.

@@ -71,7 +71,11 @@ fn log(end: impl Into<Op>) -> Vec<Entry> {
             _ => {}
         }
         let stamp = Millis(1_700_000_000_000 + index * 60_000);
-        batch(1, index, &CommandBatch { traced: Vec::new(), stamp, version: Version::EIGHT, commands }.to_wire())
+        batch(
+            1,
+            index,
+            &CommandBatch { traced: Vec::new(), stamp, version: Version::EIGHT, commands, history: None }.to_wire(),
+        )
     };
     std::iter::once(membership(1, 0, &[1, 2, 3])).chain((1..COMMIT as u64 + 5).map(entry)).collect()
 }

@@ -137,6 +137,18 @@ impl Runs {
         self.0.log.own().run
     }
 
+    /// The current run, and the last batch of the log that is on disk.
+    #[must_use]
+    pub fn progress(&self) -> RunProgress {
+        self.0.log.own()
+    }
+
+    /// Whether the data directory contains a run up to that point.
+    #[must_use]
+    pub fn has(&self, known: &RunProgress) -> bool {
+        self.0.log.has(known)
+    }
+
     /// Why this node's directory is outdated, if it lacks a run that the cluster's record has.
     #[must_use]
     pub fn lacks(&self, this: NodeId, recorded: Run) -> Option<String> {

@@ -61,6 +61,7 @@ fn statuses(record: &ClusterState, load: impl Fn(ShardId) -> ReplicaLoad) -> Sta
             clock_off: false,
             sending: None,
             differing: vec![],
+            halted: Vec::new(),
         }
     };
     record.nodes.iter().map(|node| (node.id, status(node.id))).collect()

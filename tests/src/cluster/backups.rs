@@ -114,14 +114,14 @@ impl Cluster {
         self.start_node(1);
     }
 
-    /// Allows a restored cluster to delete data.
+    /// Confirms the cluster's new timeline.
     ///
     /// # Panics
     /// If the cluster was not waiting for that.
     pub fn confirm_restore(&self) {
         let admin = format!("http://{}", self.admin_addr(1));
         let output = self.messenger_as("dana", &["cluster", "confirm-restore", "--admin", &admin]);
-        assert!(String::from_utf8_lossy(&output.stdout).contains("the restore is confirmed"), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stdout).contains("the timeline is confirmed"), "{output:?}");
     }
 
     /// Starts a new cluster, of any size, with the newest backup of a place, and waits until every node is ready.

@@ -31,9 +31,11 @@ const BASE: Layers = &[
 const SERVICE: Layers = &[
     ("files::objects", &[]),
     ("files::store_check", &["files::objects"]),
+    ("files::timeline_records", &["files::objects"]),
     ("files::media::pictures", &[]),
-    ("files::media", &["files::objects", "files::media::pictures"]),
-    ("cluster::backup", &["files::objects", "files::media"]),
+    ("files::media", &["files::objects", "files::timeline_records", "files::media::pictures"]),
+    ("cluster::backup", &["files::objects", "files::timeline_records", "files::media"]),
+    ("cluster::timelines", &["files::timeline_records", "files::media", "cluster::backup"]),
     ("notifications::outbound", &[]),
     ("notifications::jwt", &[]),
     ("notifications::mail", &["notifications::outbound", "notifications::jwt"]),

@@ -185,10 +185,9 @@ async fn a_damaged_segment_fails_only_old_history_and_backups_restore_it() {
     stdout(&cluster.backup(&["prune", place, "--keep", "1"], &Vec::new()));
     stdout(&cluster.backup(&["verify", place], &Vec::new()));
 
-    // A restored cluster that shares the store deletes only its own copy.
+    // A restored cluster cannot take the store from the original while that is running.
     let twin = Cluster::restored_with_media(SINGLE, place, media.to_str().expect("a UTF-8 path"));
-    twin.confirm_restore();
-    cold(&twin, &["off", "--wait", "--timeout", "60s"]);
+    twin.refuses(1, &["confirm-restore"], "still running");
     assert_eq!(twin.device(1, "ann", "phone").history(&thread).await, history);
     drop(twin);
     cold(&cluster, &["on", "--after", "90d"]);
@@ -224,7 +223,8 @@ async fn a_copy_from_disk_snapshots_deletes_no_segment() {
     let (media, data) = (cluster.data().join("media"), cluster.node_directory(1).join("data"));
     let [snapshot, original, retired] = ["snapshot", "original", "retired"].map(|name| data.with_file_name(name));
     let switch_disks = |old: &Path, new: &Path| {
-        cluster.kill(1);
+        cluster.terminate(1);
+        cluster.wait_gone(1);
         fs::rename(&data, old).expect("the directory exists");
         fs::rename(new, &data).expect("the directory exists");
         cluster.restart(1);
@@ -236,25 +236,23 @@ async fn a_copy_from_disk_snapshots_deletes_no_segment() {
     cluster.restart(1);
     let newer = conversation(&cluster.device(1, "ann", "tablet"), "pear").await;
     offload(&cluster, 4);
-    assert!(!cluster.log(1).contains("another copy of this cluster"), "a restart is not a conflict");
 
-    // The copy has no record of the newer segment, and drops its record of the shared one.
+    // The copy has no record of the newer segment, and would drop its record of the shared one.
     switch_disks(&original, &snapshot);
-    fails(&cluster, &["off", "--wait", "--timeout", "60s"], "another copy");
-    let passes = || cluster.log(1).matches("keeping unreferenced segments").count();
-    let before = passes();
-    wait::until("cleanup keeps the segments", wait::PATIENCE, || (passes() > before + 3).then_some(()));
+    assert_eq!(cluster.status(1)["restore_unconfirmed"], true);
+    fails(&cluster, &["off", "--wait", "--timeout", "3s"], "--timeout expired");
     assert_eq!(cluster.device(1, "ann", "phone").history(&shared.0).await, shared.1);
 
+    // The operator returns to the original, as the manual describes.
+    cluster.terminate(1);
+    cluster.wait_gone(1);
+    let owner = files::below(&media.join("timelines")).into_iter().find(|path| path.ends_with("current"));
+    fs::remove_file(owner.expect("file storage names a timeline")).expect("the file is writable");
     switch_disks(&retired, &original);
+    cluster.confirm_restore();
     for (device, (thread, history)) in [("phone", shared), ("tablet", newer)] {
         assert_eq!(cluster.device(1, "ann", device).history(&thread).await, history);
     }
-    fails(&cluster, &["claim"], "--yes");
-    wait::until("the original reports the conflict", wait::PATIENCE, || {
-        cold(&cluster, &["status"]).contains("another copy").then_some(())
-    });
-    cold(&cluster, &["claim", "--yes"]);
     cold(&cluster, &["off", "--wait", "--timeout", "60s"]);
     assert!(segments_with(&media, "").is_empty());
 }

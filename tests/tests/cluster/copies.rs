@@ -1,13 +1,10 @@
-//! Tests for copied data directories: a node on an old copy, or on a second running copy, is refused; copies of all
-//! nodes, made while none ran, are a cluster.
+//! Tests of single nodes that run on an old or a duplicated data directory. See [`super::timelines`] for whole clusters.
 
 use messenger_tests::cluster::placement::{is_settled, state_of};
 use messenger_tests::cluster::{Cluster, Size, process};
 use messenger_tests::device::{Device, ids, text, unique};
 use messenger_tests::{files, wait};
 use nix::sys::signal::Signal;
-use serde_json::Value;
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -15,28 +12,28 @@ use std::process::{Command, Stdio};
 const SMALL: Size = Size { nodes: 3, shards: 4 };
 
 /// Copies a node's data.
-fn copy_of(cluster: &Cluster, node: u16) -> PathBuf {
+pub(super) fn copy_of(cluster: &Cluster, node: u16) -> PathBuf {
     let copy = cluster.node_directory(node).join("copy");
     files::copy(&cluster.node_directory(node).join("data"), &copy);
     copy
 }
 
 /// Puts a copy where a node's data are.
-fn put_back(cluster: &Cluster, node: u16, copy: &Path) {
+pub(super) fn put_back(cluster: &Cluster, node: u16, copy: &Path) {
     let data = cluster.node_directory(node).join("data");
     fs::remove_dir_all(&data).expect("the node is down");
     files::copy(copy, &data);
 }
 
 /// The last line of a node that the cluster refuses, whose exit status says so.
-fn refusal(cluster: &Cluster, node: u16) -> String {
+pub(super) fn refusal(cluster: &Cluster, node: u16) -> String {
     cluster.wait_gone(node);
     assert_eq!(cluster.exit_status(node).and_then(|status| status.code()), Some(9), "the cluster refuses it");
     let log = cluster.log(node);
     log.lines().rfind(|line| line.starts_with("messenger: ")).expect("it says why").to_owned()
 }
 
-async fn send(by: &Device, thread: &str, count: usize) -> Vec<String> {
+pub(super) async fn send(by: &Device, thread: &str, count: usize) -> Vec<String> {
     let mut sent = Vec::new();
     for n in 0..count {
         sent.push(text(&by.send(thread, &n.to_string()).await, "id"));
@@ -138,91 +135,4 @@ async fn a_copy_that_runs_beside_the_original_is_refused_and_the_original_goes_o
     cluster.kill(2);
     cluster.restart(2);
     assert_eq!(ids(&alice.history(&thread).await), sent);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn copies_of_all_nodes_that_were_made_while_none_ran_are_a_cluster() {
-    for size in [Size { nodes: 1, shards: 2 }, SMALL] {
-        let cluster = Cluster::start(size);
-        let alice = cluster.device(1, &unique("alice"), "phone");
-        let thread = alice.one_to_one(&unique("bob")).await;
-        let sent = send(&alice, &thread, 3).await;
-        let all = || cluster.nodes();
-        all().for_each(|node| cluster.kill(node));
-        let copies: Vec<_> = all().map(|node| copy_of(&cluster, node)).collect();
-        all().for_each(|node| cluster.start_node(node));
-        cluster.wait_ready();
-        let _later = send(&alice, &thread, 3).await;
-        all().for_each(|node| cluster.kill(node));
-        all().zip(&copies).for_each(|(node, copy)| put_back(&cluster, node, copy));
-        all().for_each(|node| cluster.start_node(node));
-        cluster.wait_ready();
-        assert_eq!(ids(&alice.history(&thread).await), sent);
-    }
-}
-
-/// The shards whose rows differ between two nodes that have applied the same; `None` while some shard's have not.
-async fn differing(cluster: &Cluster, shards: u64, nodes: [u16; 2]) -> Option<BTreeSet<u64>> {
-    let mut differing = BTreeSet::new();
-    for shard in 0..shards {
-        let [one, other] = [cluster.rows(nodes[0], shard).await, cluster.rows(nodes[1], shard).await];
-        if one["applied"].is_null() || one["applied"] != other["applied"] {
-            return None;
-        }
-        if one["digest"] != other["digest"] {
-            differing.insert(shard);
-        }
-    }
-    Some(differing)
-}
-
-/// Nobody can tell that a copy is old while those who know are down. Once they are back, the node is refused, and what became of its
-/// shards is said: of those whose rows differ, and not of those where only leaders changed meanwhile.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn shards_that_differ_are_named_and_those_with_another_history_alone_are_not() {
-    let shards = 8;
-    let cluster = Cluster::start(Size { nodes: 3, shards });
-    let alice = cluster.device(1, &unique("alice"), "phone");
-    let thread = alice.one_to_one(&unique("bob")).await;
-    let _first = send(&alice, &thread, 1).await;
-    cluster.nodes().for_each(|node| cluster.kill(node));
-    let copy = copy_of(&cluster, 2);
-    cluster.start_node(1);
-    cluster.restart(2);
-    cluster.wait_node_ready(1);
-    let _lost = send(&alice, &thread, 3).await;
-    // Node 1 may not lead the thread, and what a follower has not applied it can give up without a trace.
-    let applied = async || differing(&cluster, shards.into(), [1, 2]).await.filter(BTreeSet::is_empty);
-    wait::eventually("both have applied it", applied).await;
-    // What was applied is on the disk with the next message: before that, killing a node takes it back.
-    let _synced = send(&alice, &thread, 1).await;
-    cluster.kill(1);
-    cluster.kill(2);
-
-    put_back(&cluster, 2, &copy);
-    cluster.start_node(3);
-    cluster.restart(2);
-    cluster.wait_node_ready(3);
-    // Or node 1 could lead again, and the others would take from it what they lack.
-    let third = alice.at(cluster.client_addr(3));
-    let _anew = send(&third, &thread, 1).await;
-    cluster.start_node(1);
-    let _said = refusal(&cluster, 2);
-    cluster.wait_node_ready(1);
-    // Node 1 is ahead by what nobody else has, until as much was written anew.
-    let level = || async {
-        let _more = send(&third, &thread, 1).await;
-        differing(&cluster, shards.into(), [1, 3]).await
-    };
-    let truth = wait::eventually("replicas are level", level).await;
-    assert!(!truth.is_empty() && truth.len() < shards as usize, "{truth:?}");
-    let told = |status: &Value| {
-        let told = status["differing"].as_array().into_iter().flatten().filter_map(Value::as_u64);
-        told.collect::<BTreeSet<_>>()
-    };
-    cluster.status_when(1, "the shards are named", |status| told(status) == truth);
-    let metric = format!("messenger_shards_differing {}", truth.len());
-    wait::until(&metric, wait::PATIENCE, || {
-        [1, 3].into_iter().any(|node| cluster.told(node, "/metrics").contains(&metric)).then_some(())
-    });
 }

@@ -26,5 +26,6 @@ pub(crate) mod released;
 mod restore_order;
 mod scrub;
 pub(crate) mod split;
+mod timelines;
 pub(crate) mod tls;
 pub(crate) mod upgrade;

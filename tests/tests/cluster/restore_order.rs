@@ -2,12 +2,9 @@
 
 use bytes::Bytes;
 use http::Method;
-use messenger_proto::asset::ASSET;
 use messenger_proto::ids::{ShardId, ThreadId};
 use messenger_proto::job::Job;
-use messenger_proto::preserved::ERASE_PRESERVED;
 use messenger_proto::restore::{Row, Rows, chain};
-use messenger_proto::retention::{CLUSTER_RETENTION, THREAD_RETENTION};
 use messenger_proto::slot::Slot;
 use messenger_proto::split::SlotTable;
 use messenger_proto::wire::Wire;
@@ -80,10 +77,8 @@ async fn admin(cluster: &Cluster, method: Method, path: &str, body: Vec<u8>) -> 
     wait::eventually(path, request).await.expect(200)
 }
 
-/// The jobs of a kind whose time has passed. Until the confirmation, those that delete data are reported only as waiting.
-fn due(jobs: &Value, kind: &str) -> u64 {
-    let deletes = [ASSET, ERASE_PRESERVED, THREAD_RETENTION, CLUSTER_RETENTION].iter().any(|it| it.as_str() == kind);
-    let field = if deletes { "waiting" } else { "due" };
+/// A count of the jobs of a kind. Until the confirmation, most kinds are reported only as `waiting`.
+fn count(jobs: &Value, kind: &str, field: &str) -> u64 {
     jobs["kinds"].as_array().expect("a list").iter().find(|row| row["kind"] == kind).map_or(0, |row| number(row, field))
 }
 
@@ -126,14 +121,19 @@ async fn attachments_survive_a_restore_with_every_job_due_and_each_shard_loaded_
         assert_eq!(jobs().await["unanswered_shards"], json!([last]));
         load(last).await;
         let waiting = jobs().await;
-        assert!(kinds.iter().all(|kind| due(&waiting, kind) >= u64::from(SHARDS)), "a job has run: {waiting}");
-        assert!(due(&waiting, "asset") > files.len() as u64, "{waiting}");
+        assert!(
+            kinds.iter().all(|kind| count(&waiting, kind, "waiting") >= u64::from(SHARDS)),
+            "a job has run: {waiting}"
+        );
+        assert!(count(&waiting, "asset", "waiting") > files.len() as u64, "{waiting}");
 
         admin(&cluster, Method::POST, &format!("/admin/restore/end?{query}"), Vec::new()).await;
         cluster.wait_ready();
         cluster.confirm_restore();
-        wait::eventually("the attachments were checked", async || (due(&jobs().await, "asset") == 0).then_some(()))
-            .await;
+        wait::eventually("the attachments were checked", async || {
+            (count(&jobs().await, "asset", "waiting") == 0).then_some(())
+        })
+        .await;
         let ben = cluster.device(1, "ben", "phone");
         for file in &files {
             assert_eq!(ben.get(file).await.body, "attached", "{file} with shard {last} loaded last");

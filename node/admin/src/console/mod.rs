@@ -8,7 +8,6 @@
 
 mod live;
 mod overview_cache;
-mod restore;
 mod troubles;
 
 pub(super) use overview_cache::OverviewCache;

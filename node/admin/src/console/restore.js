@@ -1,11 +1,11 @@
-// The button that confirms a restore.
+// The button that confirms a new timeline.
 
 import { html } from "./dom.js";
 import { request } from "./webhooks.js";
 
 const QUESTION =
-  "Confirm the restore? In threads without a legal hold, deleted messages, messages past their maximum age, and their files " +
-  "will be erased permanently. Never confirm a trial restore that shares file storage.";
+  "Confirm the timeline? Restored passwords and keys become valid, scheduled messages are sent, and deleted or expired " +
+  "messages without a legal hold are erased permanently. `messenger cluster confirm-restore --dry-run` lists the effects.";
 
 const section = document.getElementById("restore");
 const button = html("button", { type: "button" }, "Confirm restore");

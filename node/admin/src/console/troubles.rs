@@ -44,7 +44,7 @@ pub(super) fn troubles(cluster: &ClusterStatus, now: &Sample, live: &Live, at: M
         .chain(failures(live))
         .chain(files(live))
         .chain(cluster.scrub.iter().flat_map(ScrubStatus::troubles))
-        .chain(super::restore::trouble(cluster))
+        .chain(cluster.history_troubles())
         .chain(moves(cluster))
         .chain(version(cluster))
         .collect();
@@ -307,6 +307,8 @@ mod tests {
             splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![],
             settings: SettingsRow::default(),
+            contradictions: Vec::new(),
+            timeline: None,
             restore_unconfirmed: false,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: (0..12).map(shard).collect(),
@@ -369,7 +371,7 @@ mod tests {
         one(Level::Bad, "Replicas of shard 4 hold different rows", |cluster, _, _| cluster.differing = vec![4]);
         one(Level::Warn, "far behind: shard 4", |cluster, _, _| cluster.shards[4].replicas[0].applied = Some(20_000));
         one(Level::Bad, "12 % of all requests are failing", |_, _, live| live.failed_per_s = 12.0);
-        one(Level::Warn, "restore is waiting", |cluster, _, _| cluster.restore_unconfirmed = true);
+        one(Level::Warn, "timeline is waiting", |cluster, _, _| cluster.restore_unconfirmed = true);
         one(Level::Note, "Moves are paused", |cluster, _, _| cluster.moves.paused = true);
         one(Level::Note, "Version 7 can", |cluster, _, _| {
             cluster.nodes.iter_mut().for_each(|node| node.versions[1] = 7);

@@ -28,7 +28,6 @@ pub(crate) const ROUTES: &[Route] = &[
     Route { path: "/admin/cold-history/on", methods: || post(turn_on), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/off", methods: || post(turn_off), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/damaged", methods: || get(damaged), role: Role::Full, recorded: false },
-    Route { path: "/admin/cold-history/claim", methods: || post(claim), role: Role::Full, recorded: true },
     Route { path: "/admin/cold-history/discard", methods: || post(discard), role: Role::Full, recorded: true },
 ];
 
@@ -46,12 +45,8 @@ async fn status(State(context): State<Opaque<AdminContext>>) -> Result<Response,
         None => ColdHistoryState::Recalling,
     };
     let folder = media.and_then(|media| media.history_root().ok());
-    let checked = if is_drained { None } else { Some(cold::check_store(media).await) };
-    let (conflict, storage_error) = match checked.transpose() {
-        Ok(conflict) => (conflict, None),
-        Err(refusal) => (None, Some(refusal.detail)),
-    };
-    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder, conflict, storage_error })
+    let storage_error = if is_drained { None } else { cold::check_store(media).await.err().map(|it| it.detail) };
+    json(&ColdHistoryStatus { state, after_seconds: policy.after_s, messages, bytes, folder, storage_error })
 }
 
 async fn change(context: &AdminContext, after_s: Option<u32>) -> Result<Response, Problem> {
@@ -77,12 +72,6 @@ async fn turn_on(
 /// `POST /admin/cold-history/off`
 async fn turn_off(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
     change(&context, None).await
-}
-
-/// `POST /admin/cold-history/claim`
-async fn claim(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
-    cold::claim(&context.router, super::media(&context)?).await?;
-    json(&serde_json::json!({ "conflict": false }))
 }
 
 /// `POST /admin/cold-history/discard`

@@ -56,7 +56,7 @@ mod caught_up;
 mod metadata;
 mod streams;
 
-pub use self::caught_up::{CaughtUpFrame, RevisionsView};
+pub use self::caught_up::{CaughtUpFrame, ReloadFrame, RevisionsView};
 pub use self::metadata::MetadataFrame;
 pub use self::streams::{AppendedFrame, ChunkFrame};
 
@@ -87,6 +87,15 @@ frame! {
         server_time: Rfc3339,
         #[schemars(with = "u32")]
         ping_interval_s: u64,
+        /// The token of the server's history, from cluster version 12. Store it, unless `reload` is true, and pass it as
+        /// `history` on your next connection.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "String")]
+        history: Option<String>,
+        /// True if the next frame is `reload`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "bool")]
+        reload: Option<bool>,
     }
 }
 

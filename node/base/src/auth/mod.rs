@@ -323,6 +323,9 @@ pub enum AuthError {
     /// Whether either is so is not known now.
     #[error("the device's revocation status cannot be checked right now")]
     Unconfirmed,
+    /// It may have been revoked on another timeline.
+    #[error("the cluster has returned to an earlier state, and admits no users until an operator confirms that")]
+    UnconfirmedTimeline,
     /// It is no operator's.
     #[error("the credential matches no operator on this node; the node reloads auth.operators on SIGHUP")]
     NoOperator,
@@ -342,7 +345,7 @@ impl AuthError {
             Self::Revoked => ErrorCode::DeviceRevoked,
             Self::Suspended => ErrorCode::Suspended,
             Self::Deleted => ErrorCode::AccountDeleted,
-            Self::Unconfirmed => ErrorCode::Unavailable,
+            Self::Unconfirmed | Self::UnconfirmedTimeline => ErrorCode::Unavailable,
             Self::Missing
             | Self::Repeated
             | Self::Malformed

@@ -59,6 +59,9 @@ pub struct BackupSource {
     /// What was drawn when the cluster was made, 32 hexadecimal digits; none of clusters of the first release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incarnation: Option<String>,
+    /// Its timeline, unless that is its first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<String>,
     /// What time it is there.
     pub now: Rfc3339,
     /// How many shards it has.
@@ -89,6 +92,12 @@ pub struct RestoreRequest {
     pub store_format: u32,
     /// The secret of the cluster that it is of, base64.
     pub secret: Hidden,
+    /// The timeline that it is of, which becomes the parent of the new one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<String>,
+    /// Whether `messenger recover` wrote it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub recovered: bool,
 }
 
 /// What it is answered with.
@@ -103,6 +112,9 @@ pub struct RestoreBegun {
     /// Whether an operator has yet to confirm this restore. Earlier releases omit it.
     #[serde(default)]
     pub unconfirmed: bool,
+    /// Why the old cluster is not fenced from file storage or the backup location.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The response of `POST /admin/restore/confirm`.

@@ -38,8 +38,6 @@ pub struct ColdHistoryStatus {
     pub bytes: u64,
     /// This cluster's folder in file storage.
     pub folder: Option<String>,
-    /// Whether another copy of the cluster has used that folder; `None` if the feature is off or file storage did not respond.
-    pub conflict: Option<bool>,
     /// Why this node cannot use file storage for cold history. Segments are not checked.
     pub storage_error: Option<String>,
 }

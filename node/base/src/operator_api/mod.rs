@@ -28,6 +28,7 @@ mod signing_secret;
 mod slack_apps;
 mod splits;
 mod status;
+mod timelines;
 mod user_groups;
 mod users;
 
@@ -63,6 +64,10 @@ pub use signing_secret::{RotationRequest, SecretRotated};
 pub use slack_apps::{SavedSlackApp, SlackAppCredentials, SlackAppList, SlackAppRow};
 pub use splits::{AutoSplitChanged, SplitRow, SplitState, Splits, SplitsRow};
 pub use status::{ClusterStatus, MetaRow, NodeRow, NodeStanding, ReplicaRow, ReplicaRows, Role, ShardRow};
+pub use timelines::{
+    ConfirmationPreview, ContradictionRow, HistoryChoice, HistoryGroups, HistoryMessages, PostponedJobs,
+    PostponedMessage, ReplicaHistories, ReplicaHistory, TimelineRow, group_name,
+};
 pub use user_groups::{
     UserGroupChannel, UserGroupFields, UserGroupList, UserGroupMembers, UserGroupMembersChange, UserGroupRow,
 };

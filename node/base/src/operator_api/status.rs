@@ -3,7 +3,7 @@
 //! Owns: the JSON of `GET /v1/cluster/status`, which `cluster status --output json` prints.
 //! Must not know: where it comes from, how it is shown to people.
 
-use super::{MovesRow, RedundancyRow, RegionsRow, ScrubStatus, SettingsRow, SplitsRow};
+use super::{ContradictionRow, MovesRow, RedundancyRow, RegionsRow, ScrubStatus, SettingsRow, SplitsRow, TimelineRow};
 use serde::{Deserialize, Serialize};
 
 /// The cluster.
@@ -29,7 +29,13 @@ pub struct ClusterStatus {
     /// Shards whose replicas were found to hold different rows at the same applied index.
     #[serde(default)]
     pub differing: Vec<u32>,
-    /// Whether the cluster was restored, and postpones deletions until an operator confirms that.
+    /// Replicas that have stopped because their groups have two histories.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub contradictions: Vec<ContradictionRow>,
+    /// The current timeline. A node of the previous release omits it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<TimelineRow>,
+    /// Whether the timeline waits for an operator's confirmation.
     #[serde(default)]
     pub restore_unconfirmed: bool,
     /// How the nodes' settings differ.

@@ -332,6 +332,7 @@ impl NodeHandler {
             clock_off,
             sending: self.host.sending(),
             differing: self.sessions.differing(),
+            halted: self.host.halted().borrow().values().copied().collect(),
         }
     }
 }

@@ -11,6 +11,7 @@ use messenger_proto::ids::{CommandId, NodeId, ShardId};
 use messenger_proto::meta::{CheckIn, ClusterState, MetaCommand, RelocateNode};
 use messenger_proto::query::{Answer, ClusterStateQuery, Query};
 use messenger_proto::rpc::{Redirect, ShardCall, ShardOutcome, ShardRequest};
+use messenger_proto::timeline::BeginTimeline;
 use messenger_proto::wire::Wire;
 use messenger_raft::group::host::Host;
 use messenger_raft::transport::{Lane, Links, Method};
@@ -80,6 +81,14 @@ impl MetaClient {
     /// A refusal when a value is invalid, or another process has checked in as this node.
     pub async fn relocate(&self, change: RelocateNode) -> Result<(), Refusal> {
         self.until_decided(MetaCommand::Relocate(change)).await
+    }
+
+    /// Begins a timeline, unless a later one has begun. Waits until the meta group has a quorum.
+    ///
+    /// # Errors
+    /// The meta group's refusal.
+    pub async fn begin_timeline(&self, timeline: BeginTimeline) -> Result<(), Refusal> {
+        self.until_decided(MetaCommand::BeginTimeline(timeline)).await
     }
 
     /// Has the meta group decide by `deadline`.

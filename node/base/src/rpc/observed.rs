@@ -60,6 +60,7 @@ mod tests {
             clock_off: false,
             sending: None,
             differing: Vec::new(),
+            halted: Vec::new(),
         };
         let (first, second) = (leads(1, &[1, 2, 3]), leads(2, &[2, 3, 4]));
         for answers in [[first.clone(), second.clone()], [second, first]] {

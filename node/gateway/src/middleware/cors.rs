@@ -16,11 +16,11 @@ use std::sync::{Arc, LazyLock};
 const EXPOSED: &str = "X-Request-Id, Idempotent-Replayed, ETag, Location, Retry-After, Allow, RateLimit, \
      RateLimit-Policy, X-RateLimit-Limit, X-RateLimit-Remaining, X-RateLimit-Reset, X-RateLimit-Window, Content-Range, \
      Content-Disposition, Tus-Resumable, Tus-Version, Tus-Extension, Tus-Max-Size, Tus-Checksum-Algorithm, Upload-Offset, \
-     Upload-Length, Upload-Metadata, Upload-Expires, Link, Deprecation, Sunset, WWW-Authenticate";
+     Upload-Length, Upload-Metadata, Upload-Expires, Link, Deprecation, Sunset, WWW-Authenticate, Messenger-History";
 /// The headers of a request that a page's script may set.
 const TAKEN: &str = "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, traceparent, tracestate, Range, \
      If-Range, Tus-Resumable, Upload-Length, Upload-Offset, Upload-Metadata, Upload-Checksum, X-HTTP-Method-Override, Last-Event-ID, \
-     MCP-Protocol-Version, Mcp-Method, Mcp-Name";
+     MCP-Protocol-Version, Mcp-Method, Mcp-Name, Messenger-History";
 /// The methods that a page's script may use: those of all paths.
 static METHODS: LazyLock<HeaderValue> = LazyLock::new(|| routes::allow(routes::all().map(|operation| operation.verb)));
 /// Seconds for which a browser may remember a preflight's answer.

@@ -9,6 +9,7 @@
 use super::audited::Gathered;
 use super::authority::CheckAfterBody;
 use super::endpoint::Endpoint;
+use super::history;
 use super::programs::{self, ChatScope};
 use crate::GatewayState;
 use crate::parse::extract::bearer_of;
@@ -21,10 +22,12 @@ use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::peer::PeerAddress;
 use messenger_base::auth::{Identity, Scope};
+use messenger_proto::error::ErrorCode;
 use messenger_raft::send_phase::SendPhase;
 use messenger_service::access::rates::{Charged, Class, Standing, Turn, Unknown};
 use messenger_service::access::revocations::{BELIEVED, Decides, uptime};
 use messenger_service::actor::Actor;
+use messenger_service::devices::history::HistoryToken;
 use messenger_service::users::profiles;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -89,6 +92,7 @@ pub(super) async fn limit_address(state: &GatewayState, endpoint: &Endpoint, req
         gathered.map_or_else(|| state.rates().client_address(peer_of(&request), request.headers()), Gathered::address);
     state.rates().pace(operation.limit, None, address).await;
     let Charged { standing, mut outcome } = state.rates().charge_address(operation.limit, address);
+    outcome = outcome.and_then(|()| history::check_anonymous(state, operation));
     if outcome.is_ok() && endpoint.queueing != Queueing::None {
         // A client without a token must not be able to hold turns by sending its body slowly.
         outcome = state.rates().enter_from(operation.limit.priority(), address).await.map(Turn::release);
@@ -162,6 +166,12 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
     if rejection.is_none() && endpoint.refuses_guests {
         rejection = state.actor(&identity).refuse_guest().await.err().map(|refusal| Box::new(refusal.into()));
     }
+    let mut token = None;
+    if let Some(position) = request.headers().get(history::HEADER).filter(|_| rejection.is_none()).cloned() {
+        let current = HistoryToken::current(state.router());
+        rejection = Box::pin(history::check(state, position)).await.err().map(Box::new);
+        token = current.filter(|_| rejection.as_ref().is_none_or(|error| error.code() == ErrorCode::HistoryChanged));
+    }
     let since = (class == Class::Reads && rejection.is_none()).then(uptime);
     let mut response = if let Some(error) = rejection {
         (*error).into_response()
@@ -195,6 +205,7 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
         let deadline = Instant::now() + INTRODUCED_WITHIN;
         Box::pin(profiles::introduce(Actor { deadline, ..state.actor(&identity) })).await;
     }
+    history::add_token(&mut response, token);
     with_standing(response, standing)
 }
 
@@ -231,7 +242,12 @@ async fn admit(
     if let Err(error) = outcome {
         return (standing, Err(error));
     }
-    let identity = match state.bearers().identify(bearer_of(headers), address).await {
+    let identified = if history::repairs_retention(endpoint.operation) {
+        Box::pin(state.bearers().identify_for_repair(bearer_of(headers), address)).await
+    } else {
+        state.bearers().identify(bearer_of(headers), address).await
+    };
+    let identity = match identified {
         Ok(identity) => identity,
         Err(Unknown { error, standing: refused }) => return (refused.map(|it| *it).or(standing), Err(error)),
     };

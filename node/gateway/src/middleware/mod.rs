@@ -12,6 +12,7 @@ pub(crate) mod deprecation;
 pub(crate) mod edge;
 pub(crate) mod endpoint;
 pub(crate) mod held;
+pub(crate) mod history;
 pub(crate) mod limited;
 pub(crate) mod metrics;
 pub mod next_link;

@@ -6,7 +6,7 @@
 
 use super::frames::{CLOSE_CODES, FROM_CLIENT, FROM_NODE, Frame};
 use super::{TOKEN, any_object, schemas, served};
-use crate::routes::connect::{LAST_SEEN, PATH, RESUME_ID};
+use crate::routes::connect::{HISTORY, LAST_SEEN, PATH, RESUME_ID};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
@@ -78,6 +78,7 @@ pub fn document() -> Value {
                     "device_id": { "$ref": "#/components/schemas/DeviceId" },
                     "last_seen_id": { "$ref": "#/components/schemas/MessageId", "description": LAST_SEEN },
                     "resume_id": { "type": "string", "description": RESUME_ID },
+                    "history": { "type": "string", "description": HISTORY },
                     "encoding": { "type": "string", "enum": ["text"] },
                 },
             } } },

@@ -16,8 +16,8 @@ use messenger_base::api::frames::{AppendedFrame, ChunkFrame};
 use messenger_base::api::frames::{
     AssetFrame, AuthenticatedFrame, CaughtUpFrame, ChangedFrame, DelFrame, DeliveredFrame, DeviceFrame, EditFrame,
     ErrorFrame, GapFrame, HelloFrame, Kind, MeFrame, MsgFrame, PingFrame, PrekeysLowFrame, PresenceFrame,
-    ReactionFrame, ReadFrame, ReplyThreadFrame, RequestId, SentFrame, SubscribedFrame, ThreadFrame, TypingFrame,
-    UserFrame,
+    ReactionFrame, ReadFrame, ReloadFrame, ReplyThreadFrame, RequestId, SentFrame, SubscribedFrame, ThreadFrame,
+    TypingFrame, UserFrame,
 };
 use messenger_base::api::frames::{LinkPreviewsFrame, MetadataFrame, PollFrame};
 use messenger_base::api::interactions::{FormFrame, InteractionFrame, PrivateMessageFrame};
@@ -51,6 +51,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<UserFrame>(),
     frame::<AssetFrame>(),
     frame::<CaughtUpFrame>(),
+    frame::<ReloadFrame>(),
     frame::<GapFrame>(),
     frame::<PrekeysLowFrame>(),
     frame::<PingFrame>(),

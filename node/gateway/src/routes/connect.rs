@@ -21,6 +21,10 @@ pub(crate) const LAST_SEEN: &str = "The id of a message that the device has stor
 pub(crate) const RESUME_ID: &str = "Requests `revisions` in the `caught_up` frame. Pass the `resume_id` of the last such \
     frame, or `new` if you have none.";
 
+/// The description of `history`.
+pub(crate) const HISTORY: &str = "The `history` of your last `hello` or `reload` frame, optionally followed by a dot and \
+    the greatest message id that you have seen. If the server has another history, a `reload` frame follows `hello`.";
+
 const CONNECT: Operation = Operation {
     path: "/v1/realtime",
     access: Access::Later,
@@ -33,6 +37,7 @@ const CONNECT: Operation = Operation {
         parameter::<DeviceId>("device_id", "The device id. Must match the token."),
         parameter::<MessageId>("last_seen_id", LAST_SEEN),
         parameter::<String>("resume_id", RESUME_ID),
+        parameter::<String>("history", HISTORY),
         Parameter {
             name: "encoding",
             about: "The frame encoding.",

@@ -35,6 +35,7 @@ use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::auth::{Holder, Identity};
 use messenger_proto::command::Acknowledgement;
 use messenger_proto::error::{ErrorCode as E, Refusal};
+use messenger_service::devices::history::{HistoryPosition, HistoryToken, Reload};
 use messenger_service::devices::sessions;
 use schemars::json_schema;
 use std::sync::Arc;
@@ -66,7 +67,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         about: "With `Accept: text/event-stream`, streams the frames of a realtime connection as server-sent events. \
             Otherwise, waits for stored events and returns them as JSON. To continue on any node, pass the last event id \
             that you processed: it acknowledges the events up to it and marks their messages as delivered. Without an \
-            id, delivery starts after the device's last acknowledgement. The request replaces the device's other \
+            id, delivery starts after the device's last acknowledgement. An id from another history, such as one \
+            from before a restore, acknowledges nothing, and the events begin with `reload`. The request replaces the device's other \
             connection, if it has one.",
         query: &[
             parameter::<String>("last_event_id", "The same as `Last-Event-ID`. The header takes precedence."),
@@ -117,23 +119,24 @@ async fn list(
     // An EventSource repeats its URL when it reconnects, so the header holds the newer id.
     let presented = params.beside(id_header(&request.headers)).flatten().or(in_query);
     params.finish()?;
-    let mut id = presented.map_or_else(|| Ok(EventId::default()), |text| EventId::open(&seal, &text))?;
+    let presented = presented.map(|text| EventId::open(&seal, &text)).transpose()?;
     let is_stream = accepts_stream(&request.headers);
     if request.method == Method::HEAD {
         return Ok(with_headers(Body::empty().into_response(), is_stream));
     }
 
     let source = state.events()?;
+    let (mut id, reload) = in_current_history(&state, presented).await?;
     // One unavailable shard must not stop the events of all others. What could not be stored stays in the next ids.
     if let Err(refusal) = store(&state, &identity, &mut id).await {
         tracing::debug!(%refusal, "failed to store acknowledgements; their events may be delivered again");
         id.leave_space();
     }
     if is_stream {
-        let subscription = source.subscribe(Arc::clone(&identity), Frames::All)?;
-        return Ok(with_headers(sse::body(subscription, id, seal).into_response(), true));
+        let subscription = source.subscribe(Arc::clone(&identity), Frames::All, reload)?;
+        return Ok(with_headers(sse::body(subscription, id, seal, reload.is_some()).into_response(), true));
     }
-    let subscription = source.subscribe(Arc::clone(&identity), Frames::Stored)?;
+    let subscription = source.subscribe(Arc::clone(&identity), Frames::Stored, reload)?;
     // The poll now counts as a realtime connection. Idle polls would otherwise use up the limit on requests in flight.
     if let Some(room) = request.extensions.get::<BodyRoom>() {
         room.release_request();
@@ -154,13 +157,35 @@ async fn acknowledge(
     let (request, _) = request.into_parts();
     let seal = seal_of(&state, &identity)?;
     let text = id_header(&request.headers).map_err(|error| ApiError::fields(vec![error]))?;
-    let mut id = EventId::open(&seal, &text.ok_or_else(|| ApiError::field(LAST_EVENT_ID, "is required"))?)?;
+    let id = EventId::open(&seal, &text.ok_or_else(|| ApiError::field(LAST_EVENT_ID, "is required"))?)?;
+    // The next stream or poll that presents an id of another history receives `reload`.
+    let (mut id, _) = in_current_history(&state, Some(id)).await?;
     store(&state, &identity, &mut id).await?;
     // As on a WebSocket, acknowledgements are not audited: that would add a record per message and device.
     if let Some(record) = request.extensions.get::<Gathered>() {
         record.discard();
     }
     Ok(respond::no_content())
+}
+
+/// Returns the id from which the device continues. An id of another history is replaced by an empty one, so it acknowledges nothing.
+async fn in_current_history(
+    state: &GatewayState,
+    presented: Option<EventId>,
+) -> Result<(EventId, Option<Reload>), ApiError> {
+    let router = state.router();
+    let Some(token) = HistoryToken::current(router) else { return Ok((presented.unwrap_or_default(), None)) };
+    let reload = match presented.as_ref().map(|id| id.history) {
+        None => None,
+        Some(Some(position)) => position.check(router, state.deadline()).await?,
+        // The id precedes version 12, and therefore every branch.
+        Some(None) => {
+            router.with_record(|record| !record.timelines().is_empty()).then_some(Reload { branched_at: None })
+        }
+    };
+    let mut id = presented.filter(|_| reload.is_none()).unwrap_or_default();
+    id.history = Some(HistoryPosition { token, newest: id.history.and_then(|position| position.newest) });
+    Ok((id, reload))
 }
 
 /// The seal of a device's event ids. An API key has no device of the user whom it acts for, so it is rejected.
@@ -175,7 +200,7 @@ fn seal_of(state: &GatewayState, identity: &Identity) -> Result<CursorSeal, ApiE
 
 /// Stores the id's positions in their shards, and removes the stored ones from the id.
 async fn store(state: &GatewayState, identity: &Identity, id: &mut EventId) -> Result<(), Refusal> {
-    let item = |Received { thread, delivered, position }| {
+    let item = |Received { thread, delivered, position, .. }| {
         let (user, device) = (identity.user.clone(), identity.device.clone());
         Acknowledgement { thread, user, device, delivered, position }
     };

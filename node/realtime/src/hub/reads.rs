@@ -76,6 +76,7 @@ mod tests {
         let kind = EventKind::Read { by: UserId::new(by).unwrap(), device: None, deferred };
         let (body, for_sender) = (Bytes::new(), Bytes::new());
         Arc::new(SharedEvent {
+            at: messenger_proto::ids::Millis(0),
             thread: ThreadId([thread; 16]),
             rev: Rev(rev),
             seq: None,

@@ -216,6 +216,7 @@ mod tests {
     #[test]
     fn the_floor_and_the_stash_are_independent_and_freed_with_the_last() {
         let event = Arc::new(SharedEvent {
+            at: messenger_proto::ids::Millis(0),
             thread: ThreadId([1; 16]),
             rev: Rev(1),
             seq: Some(Seq(1)),

@@ -39,6 +39,7 @@ use messenger_proto::request::Replied;
 use messenger_proto::rpc::RegisterConnection;
 use messenger_raft::trace;
 use messenger_router::Topic;
+use messenger_service::devices::history::{HistoryToken, Reload};
 use std::future::poll_fn;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -144,8 +145,8 @@ impl Connection {
     }
 
     /// Serves the connection to its end. In its box: a future that owns what it works on has room for it more than once.
-    pub(super) async fn run(mut self: Box<Self>) {
-        self.open();
+    pub(super) async fn run(mut self: Box<Self>, reload: Option<Reload>) {
+        self.open(reload);
         let Over(close) = self.serve().await;
         // Others wait for its turn to read storage, and the peer may take its time to close.
         self.replay.end();
@@ -163,9 +164,13 @@ impl Connection {
         }
     }
 
-    fn open(&mut self) {
+    fn open(&mut self, reload: Option<Reload>) {
         let ping = self.node.tuning().ping.as_secs();
-        self.session.push(encode::hello(&self.identity, self.id, self.node.now(), ping));
+        let history = HistoryToken::current(self.node.router());
+        self.session.push(encode::hello(&self.identity, self.id, self.node.now(), ping, (history, reload.is_some())));
+        if let Some((history, reload)) = history.zip(reload) {
+            self.session.push(encode::reload(history, reload));
+        }
         let registration = RegisterConnection {
             user: self.identity.user.clone(),
             device: self.identity.device.clone(),

@@ -14,18 +14,29 @@ use messenger_base::api::error::ApiError;
 use messenger_base::auth::{AuthError, Identity};
 use messenger_gateway::routes::events::{Batch, End, Event, EventSource, Frames, Received, Subscription};
 use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::Millis;
+use messenger_service::devices::history::Reload;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::PollSender;
 
+/// A `reload` frame directly follows `hello`.
+const RELOAD_FRAME: FrameSeq = FrameSeq(2);
+
 impl EventSource for Realtime {
-    fn subscribe(&self, identity: Arc<Identity>, frames: Frames) -> Result<Subscription, ApiError> {
+    fn subscribe(
+        &self,
+        identity: Arc<Identity>,
+        frames: Frames,
+        reload: Option<Reload>,
+    ) -> Result<Subscription, ApiError> {
         let detail = "The node has reached its connection limit; try another node.";
         let seat = self.seat().ok_or_else(|| ApiError::new(ErrorCode::Overloaded, detail))?;
         let ((batch_sender, batches), (end_sender, end)) = (mpsc::channel(1), oneshot::channel());
         let outlet = Outlet {
             frames,
+            reload: reload.map(|_| RELOAD_FRAME),
             batches: PollSender::new(batch_sender),
             end: Some(end_sender),
             pending: None,
@@ -37,7 +48,7 @@ impl EventSource for Realtime {
         let connection = Connection::new(self.clone(), identity, None, None, Transport::Http(Box::new(outlet)));
         let connection = Box::new(connection);
         messenger_erased::spawn(async move {
-            connection.run().await;
+            connection.run(reload).await;
             drop(seat);
         });
         Ok(Subscription { batches, end })
@@ -47,6 +58,8 @@ impl EventSource for Realtime {
 /// The session's end of a [`Subscription`].
 pub(super) struct Outlet {
     frames: Frames,
+    /// The number of the `reload` frame, which a long poll also returns.
+    reload: Option<FrameSeq>,
     batches: PollSender<Batch>,
     /// `None` after the session has ended.
     end: Option<oneshot::Sender<End>>,
@@ -76,13 +89,17 @@ impl Outlet {
         // Every earlier frame has passed through here, so this yields at most this frame's thread. The result goes into an
         // event id, and reaches a shard only if the client presents that id.
         let progress = session.ack(frame.seq).ok().and_then(|mut threads| threads.pop());
+        let at = if let FrameBody::Event { event, .. } = &frame.body { event.at } else { Millis(0) };
         let received =
-            progress.map(|Progress { thread, delivered, position }| Received { thread, delivered, position });
+            progress.map(|Progress { thread, delivered, position }| Received { thread, delivered, position, at });
         if matches!(frame.body, FrameBody::CaughtUp) {
             self.caught_up = true;
             self.pending.get_or_insert_default();
         }
-        if self.frames == Frames::Stored && matches!(frame.body, FrameBody::CaughtUp | FrameBody::Plain(_)) {
+        if self.frames == Frames::Stored
+            && self.reload != Some(frame.seq)
+            && matches!(frame.body, FrameBody::CaughtUp | FrameBody::Plain(_))
+        {
             return 0;
         }
         self.last_frame += 1;

@@ -4,6 +4,8 @@
 //! to acknowledge. It presents the resume id of its last connection. If the device still has that id, nothing is written. Otherwise
 //! the client gets a new one. A client that presents none clears the device's id.
 //!
+//! A stored id also survives in an old copy of the disks, so the id that the client sees depends on the cluster's run and timeline.
+//!
 //! Owns: that decision, and the frame's revisions.
 //! Must not know: what the revisions count, or what a client loads.
 //! Invariants: the decision is made once per connection. Another client's id is cleared before the replay starts. A new id that
@@ -17,6 +19,7 @@ use messenger_base::api::frames::RevisionsView;
 use messenger_base::auth::Identity;
 use messenger_proto::command::Bearer;
 use messenger_proto::error::Refusal;
+use messenger_proto::meta::ClusterState;
 use messenger_proto::thread_limits::Limits;
 use messenger_proto::user_state::{Revisions, UserStateAnswer};
 use messenger_service::devices::sessions;
@@ -43,11 +46,11 @@ pub(super) enum Resumption {
 
 impl Resumption {
     /// Whether the device has another client's id, which [`displace`] must clear first.
-    pub(super) fn must_displace(&self, state: &UserStateAnswer) -> bool {
+    pub(super) fn must_displace(&self, node: &Realtime, state: &UserStateAnswer) -> bool {
         let Some(stored) = state.revisions.as_ref().and_then(|revisions| revisions.resume_id) else { return false };
         match *self {
             Self::NotRequested => true,
-            Self::Requested(presented) => presented != Some(stored),
+            Self::Requested(presented) => presented != Some(stored ^ history_mask(node)),
             Self::Pending(_) | Self::Finished => false,
         }
     }
@@ -59,9 +62,10 @@ impl Resumption {
         identity: &Arc<Identity>,
         stored: Option<Revisions>,
     ) -> Option<JoinHandle<()>> {
+        let mask = history_mask(node);
         let presented = match self {
             Self::NotRequested => None,
-            Self::Requested(id) => Some(*id),
+            Self::Requested(id) => Some(id.map(|id| id ^ mask)),
             // The shard was read again, because events were lost.
             Self::Pending(earlier) => {
                 **earlier = view(earlier.resume_id.clone(), stored?);
@@ -73,7 +77,7 @@ impl Resumption {
         let stored = stored?;
         let id = presented.map(|id| id.filter(|id| stored.resume_id == Some(*id)).unwrap_or_else(rand::random));
         if let Some(id) = id {
-            *self = Self::Pending(Box::new(view(id.to_string(), stored)));
+            *self = Self::Pending(Box::new(view((id ^ mask).to_string(), stored)));
             if recent_limits(node, LIMITS_MAX_AGE / 2).is_none() {
                 // The replay does not wait, because the shard of the limits may be unavailable.
                 messenger_erased::spawn(read_limits(node.clone(), Arc::clone(identity)));
@@ -92,6 +96,13 @@ impl Resumption {
             frame.body = FrameBody::Plain(encode::caught_up(Some(RevisionsView { limits, ..*revisions })));
         }
     }
+}
+
+/// Converts between a stored id and the one that the client sees.
+fn history_mask(node: &Realtime) -> u64 {
+    node.router()
+        .with_record(ClusterState::history_stamp)
+        .map_or(0, |stamp| stamp.run.0 ^ stamp.timeline.0.rotate_left(32))
 }
 
 fn view(resume_id: String, stored: Revisions) -> RevisionsView {

@@ -78,7 +78,17 @@ mod tests {
         let kind = EventKind::Message { sender: UserId::new(sender).unwrap(), hidden_from: Vec::new() };
         let (body, for_sender, for_device) = (Bytes::new(), Bytes::new(), Bytes::new());
         let (rev, seq) = (Rev(1), Some(Seq(1)));
-        let event = SharedEvent { thread, rev, seq, kind, body, for_sender, for_device, span: None };
+        let event = SharedEvent {
+            thread,
+            rev,
+            seq,
+            at: messenger_proto::ids::Millis(0),
+            kind,
+            body,
+            for_sender,
+            for_device,
+            span: None,
+        };
         FrameBody::Event { event: Arc::new(event), own: false }
     }
 

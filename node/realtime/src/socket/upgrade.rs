@@ -26,6 +26,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId};
 use messenger_service::access::rates::{Class, Priority, Standing, Unknown};
 use messenger_service::access::revocations::Decides;
+use messenger_service::devices::history::{HistoryPosition, Reload};
 use messenger_service::users::profiles;
 use std::future::poll_fn;
 use std::net::IpAddr;
@@ -63,6 +64,7 @@ pub(super) struct Ask {
     device: Option<DeviceId>,
     last_seen: Option<MessageId>,
     resumption: Resumption,
+    history: Option<HistoryPosition>,
     /// Whether the subprotocol is to be named in the answer.
     protocol: bool,
     /// Where it comes from.
@@ -190,8 +192,7 @@ pub(super) async fn check(
         *standing = Standing::tighter(standing.take(), charged.standing);
         charged.outcome?;
     }
-    let (device, last_seen, resumption) = params(uri)?;
-    let ask = Ask { identity, device, last_seen, resumption, protocol, address };
+    let ask = Ask { identity, protocol, address, ..params(uri)? };
     if let Some(identity) = &ask.identity {
         admit(identity, ask.device.as_ref())?;
     }
@@ -247,10 +248,10 @@ pub(super) fn admit(identity: &Identity, device: Option<&DeviceId>) -> Result<()
     }
 }
 
-fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>, Resumption), ApiError> {
+fn params(uri: &Uri) -> Result<Ask, ApiError> {
     let invalid = |_| ApiError::new(ErrorCode::InvalidRequest, "The query string is malformed.");
     let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(invalid)?;
-    let (mut device, mut last_seen, mut errors) = (None, None, Vec::new());
+    let (mut device, mut last_seen, mut history, mut errors) = (None, None, None, Vec::new());
     for (name, value) in &pairs {
         let complaint = match name.as_str() {
             "device_id" if device.is_some() => Some("is given more than once"),
@@ -263,6 +264,11 @@ fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>, Resumption)
                 last_seen = value.parse().ok();
                 last_seen.is_none().then_some("must be a message id")
             }
+            "history" if history.is_some() => Some("is given more than once"),
+            "history" if value != "new" => {
+                history = value.parse().ok();
+                history.is_none().then_some("must be a history token, optionally followed by a dot and a message id")
+            }
             "encoding" if value != "text" => Some("must be text"),
             _ => None,
         };
@@ -270,35 +276,44 @@ fn params(uri: &Uri) -> Result<(Option<DeviceId>, Option<MessageId>, Resumption)
     }
     let resume_id = pairs.iter().find(|(name, _)| name == "resume_id");
     let resumption = resume_id.map(|(_, id)| Resumption::Requested(id.parse().ok())).unwrap_or_default();
-    if errors.is_empty() { Ok((device, last_seen, resumption)) } else { Err(ApiError::fields(errors)) }
+    let ask = Ask { identity: None, device, last_seen, resumption, history, protocol: false, address: None };
+    if errors.is_empty() { Ok(ask) } else { Err(ApiError::fields(errors)) }
 }
 
 /// Serves a connection from the moment the transport is ours.
 async fn serve(node: Realtime, on_upgrade: OnUpgrade, ask: Ask, seat: Seat) {
     // In a box of its own, which is gone by the time that the connection is idle.
-    if let Some(connection) = Box::pin(open(node, on_upgrade, ask)).await {
-        connection.run().await;
+    if let Some((connection, reload)) = Box::pin(open(node, on_upgrade, ask)).await {
+        connection.run(reload).await;
     }
     drop(seat);
 }
 
 /// Takes the transport over, and finds out who is there.
-async fn open(node: Realtime, on_upgrade: OnUpgrade, ask: Ask) -> Option<Box<Connection>> {
+async fn open(node: Realtime, on_upgrade: OnUpgrade, ask: Ask) -> Option<(Box<Connection>, Option<Reload>)> {
     let upgraded = tokio::time::timeout(UPGRADE_TIME, on_upgrade).await.ok()?.ok()?;
     let mut wire = Wire::new(upgraded).await;
-    let Ask { identity, device, last_seen, resumption, address, .. } = ask;
+    let Ask { identity, device, last_seen, resumption, history, address, .. } = ask;
     let identity = match identity {
         Some(identity) => identity,
         None => first_frame(&node, &mut wire, device.as_ref(), address).await?,
     };
     wire.trust();
+    let checked = match history {
+        Some(position) => position.check(node.router(), deadline()).await,
+        None => Ok(None),
+    };
+    let Ok(reload) = checked else {
+        close(&node, &mut wire, Close::OVERLOADED).await;
+        return None;
+    };
     if node.revocations().take_unknown(&identity) {
         let (node, identity) = (node.clone(), Arc::clone(&identity));
         messenger_erased::spawn(async move { profiles::introduce(node.actor(&identity, deadline())).await });
     }
     let mut connection = Box::new(Connection::new(node, identity, address, last_seen, Transport::Socket(wire)));
     connection.resumption = resumption;
-    Some(connection)
+    Some((connection, reload))
 }
 
 /// Authenticates by the first frame, or closes.
@@ -331,10 +346,14 @@ async fn first_frame(
         let frame = Frame { seq: FrameSeq(1), body: FrameBody::Plain(members) };
         wire.hand_over(&encode::text(&frame));
     }
+    self::close(node, wire, close).await;
+    None
+}
+
+async fn close(node: &Realtime, wire: &mut Wire, close: Close) {
     if wire.start_close(close) {
         let _ = tokio::time::timeout(node.tuning().close, poll_fn(|cx| wire.poll_closed(cx))).await;
     }
-    None
 }
 
 async fn authenticate(
@@ -362,7 +381,7 @@ mod tests {
         size_of::<F>()
     }
 
-    fn size_of_run<F>(_: impl Fn(Box<Connection>) -> F) -> usize {
+    fn size_of_run<F>(_: impl Fn(Box<Connection>, Option<Reload>) -> F) -> usize {
         size_of::<F>()
     }
 

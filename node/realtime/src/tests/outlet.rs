@@ -17,7 +17,7 @@ const MESSAGE_BYTES: usize = 48 * 1024;
 pub(super) async fn subscribe(cluster: &Cluster, user: &str, frames: Frames) -> Result<Subscription, ApiError> {
     let (node, token) = (&cluster.nodes[0], cluster.token(user, "phone"));
     let identity = node.bearers().identify(Ok(&token), None).await?;
-    node.subscribe(identity, frames)
+    node.subscribe(identity, frames, None)
 }
 
 /// The frames of the next batch, and whether the replay is complete.

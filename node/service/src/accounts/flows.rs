@@ -294,6 +294,9 @@ impl AccountContext<'_> {
     /// Opens the session of a user who has passed all steps of [`Self::sign_in`].
     async fn open_session(&self, authenticated: Authenticated, device: NewDevice) -> Result<Admitted, Refusal> {
         let Authenticated { user, password_mark, .. } = authenticated;
+        if self.router.unconfirmed_since().is_some() {
+            self.admit_only_admins(&user).await?;
+        }
         let NewDevice { id: device, device_type, platform } = device;
         let (id, app) = (SignInId(rand::random()), None);
         let sign_in =
@@ -311,6 +314,17 @@ impl AccountContext<'_> {
             .map(|mark| secrets.device_token(&user, mark, now));
         let admitted = self.admit(RefreshToken { user, device, id, generation: 0, app: None }, &signed_in)?;
         Ok(Admitted { device_token, profile, ..admitted })
+    }
+
+    /// On an unconfirmed timeline, only server admins sign in, to repair legal holds and maximum ages.
+    async fn admit_only_admins(&self, user: &UserId) -> Result<(), Refusal> {
+        let account = self.router.ask(AccountQuery { user: user.clone() }, self.deadline).await?.account;
+        let error = messenger_base::auth::AuthError::UnconfirmedTimeline;
+        if account.is_some_and(|it| it.role == Some(ServerRole::Admin)) {
+            Ok(())
+        } else {
+            Err(Refusal::new(error.code(), error.to_string()))
+        }
     }
 
     fn admit(&self, token: RefreshToken, signed_in: &SignedIn) -> Result<Admitted, Refusal> {

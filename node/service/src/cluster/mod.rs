@@ -7,6 +7,6 @@ pub mod acme;
 pub mod backup;
 pub mod bulk;
 pub mod cold;
-pub mod restore_confirmation;
 pub mod scrub;
 pub mod splits;
+pub mod timelines;

@@ -3,6 +3,7 @@
 //! Owns: only the list of these modules.
 //! Must not know: HTTP, JSON or frames.
 
+pub mod history;
 pub mod keys;
 pub mod private_data;
 pub mod sessions;

@@ -8,3 +8,4 @@ pub mod media;
 pub mod objects;
 pub mod store_check;
 pub mod stored_files;
+pub mod timeline_records;

@@ -110,6 +110,7 @@ impl IdleHost {
             accounts: Some(node.accounts.clone()),
             files_bytes_max: Some(node.media.config().user_bytes),
             media,
+            locations: Vec::new(),
             webhook_sender: node.gateway.webhook_sender().clone(),
             host: host.clone(),
             reads: Arc::new(Semaphore::new(READS)),

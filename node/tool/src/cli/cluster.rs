@@ -12,6 +12,7 @@ pub mod moves;
 mod outage;
 mod regions;
 mod replicas;
+mod resolve;
 mod rotate_secret;
 pub(super) mod scrub;
 mod split;
@@ -134,9 +135,12 @@ enum ClusterCommand {
     /// Replace the secret that signs the tokens, codes and links of built-in accounts
     #[command(after_help = rotate_secret::EXAMPLES)]
     RotateSecret(rotate_secret::RotateSecretArgs),
-    /// Allow a restored cluster to delete files and apply maximum ages
+    /// Confirm the new timeline after a restore, a recovery or a rollback, and admit users again
     #[command(after_help = confirm_restore::EXAMPLES)]
-    ConfirmRestore(ChangeArgs),
+    ConfirmRestore(confirm_restore::ConfirmArgs),
+    /// Compare the two histories of contradicted replicas, and continue with one
+    #[command(after_help = resolve::EXAMPLES)]
+    Resolve(resolve::ResolveArgs),
 }
 
 #[derive(Debug, Args)]
@@ -219,6 +223,7 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         ClusterCommand::AutoSplit(args) => split::auto_split(&args).await,
         ClusterCommand::RotateSecret(args) => rotate_secret::run(&args).await,
         ClusterCommand::ConfirmRestore(args) => confirm_restore::run(&args).await,
+        ClusterCommand::Resolve(args) => resolve::run(&args).await,
         ClusterCommand::Pause(args) => change_moves(&args, "/admin/moves/pause").await,
         ClusterCommand::Resume(args) => change_moves(&args, "/admin/moves/resume").await,
     }

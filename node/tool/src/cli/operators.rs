@@ -117,6 +117,14 @@ impl AdminArgs {
         all
     }
 
+    /// The same credentials, for requests to one node of the cluster.
+    ///
+    /// # Errors
+    /// [`CliError`] if the address is invalid.
+    pub fn at_node(&self, admin_addr: &str) -> Result<Self, CliError> {
+        Ok(Self { admin: vec![self.node(admin_addr)?], ..self.clone() })
+    }
+
     /// A node of the cluster by the address it has in the status.
     fn node(&self, admin_addr: &str) -> Result<ServerUrl, CliError> {
         let encrypted = self.urls()?.first().is_some_and(|admin| admin.trust().is_some());

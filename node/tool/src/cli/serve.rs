@@ -16,7 +16,9 @@ use messenger_gateway::Pages;
 use messenger_node::boot::{self, BootError, Join, Joining, MakeBackup};
 use messenger_proto::version::Versions;
 use nix::sys::stat::{Mode, umask};
+use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
+use std::process::Command;
 
 /// Run one node; SIGTERM drains and stops it
 #[derive(Debug, clap::Args)]
@@ -95,6 +97,16 @@ fn backing_up(args: &ServeArgs, config: &Config) -> MakeBackup {
     })
 }
 
+/// Replaces this process with a new one that has the same id and arguments. Returns only if that fails.
+fn restart(why: &str) -> CliError {
+    tracing::info!("{why}");
+    let error = match std::env::current_exe() {
+        Ok(program) => Command::new(program).args(std::env::args_os().skip(1)).exec(),
+        Err(error) => error,
+    };
+    CliError::Failed(format!("{why}, but that failed: {error}"))
+}
+
 /// Runs the node; `unknown` are variables that have no effect on it.
 ///
 /// # Errors
@@ -118,6 +130,7 @@ pub fn run(args: &ServeArgs, unknown: &[UnknownVariable]) -> Result<(), CliError
     boot::run(config, join, backup, reload, versions, Pages::new(messenger_web::FILES)).map_err(|error| {
         let line = error.to_string();
         match error {
+            BootError::Restart => restart(&line),
             BootError::Config(_) => CliError::Config(line),
             BootError::Address { .. } => CliError::Address(line),
             BootError::WrongData(_) => CliError::WrongData(line),

@@ -12,6 +12,7 @@ mod replicas;
 mod restore;
 mod signing;
 mod splits;
+mod timeline;
 mod version;
 
 use crate::engine::apply::Applied;
@@ -52,6 +53,7 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
             Op::Meta(MetaCommand::EndRestore(end)) => restore::end(step, end),
             Op::Meta(MetaCommand::NoteRestore(op)) => restore::note(step, &op.note),
             Op::Meta(MetaCommand::ConfirmRestore(_)) => restore::confirm(step),
+            Op::Meta(MetaCommand::BeginTimeline(begin)) => timeline::begin(step, begin),
             Op::Meta(MetaCommand::AddSigningSecret(add)) => signing::add(step, add),
             Op::Meta(MetaCommand::RotateSigningSecret(rotate)) => signing::rotate(step, rotate),
             Op::Meta(MetaCommand::RetireSigningSecrets(_)) => signing::retire(step),
@@ -168,6 +170,9 @@ fn check_in(step: &mut Step<'_>, op: &CheckIn) -> Result<Reply, Stop> {
         return Ok(Reply { replayed: true, ..done() });
     }
     *node = now;
+    if op.begins_run && version.has(Feature::Timelines) {
+        timeline::begin_run(&mut state, step.now);
+    }
     save(step, state)
 }
 

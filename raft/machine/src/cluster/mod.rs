@@ -4,10 +4,11 @@
 //! Must not know: consensus, or how rows are stored.
 
 pub mod cold;
+pub(crate) mod confirmation;
+pub mod history;
 pub mod meta;
 pub mod replay;
 pub(crate) mod restore;
-pub(crate) mod restore_confirmation;
 pub(crate) mod rows;
 mod scrub;
 pub mod split;

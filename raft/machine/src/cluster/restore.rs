@@ -13,6 +13,7 @@
 //! numbers and versions go on beyond any that can have been given. One-time keys may have been given as well, so none is
 //! taken in, and their device has to begin a new registration.
 
+use super::history::number_floor;
 use crate::cluster::rows::cold_numbers::ColdNumbersKey;
 use crate::cluster::rows::cold_shard::ColdShardKey;
 use crate::devices::rows::device::{DeviceKey, DeviceRow, Pool};
@@ -36,7 +37,7 @@ use crate::moderation::rows::thread_retention::ThreadRetentionKey;
 use crate::threads::rows::begun_thread::BegunThreadKey;
 use crate::threads::rows::departure::DepartureKey;
 use crate::threads::rows::former_thread::FormerThreadKey;
-use crate::threads::rows::head::{HeadKey, HeadRow, Skipped};
+use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::rows::recent_thread::RecentThreadKey;
@@ -49,8 +50,6 @@ use messenger_proto::ids::{Millis, Seq};
 use messenger_proto::restore::{LoadRows, Loaded, Row, Rows, Whole, chain};
 use messenger_proto::wire::Wire;
 
-/// More events than a thread takes in a millisecond.
-const NUMBERS_PER_MS: u64 = 16;
 /// So far the clocks of the old and the new cluster may be apart.
 const CLOCKS_APART_MS: u64 = 60_000;
 
@@ -105,14 +104,19 @@ fn answer(load: &Load, waits: bool) -> Outcome {
 }
 
 fn begin(step: &mut Step<'_>, op: &LoadRows) -> Load {
-    let skip = numbers_since(op.made_at, step.now);
-    step.shard.ahead = skip;
+    let skip = numbers_since(if step.has(Feature::Timelines) { Millis(0) } else { op.made_at }, step.now);
+    step.shard.ahead = step.shard.ahead.max(skip);
     Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false, assets_checked: None, unconfirmed: false }
 }
 
 /// No less than can have been counted of anything since then.
 pub(super) fn numbers_since(then: Millis, now: Millis) -> u64 {
-    now.0.saturating_sub(then.0).saturating_add(CLOCKS_APART_MS).saturating_mul(NUMBERS_PER_MS)
+    number_floor(Millis(now.0.saturating_sub(then.0).saturating_add(CLOCKS_APART_MS)))
+}
+
+/// The value from which a restored counter continues. The sum of version 11 could be lower than that of an earlier restore.
+fn advanced(step: &Step<'_>, counter: u64, skip: u64) -> u64 {
+    if step.has(Feature::Timelines) { counter.saturating_add(1).max(skip) } else { counter.saturating_add(skip) }
 }
 
 fn take_in(step: &mut Step<'_>, op: &LoadRows, load: &mut Load) -> Result<(), Stop> {
@@ -162,10 +166,15 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | rows::revisions::RevisionsKey::TAG
             | SpentKey::TAG,
         ) => {}
-        Some(ShardKey::TAG) => go_on(&mut step.shard, rows::decode::<ShardKey>(value)?),
+        Some(ShardKey::TAG) => {
+            let was = rows::decode::<ShardKey>(value)?;
+            step.shard.ahead = advanced(step, was.ahead, step.shard.ahead);
+            go_on(&mut step.shard, was);
+        }
         Some(HeadKey::TAG) => {
-            let head = rows::decode::<HeadKey>(value)?;
-            step.put(&HeadKey::decode(&key)?, &beyond(head, skip));
+            let mut head = HeadRow { tracked: Vec::new(), ..rows::decode::<HeadKey>(value)? };
+            head.skip_to(Seq(advanced(step, head.seq.0, skip)));
+            step.put(&HeadKey::decode(&key)?, &head);
         }
         Some(MemberKey::TAG) => {
             let (member, row) = (MemberKey::decode(&key)?, rows::decode::<MemberKey>(value)?);
@@ -184,7 +193,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
         Some(ClusterRetentionKey::TAG | ThreadRetentionKey::TAG) => retention_delay::restore_row(step, &key, value)?,
         Some(UserKey::TAG) => {
             let user = rows::decode::<UserKey>(value)?;
-            step.put(&UserKey::decode(&key)?, &known_anew(&user, skip));
+            step.put(&UserKey::decode(&key)?, &known_anew(step, &user, skip));
         }
         Some(DeviceKey::TAG) => {
             let device = rows::decode::<DeviceKey>(value)?;
@@ -208,13 +217,6 @@ fn go_on(shard: &mut ShardRow, was: ShardRow) {
     shard.has_webhooks = was.has_webhooks;
     shard.has_cold = was.has_cold;
     shard.usernames_from = was.usernames_from;
-    shard.ahead = shard.ahead.saturating_add(was.ahead);
-}
-
-/// A thread whose next event has a number that none had.
-fn beyond(mut head: HeadRow, skip: u64) -> HeadRow {
-    head.skipped.push(Skipped { after: head.seq, numbers: skip });
-    HeadRow { seq: Seq(head.seq.0.saturating_add(skip)), tracked: Vec::new(), ..head }
 }
 
 /// Leaves word to the user's shard of how the user stands here. Its number is that of no event, so that it says nothing of
@@ -227,8 +229,8 @@ fn tell(step: &mut Step<'_>, member: &MemberKey, row: &MemberRow) -> Result<(), 
 }
 
 /// A user in no thread yet, of whom every thread will take what it is told.
-fn known_anew(user: &UserRow, skip: u64) -> UserRow {
-    let later = |version: u64| if version == 0 { 0 } else { version.saturating_add(skip) };
+fn known_anew(step: &Step<'_>, user: &UserRow, skip: u64) -> UserRow {
+    let later = |version: u64| if version == 0 { 0 } else { advanced(step, version, skip) };
     UserRow {
         snapshot_version: later(user.snapshot_version),
         devices_version: later(user.devices_version),

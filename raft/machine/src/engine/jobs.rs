@@ -18,7 +18,7 @@ use super::rows::{self};
 use super::rule::{Lookup, Rule};
 use super::step::{Step, Stop, refuse};
 use super::tables::{Direction, Overlay, TableError, Tables, Writes};
-use crate::cluster::restore_confirmation;
+use crate::cluster::confirmation;
 use crate::messages::disappear::due_messages;
 use crate::messages::rows::due::DueKey;
 use messenger_proto::command::Command;
@@ -28,7 +28,7 @@ use messenger_proto::ids::{CommandId, Millis};
 use messenger_proto::job::{
     DEAD_JOBS_MAX, DEAD_JOBS_PAGE_MAX, DeadJob, DeadJobsAnswer, DeadJobsQuery, DropJob, JOB_PAYLOAD_MAX, JOBS_COUNTED,
     Job, JobCounts, JobCountsAnswer, JobCountsQuery, JobId, JobKind, JobOutcome, JobSubject, KeptDeadJob, NewJob,
-    RetryJob, SUBJECT_JOBS_MAX, SettleJob,
+    RetryJob, SUBJECT_JOBS_MAX, SettleJob, WaitingJob, WaitingJobs, WaitingJobsQuery,
 };
 use std::ops::ControlFlow;
 
@@ -211,7 +211,7 @@ fn waiting_of(kind: &JobKind) -> KeyRange {
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn first_jobs(tables: &dyn Tables, kind: &JobKind, limit: usize) -> Result<Vec<(JobKey, Job)>, TableError> {
     let first = rows::collect::<JobKey>(tables, &waiting_of(kind), Direction::Forward, limit)?;
-    if first.is_empty() || restore_confirmation::postpones(tables, kind)? {
+    if first.is_empty() || confirmation::postpones(tables, kind)? {
         return Ok(Vec::new());
     }
     let loads = rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|it| !it.whole);
@@ -238,6 +238,14 @@ impl Lookup for JobCountsQuery {
     }
 }
 
+impl Lookup for WaitingJobsQuery {
+    fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<WaitingJobs, Stop> {
+        let limit = self.limit.min(DEAD_JOBS_PAGE_MAX) as usize;
+        let first = rows::collect::<JobKey>(tables, &waiting_of(&self.kind), Direction::Forward, limit)?;
+        Ok(WaitingJobs { jobs: first.into_iter().map(|(place, job)| WaitingJob { due: place.due, job }).collect() })
+    }
+}
+
 impl Lookup for DeadJobsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<DeadJobsAnswer, Stop> {
         Ok(DeadJobsAnswer { jobs: dead(tables, self)? })
@@ -261,7 +269,7 @@ pub fn job_counts(tables: &dyn Tables, now: Millis) -> Result<Vec<JobCounts>, Ta
         range.from = KeyWriter::of::<JobKey>().part(&kind).range().to;
         let dead = rows::get(tables, &DeadJobsKey { kind: kind.clone() })?.unwrap_or_default().count;
         let mut counts = JobCounts { dead: dead.into(), ..counted(kind, &times, now) };
-        if restore_confirmation::postpones(tables, &counts.kind)? {
+        if confirmation::postpones(tables, &counts.kind)? {
             // Postponed jobs are not late, and must not trigger that alert.
             (counts.due, counts.oldest) = (0, None);
         }

@@ -11,6 +11,7 @@ use super::rows::key::Key;
 use super::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
 use super::rows::{self};
 use super::tables::{Overlay, TableError, Tables};
+use crate::cluster::history;
 use crate::cold::{ColdReads, ColdTables};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use bytes::Bytes;
@@ -102,6 +103,7 @@ pub(crate) const FRESH: ShardRow = ShardRow {
     last_bucket: 0,
     has_cold: false,
     members_from: Bytes::new(),
+    history: None,
 };
 
 impl<'a> Step<'a> {
@@ -117,6 +119,9 @@ impl<'a> Step<'a> {
         // A leader that has not heard yet what is in force takes nothing back.
         let mut shard = ShardRow::clone(&stored);
         shard.version = shard.version.max(batch.version);
+        if let Some(stamp) = batch.history {
+            history::enter(&mut shard, stamp);
+        }
         if batch.version.has(Feature::LookAlikeNames) && *stored == FRESH {
             // The shard has no accounts from an earlier version.
             shard.usernames_from = ALL_INDEXED;
@@ -179,10 +184,15 @@ impl<'a> Step<'a> {
         self.rows.delete(key.encode_inline().as_bytes());
     }
 
-    /// A thread's counters.
+    /// A thread's counters. On a new timeline, its next event has a number that no other timeline has used.
     pub(crate) fn head(&self, thread: ThreadId) -> Result<HeadRow, Stop> {
         match self.get(&HeadKey { thread })? {
-            Some(head) => Ok(head),
+            Some(mut head) => {
+                if self.shard.history.is_some() {
+                    head.skip_to(Seq(self.shard.ahead));
+                }
+                Ok(head)
+            }
             None => refuse(ErrorCode::NotFound, "there is no such thread"),
         }
     }
@@ -247,13 +257,15 @@ impl<'a> Step<'a> {
     }
 
     /// Stores the shard's row, if the command wrote any row and changed that one.
-    fn finish(&mut self) {
+    fn finish(&mut self) -> Result<(), TableError> {
         if !self.rows.writes().is_empty() {
             self.touch();
             if self.shard != *self.stored {
+                history::note_run(&mut self.rows, &self.stored, &self.shard)?;
                 rows::put(&mut self.rows, &ShardKey, &self.shard);
             }
         }
+        Ok(())
     }
 }
 
@@ -295,7 +307,7 @@ pub(crate) fn run_one(
         Err(Stop::Failed(error)) => return Err(error),
     };
     if result.is_ok() {
-        step.finish();
+        step.finish()?;
         applied.omitted = step.omitted;
     } else {
         step.events.truncate(step.first_event);

@@ -162,6 +162,13 @@ fn acknowledge(step: &mut Step<'_>, op: &Acknowledge) -> Result<Outcome, Stop> {
     let mut senders = Senders::default();
     for item in &op.items {
         let Some(mut head) = step.get(&HeadKey { thread: item.thread })? else { continue };
+        // Only another history has such a position. Clamping it would acknowledge messages that the device has not received.
+        let is_beyond = |seq: Seq| seq > head.seq;
+        if step.has(Feature::Timelines)
+            && (is_beyond(item.delivered) || item.position.is_some_and(|at| is_beyond(at.seq) || at.rev > head.rev))
+        {
+            continue;
+        }
         let key = MemberKey { thread: item.thread, user: item.user.clone() };
         let Some(member) = rows::get_shared(&step.rows, &key)? else { continue };
         let mut moved = None;

@@ -6,7 +6,7 @@
 //! file and in [`super::compliance`] read the copies. Each copy keeps its files. The hold is checked when a batch is erased, so a
 //! new hold stops the erasure. Until a restore is confirmed, every thread preserves versions.
 
-use crate::cluster::restore_confirmation;
+use crate::cluster::confirmation;
 use crate::devices::envelopes;
 use crate::devices::rows::version_envelopes::VersionEnvelopesKey;
 use crate::engine::apply::Outcome;
@@ -62,15 +62,13 @@ fn vacant_key(
 
 /// Whether a thread is held, or may have had a hold that a restore lost.
 fn preserves(step: &Step<'_>, thread: ThreadId) -> Result<bool, TableError> {
-    Ok(restore_confirmation::is_waiting(&step.shard) || is_held(&step.rows, thread)?)
+    Ok(confirmation::is_waiting(&step.shard) || is_held(&step.rows, thread)?)
 }
 
 fn store(step: &mut Step<'_>, key: PreservedVersionKey, version: &PreservedVersion) -> Result<(), Stop> {
     step.put(&key, version);
     // The job runs after the confirmation, and erases the copies unless the thread is held by then.
-    if restore_confirmation::is_waiting(&step.shard)
-        && jobs::waiting(&step.rows, &key.thread.into(), &ERASE_PRESERVED)? == 0
-    {
+    if confirmation::is_waiting(&step.shard) && jobs::waiting(&step.rows, &key.thread.into(), &ERASE_PRESERVED)? == 0 {
         schedule_erasure(step, key.thread, CommandId(key.thread.0))?;
     }
     let message = (key.thread, version.message.id);
@@ -181,7 +179,7 @@ pub(crate) fn schedule_erasure(step: &mut Step<'_>, thread: ThreadId, command: C
 
 impl Rule for ErasePreserved {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        restore_confirmation::require_confirmed(step)?;
+        confirmation::require_confirmed(step)?;
         let (versions, more) = if is_held(&step.rows, self.thread)? {
             (Batch::new(), false)
         } else {

@@ -10,7 +10,7 @@ use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::thread_retention::ThreadRetentionKey;
 use super::{preserved, retention_delay};
-use crate::cluster::restore_confirmation;
+use crate::cluster::confirmation;
 use crate::cold::Outlines;
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
@@ -158,7 +158,7 @@ impl Rule for SetThreadMaxAge {
 impl Rule for EraseOldMessages {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         step.require(Feature::Retention)?;
-        restore_confirmation::require_confirmed(step)?;
+        confirmation::require_confirmed(step)?;
         let (thread, now) = (self.thread, step.now);
         if let Some((by, max_age)) = retention_delay::take_due_in_thread(step, thread, self.run)? {
             set_own_max_age(step, thread, &by, max_age, command.id)?;

@@ -39,6 +39,9 @@ impl Host {
     /// [`HostError`] when storage fails.
     pub async fn retire(&self, shard: ShardId, needless: impl Future<Output = bool>) -> Result<bool, HostError> {
         let group = GroupId::of_shard(shard);
+        if self.is_halted(group) {
+            return Ok(false);
+        }
         // The new replica may have started from a snapshot, so this one can have the only copy of some entries.
         let store = &self.inner.parts.store;
         if store.applied(group).is_some_and(|applied| store.awaits_shipping(group, applied.index, SHIPPING_MAX)) {
@@ -136,6 +139,6 @@ impl Host {
     /// # Errors
     /// [`HostError`] when storage fails.
     pub fn stored_shards(&self) -> Result<Vec<ShardId>, HostError> {
-        Ok(self.inner.parts.store.groups()?.into_iter().filter_map(GroupId::shard).collect())
+        Ok(self.stored_groups()?.into_iter().filter_map(GroupId::shard).collect())
     }
 }

@@ -107,7 +107,7 @@ impl Host {
         let child = match Box::pin(self.start_shard(split.child)).await {
             Ok(child) => child,
             // The next start runs every stored shard.
-            Err(HostError::Stopped) => return,
+            Err(HostError::Stopped | HostError::Halted) => return,
             Err(error) => return self.inner.parts.store.fail("starting a new shard", &error.to_string()),
         };
         let round_trip = self.inner.parts.timing.round_trip;

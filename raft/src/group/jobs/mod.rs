@@ -15,6 +15,7 @@ mod messages;
 mod queue;
 mod run;
 
+use super::outcome::Proposed;
 use super::proposer::Proposer;
 use super::reads::ReadGate;
 use crate::clock::HybridClock;
@@ -25,9 +26,13 @@ pub(super) use deliveries::cost::timed_entry;
 use futures_util::future::join_all;
 use kinds::Kinds;
 use messages::Messages;
-use queue::work_off;
+use messenger_proto::meta::ClusterState;
+use messenger_proto::request::CommandHeader;
+use messenger_proto::restore::ResumeDeletions;
+use queue::{PAUSE_FAILED, work_off};
 use run::KindQueue;
 use tokio::sync::watch;
+use tokio::time::sleep;
 
 /// A group's jobs at this replica; cheap to clone.
 #[derive(Clone)]
@@ -76,11 +81,35 @@ impl Jobs {
         self.wake_deliveries.send_replace(());
     }
 
-    /// Runs what is due while this replica leads.
-    pub(super) async fn work<L>(self, means: Means<L>)
+    /// Waits until the shard has stored the cluster's history, and proposes that while this replica leads. A shard on an old copy would
+    /// otherwise erase and send until its first write on the unconfirmed timeline.
+    async fn catch_up<L: Fn() -> Option<Vote>>(&self, means: &Means<L>, record: &ClusterState) {
+        let mut woken = self.wake.subscribe();
+        loop {
+            let is_outdated = messenger_machine::is_outdated(&self.reader.view(), record);
+            match is_outdated {
+                Ok(false) => return,
+                Ok(true) => {}
+                Err(error) => self.reader.fail("reading the shard's history", &error.to_string()),
+            }
+            if (means.leads)().is_none() {
+                // The sender lives in `self`.
+                let _ = woken.changed().await;
+            } else if !matches!(
+                means.proposer.propose_own(&CommandHeader::INTERNAL.with(ResumeDeletions {})).await,
+                Ok(Proposed::Applied(Ok(_)))
+            ) {
+                sleep(PAUSE_FAILED).await;
+            }
+        }
+    }
+
+    /// Runs what is due while this replica leads. `record` must be current in its run, timeline and confirmation.
+    pub(super) async fn work<L>(&self, means: &Means<L>, record: &ClusterState)
     where
         L: Fn() -> Option<Vote> + Send + Sync,
     {
+        self.catch_up(means, record).await;
         let messages = Messages { reader: &self.reader, proposer: &means.proposer };
         let queues = self.kinds.all().map(|kind| KindQueue {
             kind,
@@ -92,8 +121,8 @@ impl Jobs {
             slots_end: &self.slots_end,
         });
         let queues: Vec<_> = queues.collect();
-        let all = queues.iter().map(|queue| work_off(queue, &self.reader, &means, self.wake.subscribe()));
-        let deliveries = self.kinds.courier.as_deref().map(|courier| Deliveries {
+        let all = queues.iter().map(|queue| work_off(queue, &self.reader, means, self.wake.subscribe()));
+        let deliveries = self.kinds.courier.as_deref().filter(|_| !record.is_unconfirmed()).map(|courier| Deliveries {
             courier,
             background: self.kinds.background(),
             looked: std::sync::Mutex::default(),
@@ -106,10 +135,10 @@ impl Jobs {
             slots_end: &self.slots_end,
         });
         let woken = || self.wake_deliveries.subscribe();
-        let sending = deliveries.iter().map(|queue| work_off(queue, &self.reader, &means, woken()));
+        let sending = deliveries.iter().map(|queue| work_off(queue, &self.reader, means, woken()));
         tokio::select! {
             _ = join_all(sending), if deliveries.is_some() => {}
-            () = work_off(&messages, &self.reader, &means, self.wake.subscribe()) => {}
+            () = work_off(&messages, &self.reader, means, self.wake.subscribe()) => {}
             _ = join_all(all), if !queues.is_empty() => {}
         }
     }

@@ -86,8 +86,18 @@ impl Replica {
 
     /// Encodes the applied entries that follow `after`, up to the size of one read of the log.
     async fn append_for(&self, to: NodeId, after: Option<LogId>) -> Result<Bytes, String> {
-        let (start, end) = (next_index(after), next_index(self.with_metrics(|metrics| metrics.last_applied)));
-        if start >= end {
+        let Some(applied) = self.with_metrics(|metrics| metrics.last_applied).filter(|it| Some(*it) != after) else {
+            return Ok(Bytes::new());
+        };
+        let mut log = self.0.store.log(self.0.group).map_err(|error| error.to_string())?;
+        // The append names this relay's own entry before the new ones. The caller compares it with the entries that it has committed.
+        let previous = match after {
+            Some(after) => log.position(after.index.min(applied.index)).await.map_err(|error| error.to_string())?,
+            None => None,
+        };
+        let previous = previous.or(after);
+        let (start, end) = (next_index(previous), next_index(Some(applied)));
+        if after.is_some_and(|after| after > applied && after.index > applied.index) {
             return Ok(Bytes::new());
         }
         // The vote is read after the applied position, so it is at least as new as the leader that committed those entries.
@@ -96,18 +106,20 @@ impl Replica {
         if !vote.committed || vote.leader_id.node_id == to.0 {
             return Err("the relay does not know the current leader".into());
         }
-        let mut log = self.0.store.log(self.0.group).map_err(|error| error.to_string())?;
+        if start >= end {
+            return Ok(encode_append(0, &vote, previous, Some(applied), &[]));
+        }
         let entries = log.limited_get_log_entries(start, end).await.map_err(|error| error.to_string())?;
         if entries.first().is_none_or(|first| first.log_id.index != start) {
             return Err(format!("the relay's log no longer has entry {start}"));
         }
-        Ok(encode_append(0, &vote, after, entries.last().map(|last| last.log_id), &entries))
+        Ok(encode_append(0, &vote, previous, entries.last().map(|last| last.log_id), &entries))
     }
 
     /// Fetches the log from relays whenever this replica is not a voter. Returns when the cluster is no longer large.
     pub async fn follow_relays(&self, links: &Links) {
         let (mut turn, mut switched_at, mut working) = (0_usize, Instant::now(), None);
-        while self.0.record.borrow().is_large() {
+        while self.0.record.borrow().is_large() && !self.0.history.is_contradicted() {
             let this = links.local();
             let is_member = self.with_metrics(|it| it.membership_config.membership().get_node(&this.0).is_some());
             self.0.quiescence.set_detached(!is_member && !self.votes_or_leads());
@@ -160,6 +172,7 @@ impl Replica {
 
     async fn apply_relayed(&self, append: Append) -> Result<(), String> {
         let Some(last) = append.leader_commit else { return Err("the relayed entries are not committed".into()) };
+        self.0.history.check_append(&append, self.with_metrics(|metrics| metrics.local_committed)).await?;
         // While the leader replicates to this node, possibly with a snapshot, it remains the only source. A learner is not
         // notified of its removal, so it waits until that contact has ended.
         if self.has_direct_contact() && self.wait_applied(last.index, self.contact_timeout()).await {

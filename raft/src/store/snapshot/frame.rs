@@ -12,6 +12,7 @@ use crate::snapshot::SnapshotError;
 use crate::store::SnapshotMeta;
 use crate::wire::SnapshotMetaWire;
 use bytes::Bytes;
+use messenger_machine::history::RunGaps;
 use messenger_proto::wire::Wire;
 use messenger_proto::wire_struct;
 use prost::encoding::{decode_varint, encode_varint};
@@ -31,6 +32,8 @@ pub(super) struct Header {
     pub(super) meta: SnapshotMeta,
     /// The digest chained up to there.
     pub(super) digest: u64,
+    /// The periods in which the rows did not change. A receiver that changed in one of them has another history.
+    pub(super) run_gaps: RunGaps,
 }
 
 /// The form of what follows a header.
@@ -38,13 +41,14 @@ const VERSION: u32 = 2;
 
 wire_struct! {
     /// See [`Header`].
-    struct HeaderWire { 1 => version: u32, 2 => group: u32, 3 => meta: SnapshotMetaWire, 4 => digest: u64 }
+    struct HeaderWire { 1 => version: u32, 2 => group: u32, 3 => meta: SnapshotMetaWire, 4 => digest: u64, 5 [Compatible] => run_gaps: Option<RunGaps> }
 }
 
 impl From<&Header> for HeaderWire {
     fn from(header: &Header) -> Self {
-        let Header { group, ref meta, digest } = *header;
-        Self { version: VERSION, group, meta: meta.into(), digest }
+        let Header { group, ref meta, digest, ref run_gaps } = *header;
+        let run_gaps = (!run_gaps.gaps.is_empty()).then(|| run_gaps.clone());
+        Self { version: VERSION, group, meta: meta.into(), digest, run_gaps }
     }
 }
 
@@ -137,12 +141,13 @@ pub(super) fn decode(bytes: &Bytes, number: u32) -> Result<Frame, SnapshotError>
     match bytes[0] {
         HEADER => {
             let unreadable = |_| damaged("the header can't be read");
-            let HeaderWire { version, group, meta, digest } = HeaderWire::decode_from(payload).map_err(unreadable)?;
+            let HeaderWire { version, group, meta, digest, run_gaps } =
+                HeaderWire::decode_from(payload).map_err(unreadable)?;
             if version != VERSION {
                 return Err(damaged("its version is unknown"));
             }
             let meta = meta.try_into().map_err(unreadable)?;
-            Ok(Frame::Header(Box::new(Header { group, meta, digest })))
+            Ok(Frame::Header(Box::new(Header { group, meta, digest, run_gaps: run_gaps.unwrap_or_default() })))
         }
         ROWS => Ok(Frame::Rows(Rows(payload))),
         END => {
@@ -168,8 +173,9 @@ mod tests {
             }
             Frame::Rows(Rows(buf.into()))
         });
-        let header = (any::<u32>(), metas(), any::<u64>())
-            .prop_map(|(group, meta, digest)| Frame::Header(Box::new(Header { group, meta, digest })));
+        let header = (any::<u32>(), metas(), any::<u64>()).prop_map(|(group, meta, digest)| {
+            Frame::Header(Box::new(Header { group, meta, digest, run_gaps: RunGaps::default() }))
+        });
         let end = any::<(u64, u64)>().prop_map(|(rows, hash)| Frame::End(End { rows, hash }));
         prop_oneof![rows, header, end]
     }

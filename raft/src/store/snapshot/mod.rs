@@ -42,7 +42,12 @@ pub(crate) mod testing {
     /// The frames of a snapshot that has `rows`, one in each frame.
     pub(crate) fn framed(group: GroupId, rows: Vec<Bytes>) -> impl Iterator<Item = Bytes> + Send {
         let meta = SnapshotMeta { last_log_id: Some(log_id(1, 1, 1)), ..SnapshotMeta::default() };
-        let header = Frame::Header(Box::new(Header { group: group.0, meta, digest: 0 }));
+        let header = Frame::Header(Box::new(Header {
+            group: group.0,
+            meta,
+            digest: 0,
+            run_gaps: messenger_machine::history::RunGaps::default(),
+        }));
         let count = rows.len() as u32;
         let (mut rows, mut hash) = ((1..).zip(rows), RowHash::default());
         let middle = std::iter::from_fn(move || {

@@ -40,6 +40,10 @@ impl ReceivedSnapshot {
     pub fn meta(&self) -> &SnapshotMeta {
         &self.header.meta
     }
+
+    pub(crate) fn run_gaps(&self) -> &messenger_machine::history::RunGaps {
+        &self.header.run_gaps
+    }
 }
 
 /// Takes a snapshot's frames.

@@ -10,9 +10,10 @@ use crate::blocking;
 use crate::snapshot::SnapshotError;
 use crate::store::keys::STATE_PREFIX;
 use crate::store::tables::{GroupTables, RowHash};
-use crate::store::{Inner, SnapshotMeta};
+use crate::store::{Inner, SnapshotMeta, StoreError};
 use crate::types::{GroupId, TypeConfig};
 use bytes::Bytes;
+use messenger_machine::history;
 use openraft::type_config::alias::LeaderIdOf;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -154,7 +155,8 @@ async fn read(store: &Inner, group: GroupId, frames: &Frames) -> Result<(), Snap
         number += 1;
         sent
     };
-    let header = Header { group: group.0, meta, digest: row.digest };
+    let run_gaps = history::run_gaps(&view).map_err(|error| StoreError::Corrupt(error.to_string()))?;
+    let header = Header { group: group.0, meta, digest: row.digest, run_gaps };
     if !send(&Frame::Header(Box::new(header))).await {
         return Ok(());
     }

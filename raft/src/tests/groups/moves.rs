@@ -43,6 +43,7 @@ pub fn record(addresses: &[SocketAddr], replicas: &[u64]) -> ClusterState {
         restored: None,
         restore_unconfirmed: false,
         restore_note: None,
+        history: None,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),

@@ -273,6 +273,7 @@ pub fn state(nodes: u64, shards: &[&[u64]]) -> Arc<ClusterState> {
         restored: None,
         restore_unconfirmed: false,
         restore_note: None,
+        history: None,
         incarnation: None,
         signing_secrets: Vec::new(),
         splits: Vec::new(),

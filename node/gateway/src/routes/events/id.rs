@@ -1,4 +1,4 @@
-//! Event ids: the positions that a device has reached since its acknowledgements were last stored.
+//! Event ids: the history that a device has seen, and its positions since its acknowledgements were last stored.
 //!
 //! Owns: the content of an id, its size limit and its encoding.
 //! Must not know: how positions are stored, or how an id is sent.
@@ -8,45 +8,58 @@ use super::source::Received;
 use crate::parse::cursor::CursorSeal;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{Position, Rev, Seq, ThreadId};
+use messenger_proto::ids::{Millis, Position, Rev, Seq, ThreadId, TimelineId};
+use messenger_proto::slot::Slot;
+use messenger_service::devices::history::{HistoryPosition, HistoryToken};
 use std::collections::BTreeMap;
 
 /// A thread adds about 30 characters to an id, and never more than 63, so an id fits the 8 KiB header line of common proxies.
 pub(super) const THREADS_MAX: usize = 100;
-/// The first byte of an encoded id.
+/// The first byte of an id without a history, which the cluster issues before version 12.
 const FORMAT: u8 = 1;
+/// The first byte of an id with one.
+const WITH_HISTORY: u8 = 2;
 
 /// The positions that an id acknowledges.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct EventId(BTreeMap<ThreadId, Received>);
+pub(super) struct EventId {
+    pub(super) threads: BTreeMap<ThreadId, Received>,
+    /// The history that the positions belong to. It outlives them, so an empty id detects a rollback too.
+    pub(super) history: Option<HistoryPosition>,
+}
 
 impl EventId {
     /// Whether an event can be recorded without exceeding [`THREADS_MAX`].
     pub(super) fn fits(&self, received: Option<&Received>) -> bool {
-        received.is_none_or(|received| self.0.len() < THREADS_MAX || self.0.contains_key(&received.thread))
+        received.is_none_or(|received| self.threads.len() < THREADS_MAX || self.threads.contains_key(&received.thread))
     }
 
     /// Records an event that [`EventId::fits`].
     pub(super) fn record(&mut self, received: Received) {
         debug_assert!(self.fits(Some(&received)));
-        let entry = self.0.entry(received.thread).or_insert(received);
+        if let Some(history) = &mut self.history
+            && received.at > history.newest.map_or(Millis(0), |(at, _)| at)
+        {
+            history.newest = Some((received.at, Slot::of_thread(received.thread)));
+        }
+        let entry = self.threads.entry(received.thread).or_insert(Received { at: Millis(0), ..received });
         entry.delivered = entry.delivered.max(received.delivered);
         // An entry that was carried over from the presented id can be ahead of a repeated event.
         entry.position = entry.position.into_iter().chain(received.position).max_by_key(|position| position.rev);
     }
 
     pub(super) fn threads(&self) -> impl Iterator<Item = Received> {
-        self.0.values().copied()
+        self.threads.values().copied()
     }
 
     pub(super) fn remove(&mut self, thread: ThreadId) {
-        self.0.remove(&thread);
+        self.threads.remove(&thread);
     }
 
     /// Drops entries until half of the id is free. Their events will be delivered again.
     pub(super) fn leave_space(&mut self) {
-        while self.0.len() > THREADS_MAX / 2 {
-            self.0.pop_last();
+        while self.threads.len() > THREADS_MAX / 2 {
+            self.threads.pop_last();
         }
     }
 
@@ -63,10 +76,18 @@ impl EventId {
         id.ok_or_else(|| ApiError::new(ErrorCode::InvalidCursor, detail))
     }
 
-    /// [`FORMAT`], then for each thread its id and three varints. Revision 0 stands for no position.
+    /// The format; with a history, the timeline and three varints; then for each thread its id and three varints. Time 0 stands for
+    /// no event, and revision 0 for no position.
     fn encode(&self) -> Vec<u8> {
-        let mut bytes = vec![FORMAT];
-        for Received { thread, delivered, position } in self.threads() {
+        let mut bytes = vec![if self.history.is_some() { WITH_HISTORY } else { FORMAT }];
+        if let Some(HistoryPosition { token, newest }) = self.history {
+            bytes.extend_from_slice(&token.timeline.0);
+            let (at, slot) = newest.map_or((0, 0), |(at, slot)| (at.0, slot.get().into()));
+            for number in [token.run.0, at, slot] {
+                put_varint(&mut bytes, number);
+            }
+        }
+        for Received { thread, delivered, position, .. } in self.threads() {
             bytes.extend_from_slice(&thread.0);
             let Position { seq, rev } = position.unwrap_or_default();
             for number in [delivered.0, seq.0, rev.0] {
@@ -77,15 +98,23 @@ impl EventId {
     }
 
     fn decode(bytes: &[u8]) -> Option<Self> {
-        let mut rest = bytes.strip_prefix(&[FORMAT])?;
+        let (&format, mut rest) = bytes.split_first().filter(|(format, _)| [FORMAT, WITH_HISTORY].contains(format))?;
         let mut id = Self::default();
+        if format == WITH_HISTORY {
+            let (timeline, numbers) = rest.split_first_chunk()?;
+            rest = numbers;
+            let token = HistoryToken { timeline: TimelineId(*timeline), run: Millis(take_varint(&mut rest)?) };
+            let (at, slot) = (take_varint(&mut rest)?, u16::try_from(take_varint(&mut rest)?).ok()?);
+            let newest = (at > 0).then(|| (Millis(at), Slot::from_low_bits(slot)));
+            id.history = Some(HistoryPosition { token, newest });
+        }
         while !rest.is_empty() {
             let (thread, numbers) = rest.split_first_chunk()?;
             rest = numbers;
             let delivered = Seq(take_varint(&mut rest)?);
             let position = Position { seq: Seq(take_varint(&mut rest)?), rev: Rev(take_varint(&mut rest)?) };
             let position = (position.rev.0 > 0).then_some(position);
-            let received = Received { thread: ThreadId(*thread), delivered, position };
+            let received = Received { thread: ThreadId(*thread), delivered, position, at: Millis(0) };
             if !id.fits(Some(&received)) {
                 return None;
             }
@@ -130,7 +159,7 @@ pub(super) mod tests {
 
     pub(in super::super) fn received(thread: usize, seq: u64) -> Received {
         let position = Some(Position { seq: Seq(seq), rev: Rev(seq) });
-        Received { thread: ThreadId((thread as u128).to_be_bytes()), delivered: Seq(seq), position }
+        Received { thread: ThreadId((thread as u128).to_be_bytes()), delivered: Seq(seq), position, at: Millis(0) }
     }
 
     #[test]
@@ -156,19 +185,20 @@ pub(super) mod tests {
 
     proptest! {
         #[test]
-        fn an_id_round_trips(entries in prop::collection::vec((0..THREADS_MAX, any::<[u64; 3]>(), 0..64_u32), 0..200)) {
-            let mut id = EventId::default();
+        fn an_id_round_trips(entries in prop::collection::vec((0..THREADS_MAX, any::<[u64; 3]>(), 0..64_u32), 0..200), history: Option<([u8; 16], u64)>) {
+            let token = history.map(|(timeline, run)| HistoryToken { timeline: TimelineId(timeline), run: Millis(run) });
+            let mut id = EventId { history: token.map(|token| HistoryPosition { token, newest: None }), ..EventId::default() };
             for (thread, numbers, shift) in entries {
                 let [delivered, seq, rev] = numbers.map(|number| number >> shift);
                 let position = (rev > 0).then_some(Position { seq: Seq(seq), rev: Rev(rev) });
-                id.record(Received { position, ..received(thread, delivered) });
+                id.record(Received { position, at: Millis(seq), ..received(thread, delivered) });
             }
             prop_assert_eq!(EventId::open(&seal(), &id.sealed(&seal())).unwrap(), id);
         }
 
         #[test]
-        fn arbitrary_bytes_never_panic_or_exceed_the_limit(bytes in prop::collection::vec(any::<u8>(), 0..4_000)) {
-            let id = EventId::decode(&[&[FORMAT], &bytes[..]].concat());
+        fn arbitrary_bytes_never_panic_or_exceed_the_limit(bytes in prop::collection::vec(any::<u8>(), 0..4_000), format in FORMAT..=WITH_HISTORY) {
+            let id = EventId::decode(&[&[format], &bytes[..]].concat());
             prop_assert!(id.is_none_or(|id| id.threads().count() <= THREADS_MAX));
         }
     }

@@ -6,17 +6,24 @@
 
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
-use messenger_proto::ids::{Position, Seq, ThreadId};
+use messenger_proto::ids::{Millis, Position, Seq, ThreadId};
+use messenger_service::devices::history::Reload;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
 /// Starts sessions.
 pub trait EventSource: Send + Sync {
-    /// Starts a session at the device's stored positions. It ends when the subscription is dropped.
+    /// Starts a session at the device's stored positions. It ends when the subscription is dropped. With `reload`, its first
+    /// batch has that frame.
     ///
     /// # Errors
     /// The node has reached its connection limit.
-    fn subscribe(&self, identity: Arc<Identity>, frames: Frames) -> Result<Subscription, ApiError>;
+    fn subscribe(
+        &self,
+        identity: Arc<Identity>,
+        frames: Frames,
+        reload: Option<Reload>,
+    ) -> Result<Subscription, ApiError>;
 }
 
 /// The frames that a subscriber wants.
@@ -64,6 +71,8 @@ pub struct Received {
     pub delivered: Seq,
     /// Where the device resumes the thread.
     pub position: Option<Position>,
+    /// The time of the event, or 0 if it has none.
+    pub at: Millis,
 }
 
 /// Why a session ended.

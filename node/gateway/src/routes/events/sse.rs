@@ -21,9 +21,10 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 const RETRY: &str = "retry: 1000\n\n";
 
 /// The body of a stream whose ids begin with the entries of `id`.
-pub(super) fn body(subscription: Subscription, id: EventId, seal: CursorSeal) -> Body {
+pub(super) fn body(subscription: Subscription, id: EventId, seal: CursorSeal, reloads: bool) -> Body {
     // The first event replaces the id that the client presented.
-    let writer = Writer { id, seal, is_changed: true, bytes_until_id: 0 };
+    // A client that stored the new id at `hello` could miss the `reload` that follows it.
+    let writer = Writer { id, seal, is_changed: true, bytes_until_id: if reloads { usize::MAX } else { 0 } };
     let chunks = stream::unfold(Some((subscription, writer)), |state| async move {
         let (mut subscription, mut writer) = state?;
         let (text, is_open) = next_chunk(&mut subscription, &mut writer).await;
@@ -98,7 +99,7 @@ mod tests {
 
     async fn opened() -> (mpsc::Sender<Batch>, oneshot::Sender<End>, Body) {
         let ((batch_sender, batches), (end_sender, end)) = (mpsc::channel(1), oneshot::channel());
-        let mut body = body(Subscription { batches, end }, EventId::default(), seal());
+        let mut body = body(Subscription { batches, end }, EventId::default(), seal(), false);
         assert_eq!(chunk(&mut body).await, RETRY);
         (batch_sender, end_sender, body)
     }

@@ -78,7 +78,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         key: Key::Required,
         body: body::<NewMessage>(|| json!({ "client_seq": 1, "ciphertext": A_CIPHERTEXT, "ttl_seconds": 3600 })),
         successes: &[located::<MessageView>(202, "The message is stored on disk on a majority of replicas.")],
+        headers: &[crate::middleware::history::PARAMETER],
         errors: &[
+            E::HistoryChanged,
             E::NotFound,
             E::NotAMember,
             E::Forbidden,

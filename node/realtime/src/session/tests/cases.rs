@@ -9,6 +9,7 @@ fn message(thread: ThreadId, n: u64) -> Arc<SharedEvent> {
     let kind = EventKind::Message { sender: user("other"), hidden_from: Vec::new() };
     let (body, for_sender) = (Bytes::new(), Bytes::new());
     Arc::new(SharedEvent {
+        at: messenger_proto::ids::Millis(0),
         thread,
         rev: Rev(n),
         seq: Some(Seq(n)),

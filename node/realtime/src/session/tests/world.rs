@@ -72,6 +72,7 @@ impl History {
         let (rev, seq) = (Rev(self.events.len() as u64 + 1), event.then_some(Seq(self.seq)));
         let (body, for_sender) = (Bytes::new(), Bytes::new());
         self.events.push(Arc::new(SharedEvent {
+            at: messenger_proto::ids::Millis(0),
             thread,
             rev,
             seq,

@@ -57,7 +57,7 @@ impl Connection {
             Ok(state) => state,
             Err(refusal) => return self.replay.indexed(&mut self.session, Err(refusal), now),
         };
-        if self.resumption.must_displace(&state) {
+        if self.resumption.must_displace(&self.node, &state) {
             self.work.push(Box::pin(resumption::displace(self.node.clone(), Arc::clone(&self.identity), state)));
             return;
         }

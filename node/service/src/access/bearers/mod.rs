@@ -151,6 +151,45 @@ impl Bearers {
         credential: Result<&str, AuthError>,
         address: Option<IpAddr>,
     ) -> Result<Arc<Identity>, Unknown> {
+        let identity = self.authenticate(credential, address).await?;
+        self.check_timeline(&identity, false)?;
+        Ok(identity)
+    }
+
+    /// The same as [`Self::identify`], but also accepts a server admin while the timeline is unconfirmed. Use it only for the
+    /// operations that repair legal holds and maximum ages.
+    ///
+    /// # Errors
+    /// As for [`Self::identify`].
+    pub async fn identify_for_repair(
+        &self,
+        credential: Result<&str, AuthError>,
+        address: Option<IpAddr>,
+    ) -> Result<Arc<Identity>, Unknown> {
+        let identity = self.authenticate(credential, address).await?;
+        self.check_timeline(&identity, true)?;
+        if identity.is_for_mcp_only() { Err(AuthError::McpOnly.into()) } else { Ok(identity) }
+    }
+
+    /// Rejects a credential whose revocation an unconfirmed timeline may have lost. An admin's new token counts as one, because a
+    /// restored password obtains it.
+    fn check_timeline(&self, identity: &Identity, admits_admins: bool) -> Result<(), AuthError> {
+        let Some(began_at) = self.0.router.unconfirmed_since() else { return Ok(()) };
+        // A token's time has no milliseconds.
+        let precision_ms = if identity.signed_by == KeyMark::API_KEY { 1 } else { 1_000 };
+        let is_new = identity.issued_at.0 / precision_ms >= began_at.0 / precision_ms;
+        if is_new && (identity.role == ServerRole::User || admits_admins) {
+            Ok(())
+        } else {
+            Err(AuthError::UnconfirmedTimeline)
+        }
+    }
+
+    async fn authenticate(
+        &self,
+        credential: Result<&str, AuthError>,
+        address: Option<IpAddr>,
+    ) -> Result<Arc<Identity>, Unknown> {
         let (rates, text) = (&self.0.rates, credential?);
         rates.pace_failures(address).await;
         if !ApiKeyText::is_one(text) {
@@ -189,6 +228,9 @@ impl Bearers {
                 Some(known) => drop(self.keys().put(id, Known { asked: earlier, ..known.clone() })),
                 None => drop(self.keys().pop(&id)),
             }
+        }
+        if let Some(Err(error)) = known.as_ref().map(|known| self.check_timeline(&known.identity, false)) {
+            return Err(Refusal::new(error.code(), error.to_string()));
         }
         Ok(known.map(|known| known.identity).filter(|identity| (self.0.clock)() < identity.expires_at))
     }

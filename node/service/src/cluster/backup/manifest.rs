@@ -8,10 +8,11 @@ use super::chunks::ChunkName;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::{BackupSplit, Hidden};
-use messenger_proto::ids::{BackupId, ClusterId, IncarnationId};
+use messenger_proto::ids::{BackupId, ClusterId, IncarnationId, TimelineId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::restore::Whole;
 use messenger_proto::split::SlotTable;
+use messenger_proto::timeline::Timeline;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -113,6 +114,9 @@ pub struct Manifest {
     /// See [`Origin`].
     #[serde(default, with = "optional_text", skip_serializing_if = "Option::is_none")]
     pub incarnation: Option<IncarnationId>,
+    /// The cluster's timeline, unless that was its first.
+    #[serde(default, with = "optional_text", skip_serializing_if = "Option::is_none")]
+    pub timeline: Option<TimelineId>,
     /// That cluster's secret, base64: the ids of threads depend on it.
     pub secret: Hidden,
     /// The format of the rows.
@@ -147,6 +151,12 @@ impl Manifest {
     #[must_use]
     pub fn origin(&self) -> Origin {
         Origin { cluster: self.cluster_id, incarnation: self.incarnation }
+    }
+
+    /// The timeline that it is of.
+    #[must_use]
+    pub fn timeline_id(&self) -> TimelineId {
+        self.timeline.unwrap_or_else(|| Timeline::first(self.cluster_id, self.incarnation).id)
     }
 
     /// The slots of its shards; `None` if it has no shards.
@@ -306,6 +316,7 @@ pub(super) mod tests {
             version: "1.2.3".into(),
             cluster_id: ClusterId([7; 16]),
             incarnation: None,
+            timeline: None,
             secret: Hidden("c2VjcmV0".into()),
             store_format: 5,
             shards,

@@ -9,8 +9,9 @@
 //! | `backups/ID.json` | a backup; written last, so that all it names is there |
 //! | `chunks/SHARD/NAME` | rows of a shard, or the list of its chunks; shared by all backups that have them |
 //! | `files/SHARD/FILE.PART` | a part of a file; shared by all backups that include the file |
-//! | `encryption.age` | present if all objects are encrypted: see [`super::encryption`] |
+//! | `encryption.age` | present if all objects except `timelines/` are encrypted: see [`super::encryption`] |
 //! | `log/CLUSTER/…` | a continuous backup: see [`super::log`] |
+//! | `timelines/` | see [`crate::files::timeline_records`] |
 //! | `running/WHAT-ID` | a backup that is being made, or a pruning: see [`super::lease`] |
 
 use super::chunks::ChunkName;
@@ -21,6 +22,7 @@ use super::manifest::{ChunkEntry, ShardEntry};
 use super::spool::Spool;
 use crate::files::media::Pace;
 use crate::files::objects::{self, Kept, Unusable};
+use crate::files::timeline_records::TimelineRecords;
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
 use messenger_base::config::BackupConfig;
@@ -124,6 +126,12 @@ impl BackupStore {
     pub(super) fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
         let encryption = Arc::new(Encryption::new(Arc::clone(&store), Arc::clone(&name), key));
         Self { store, name, encryption, pace: Pace::default(), scratch: None }
+    }
+
+    /// The records of the timeline that this location belongs to.
+    #[must_use]
+    pub fn timeline_records(&self) -> TimelineRecords {
+        TimelineRecords::new(Arc::clone(&self.store))
     }
 
     /// The same location, with a limit on reads.

@@ -6,8 +6,8 @@
 //! Owns: deciding that no shard references a block or an object.
 //! Must not know: why a block was recalled.
 //! Invariants: objects are listed before the shards are queried. A record precedes its object and is never created again, so a listed
-//! object without a record can never be referenced by this cluster. [`super::ownership`] protects its copies, and
-//! [`super::damage`] the messages whose current block is lost.
+//! object without a record can never be referenced by this cluster. [Timelines](crate::cluster::timelines) protect its
+//! copies, and [`super::damage`] the messages whose current block is lost.
 
 use super::offload::BlockOrigin;
 use super::{Pass, RUN_FOR, deadline, slots_around};
@@ -144,9 +144,6 @@ impl Pass {
             let known: BTreeSet<SegmentId> = known.segments.iter().map(|it| it.segment).collect();
             for object in objects {
                 if !known.contains(&object.segment) && referenced_bytes(&self.router, object.segment).await?.is_none() {
-                    if !self.may_delete().await? {
-                        return Ok(());
-                    }
                     if !object.is_temporary() && !Box::pin(self.is_redundant(object.segment)).await? {
                         continue;
                     }

@@ -8,13 +8,11 @@ mod cleanup;
 mod damage;
 mod discard;
 mod offload;
-mod ownership;
 mod pause;
 
 pub(crate) use cleanup::referenced_bytes;
 pub use damage::{CheckedSegment, DamagedBlocks, SegmentCursor, damaged_blocks, next_segment};
 pub use discard::{discard, lost_blocks};
-pub use ownership::claim;
 
 use crate::files::media::Media;
 use futures_util::future::join_all;
@@ -112,17 +110,13 @@ pub async fn prepare_store(router: &Router, media: &Media, deadline: Instant) ->
     media.claim_history_store().await
 }
 
-/// Checks that this node can reach the cluster's history, and returns whether another copy of the cluster has used it.
+/// Checks that this node can reach the cluster's history.
 ///
 /// # Errors
 /// [`ErrorCode::StorageUnavailable`].
-pub async fn check_store(media: Option<&Media>) -> Result<bool, Refusal> {
+pub async fn check_store(media: Option<&Media>) -> Result<(), Refusal> {
     let media = media.ok_or_else(|| Refusal::new(ErrorCode::StorageUnavailable, "The node has no [media] section."))?;
-    let check = async {
-        media.check_history_store().await?;
-        media.has_history_conflict().await
-    };
-    timeout(CHECK_WITHIN, check).await.map_err(|_| no_response())?
+    timeout(CHECK_WITHIN, media.check_history_store()).await.map_err(|_| no_response())?
 }
 
 /// Designates the file storage of a restored cluster, if the feature was on. Its backup may have had no segment yet.
@@ -165,15 +159,10 @@ pub async fn status(router: &Router, media: Option<&Media>, deadline: Instant) -
 /// # Errors
 /// The refusal of the shard that stores the setting.
 pub async fn schedule(router: &Router, media: Option<&Media>, job: JobId, starts_passes: bool) -> Result<(), Refusal> {
-    let has_conflict = match media {
-        Some(media) => ownership::renew(router, media).await,
-        None => false,
-    };
-    let policy = router.ask(ColdPolicyQuery {}, deadline()).await?;
-    // During a conflict, a copy may still recall its messages, after which it no longer needs the folder.
-    if !starts_passes || (has_conflict && policy.after_s.is_some()) {
+    if !starts_passes {
         return router.run(header(), ContinueColdSchedule { job }, deadline()).await.map(drop);
     }
+    let policy = router.ask(ColdPolicyQuery {}, deadline()).await?;
     let table = router.slot_table().ok_or_else(starting)?;
     let slots = table.shards().map(|shard| table.slots_of(shard).start).collect();
     let subjects = blocking::run(move || subjects_in(slots)).await.map_err(|_| starting())?;
@@ -218,8 +207,6 @@ pub struct Pass {
     pub background: Background,
     /// The job's subject, which is in the shard's first slot.
     pub subject: ThreadId,
-    /// When this node started.
-    pub node_started: Instant,
 }
 
 impl Pass {

@@ -95,11 +95,8 @@ impl Pass {
     /// # Errors
     /// The error of the shard or of file storage.
     pub async fn offload(&self, cursor: OffloadCursor) -> Result<(), Refusal> {
-        // An erasure starts a pass over only its thread. The schedule, which checks for a conflict, is not involved.
+        // An erasure starts a pass over only its thread.
         let only = cursor.thread.filter(|thread| *thread == self.subject);
-        if only.is_some() && self.media.has_history_conflict().await? {
-            return Ok(());
-        }
         let includes = |thread| only.is_none_or(|only| only == thread);
         let (until, mut next, mut skips_merge) = (Instant::now() + RUN_FOR, Some(cursor), false);
         let (mut pending, mut bytes) = (Vec::new(), 0);

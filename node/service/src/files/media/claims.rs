@@ -7,6 +7,7 @@
 
 use super::inventory::modified;
 use super::{Media, refused};
+use crate::files::timeline_records::cluster_name;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use messenger_proto::error::Refusal;
@@ -37,20 +38,13 @@ impl Claim {
     }
 }
 
-pub(super) fn name(cluster: &ClusterState) -> String {
-    match cluster.incarnation {
-        Some(incarnation) => format!("{}-{incarnation}", cluster.cluster),
-        None => cluster.cluster.to_string(),
-    }
-}
-
 impl Media {
     /// Records that a cluster uses the store.
     ///
     /// # Errors
     /// The store's error.
     pub async fn claim(&self, cluster: &ClusterState) -> Result<(), object_store::Error> {
-        let (own, day) = (name(cluster), UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() / 86_400);
+        let (own, day) = (cluster_name(cluster), UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() / 86_400);
         let place = Place::from(format!("{CLUSTERS}/{day}/{own}"));
         self.0.store.put(&place, Bytes::from_static(b"\n").into()).await?;
         let claims: Vec<_> = self.0.store.list(Some(&Place::from(CLUSTERS))).try_collect().await?;
@@ -71,7 +65,7 @@ impl Media {
     /// # Errors
     /// [`messenger_proto::error::ErrorCode::StorageUnavailable`].
     pub async fn other_claims(&self, cluster: &ClusterState) -> Result<Vec<Claim>, Refusal> {
-        let (own, mut claims) = (name(cluster), Vec::new());
+        let (own, mut claims) = (cluster_name(cluster), Vec::new());
         let mut listing = self.0.store.list(Some(&Place::from(CLUSTERS)));
         while let Some(object) = listing.try_next().await.map_err(|error| refused(&error))? {
             if object.location.filename() != Some(&own)

@@ -2,17 +2,20 @@
 //!
 //! Owns: whether this cluster may delete anything, and the only calls that delete such objects.
 //! Must not know: which objects are still needed.
-//! Invariants: a cluster deletes nothing if it is fenced, or from the start of its restore until the operator confirms it. A node that
-//! does not know the cluster record yet deletes nothing either.
+//! Invariants: a node deletes nothing while its timeline is unconfirmed or superseded, or before it has compared its disk with the
+//! store.
 
 use super::inventory::unavailable;
 use super::{Media, refused};
+use crate::files::timeline_records::TimelineRecords;
 use messenger_proto::asset::AssetId;
 use messenger_proto::error::{ErrorCode, Refusal};
 use object_store::path::Path as Place;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
 use std::io::ErrorKind;
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 /// Permission to delete objects, which only [`Media::deleter`] grants.
 pub(super) struct Deleter<'a>(&'a dyn ObjectStore);
@@ -49,12 +52,23 @@ impl Media {
         self.0.guard.get_or_init(|| Box::new(guard));
     }
 
+    /// Allows or forbids deletions. A node forbids them until it has compared its disk with [`Media::timeline_records`].
+    pub fn allow_deletions(&self, is_allowed: bool) {
+        self.0.may_delete.store(is_allowed, Ordering::Release);
+    }
+
+    /// The records of the timeline that this store belongs to.
+    #[must_use]
+    pub fn timeline_records(&self) -> TimelineRecords {
+        TimelineRecords::new(Arc::clone(&self.0.store))
+    }
+
     pub(super) async fn check_guard(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
         let Some(guard) = self.0.guard.get() else { return Ok(()) };
         guard.permit(self, file, part).await
     }
 
-    /// Checks that the cluster has no unconfirmed restore. A store that was opened outside a node has no record, and passes.
+    /// Checks that the cluster's timeline is confirmed. A store that was opened outside a node has no record, and passes.
     ///
     /// # Errors
     /// [`ErrorCode::Conflict`] until the confirmation; [`ErrorCode::Unavailable`] while the node is starting.
@@ -62,9 +76,9 @@ impl Media {
         let Some(late) = self.0.record.get() else { return Ok(()) };
         match late.get().map(|record| record.borrow().clone()).filter(|record| record.epoch > 0) {
             None => Err(Refusal::new(ErrorCode::Unavailable, "the node is starting")),
-            Some(record) if record.restore.is_some() || record.restore_unconfirmed => Err(Refusal::new(
+            Some(record) if record.is_unconfirmed() => Err(Refusal::new(
                 ErrorCode::Conflict,
-                "A restored cluster deletes nothing in file storage until you run `messenger cluster confirm-restore`.",
+                "A new timeline deletes nothing in file storage until you run `messenger cluster confirm-restore`.",
             )),
             Some(_) => Ok(()),
         }
@@ -72,6 +86,17 @@ impl Media {
 
     pub(super) async fn deleter(&self) -> Result<Deleter<'_>, Refusal> {
         self.check_restore_confirmed()?;
+        if !self.0.may_delete.load(Ordering::Acquire) {
+            return Err(unavailable("the node has not compared its data directory with file storage yet"));
+        }
+        if let Some(record) = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone()) {
+            let owner = self.timeline_records().owner(&record).await.map_err(|error| refused(&error))?;
+            if owner
+                .is_some_and(|owner| owner.supersedes(&record) || (owner.precedes(&record) && !owner.is_of(&record)))
+            {
+                return Err(unavailable("file storage belongs to another timeline"));
+            }
+        }
         self.check_fence().await?;
         Ok(Deleter(&*self.0.store))
     }

@@ -9,9 +9,9 @@
 //! | `store-id` | tells this store from others |
 //! | `clusters/DAY/NAME` | records that a cluster uses this store |
 //! | `fenced/CLUSTER` | records that a recovery replaced a cluster |
+//! | `timelines/` | see [`super::timeline_records`] |
 //! | `history/NAME/NNNN/ID` | a segment of the cold history of the cluster `NAME` |
 //! | `history-clusters/NAME` | records that this store holds that history |
-//! | `history-owners/NAME/` | the heartbeat by which copies of that cluster detect each other, which is overwritten |
 //! | `assets/XX/ID/PART` | up to [`ASSET_PART`] bytes; `XX` are the last characters of the id |
 
 mod claims;
@@ -20,7 +20,6 @@ mod fence;
 pub mod file_type;
 mod forbidden;
 mod hashing;
-mod heartbeat;
 mod inventory;
 mod mark;
 mod missing;
@@ -60,6 +59,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::io;
 use std::ops::Range;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::runtime::Handle;
@@ -96,6 +96,8 @@ struct Inner {
     cluster: OnceLock<ClusterId>,
     /// See [`Media::use_record`].
     record: OnceLock<LateRecord>,
+    /// See [`Media::allow_deletions`].
+    may_delete: AtomicBool,
     /// See [`Media::guard_deletions`].
     guard: OnceLock<Box<dyn DeletionGuard>>,
 }
@@ -172,6 +174,7 @@ impl Media {
             pictures,
             cluster: OnceLock::new(),
             record: OnceLock::new(),
+            may_delete: AtomicBool::new(true),
             guard: OnceLock::new(),
             forbidden,
         }))

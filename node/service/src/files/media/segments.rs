@@ -6,7 +6,8 @@
 //! store therefore never delete each other's history.
 
 use super::inventory::unavailable;
-use super::{Media, claims, mark, refused};
+use super::{Media, mark, refused};
+use crate::files::timeline_records::cluster_name;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use futures_util::future::BoxFuture;
@@ -106,7 +107,7 @@ impl Media {
 
     pub(crate) fn history_name(&self) -> Result<String, Refusal> {
         let record = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone());
-        let name = record.filter(|record| record.epoch > 0).map(|record| claims::name(&record));
+        let name = record.filter(|record| record.epoch > 0).map(|record| cluster_name(&record));
         name.ok_or_else(|| Refusal::new(ErrorCode::Unavailable, "the node is starting"))
     }
 

@@ -112,6 +112,7 @@ pub async fn create(
         version: env!("CARGO_PKG_VERSION").into(),
         cluster_id: cluster,
         incarnation,
+        timeline: source.timeline.as_deref().and_then(|id| id.parse().ok()),
         secret: source.secret,
         store_format: end.store_format,
         shards,

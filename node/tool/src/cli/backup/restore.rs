@@ -36,13 +36,13 @@ const EXAMPLES: &str = "Examples:
 The target must be a new cluster, of any size, whose first node has `restore = true` under [cluster]. It does not
 serve clients until the restore is complete. If the command is interrupted, run it again to resume.
 
-A restore undoes everything that happened after the backup: revoked API keys and old passwords are valid again, and
-deleted users exist again. See docs/operating/restore.md.";
+A restore undoes everything that happened after the backup, including revocations. It therefore starts a timeline that
+admits no users until you run `messenger cluster confirm-restore`. See docs/operating/restore.md.";
 
 /// Shards that take rows at once.
 const SHARDS: usize = 4;
 /// How long nothing may go on.
-pub(super) const PATIENCE: Duration = Duration::from_mins(3);
+pub(in crate::cli) const PATIENCE: Duration = Duration::from_mins(3);
 /// How long shards may take to tell each other who is in which thread, when all rows are there.
 const AGREE_WITHIN: Duration = Duration::from_hours(1);
 
@@ -119,8 +119,8 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
 fn print_next_step(restore: &RestoreBegun) {
     if restore.unconfirmed {
         eprintln!(
-            "next: place any lost legal holds again, check the maximum ages, and run `messenger cluster confirm-restore`. \
-             Until then, the cluster deletes no files and applies no maximum age. Do not confirm a trial restore."
+            "next: run `messenger cluster confirm-restore --dry-run`, repeat the lost revocations and legal holds, and then run \
+             `messenger cluster confirm-restore`. Until then, users cannot connect, and nothing is erased or sent."
         );
     }
 }
@@ -257,10 +257,15 @@ async fn begin(
         splits: manifest.splits.clone(),
         store_format: manifest.store_format,
         secret: manifest.secret.clone(),
+        timeline: Some(manifest.timeline_id().to_string()),
+        recovered: manifest.recovered,
     };
     let request = serde_json::to_vec(&request).map_err(|error| CliError::Failed(error.to_string()))?;
     let call = Call::new(Method::POST, "/admin/restore").body(request);
     let answer: RestoreBegun = insist(admin, &call, PATIENCE).await?;
+    for warning in &answer.warnings {
+        eprintln!("warning: {warning}");
+    }
     Ok(answer.restored)
 }
 
@@ -299,7 +304,7 @@ fn of(manifest: &Manifest) -> Query {
 }
 
 /// Asks until there is an answer.
-pub(super) async fn insist<T: DeserializeOwned>(
+pub(in crate::cli) async fn insist<T: DeserializeOwned>(
     admin: &AdminArgs,
     call: &Call,
     patience: Duration,

@@ -248,7 +248,9 @@ pub(super) async fn build(store: &BackupStore, plan: &Plan) -> Result<(BackupSto
 
 /// The newest backup, unless it could belong to another cluster than the intended one.
 async fn newest(store: &BackupStore) -> Result<BackupId, CliError> {
-    let clusters = store.catalog().await?.backups.iter().map(|it| it.cluster_id).collect::<BTreeSet<_>>().len();
+    // A cluster that was created again on an empty disk has the same id, but another secret.
+    let backups = store.catalog().await?.backups;
+    let clusters = backups.iter().map(|it| (it.cluster_id, &it.secret.0)).collect::<BTreeSet<_>>().len();
     if clusters > 1 {
         return Err(CliError::Usage(format!(
             "{store} contains backups of {clusters} clusters: select a backup with --backup"

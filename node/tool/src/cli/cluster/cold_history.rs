@@ -30,22 +30,12 @@ pub(super) const EXAMPLES: &str = "Examples:
 Moves old messages from the nodes' disks to file storage (media.place), which then has their only copy outside backups.
 Clients read and change them as before. Before you turn it off, check that the nodes have space for all messages.";
 
-const CLAIM_EXAMPLES: &str = "Examples:
-  messenger cluster cold-history claim --yes
-
-A cluster that is started from disk snapshots shares the original's folder in file storage. When either detects the other,
-both stop offloading messages and deleting segments. Stop all other copies permanently, then run this command on the one
-that you keep. It will delete the segments that it does not reference.";
-
 const DISCARD_EXAMPLES: &str = "Examples:
   messenger cluster cold-history discard SEGMENT
   messenger cluster cold-history discard SEGMENT --yes
 
 Try `messenger files restore` first. The messages of the damaged or missing blocks are deleted permanently, also from
 users' devices and despite legal holds. Intact blocks are kept.";
-
-const CONFLICT: &str = "another copy of this cluster has used the same folder, so offloading and erasure are paused; \
-                        see `messenger cluster cold-history claim --help`";
 
 #[derive(Debug, Args)]
 pub(super) struct ColdHistoryArgs {
@@ -79,15 +69,6 @@ enum ColdHistoryCommand {
     /// Show the setting, and how many messages are in file storage
     #[command(after_help = EXAMPLES)]
     Status(ChangeArgs),
-    /// Resume after another copy of this cluster has used its file storage
-    #[command(after_help = CLAIM_EXAMPLES)]
-    Claim {
-        /// Confirm that no other copy needs its old messages
-        #[arg(long)]
-        yes: bool,
-        #[command(flatten)]
-        change: ChangeArgs,
-    },
     /// Delete the messages that a damaged or missing segment has lost
     #[command(after_help = DISCARD_EXAMPLES)]
     Discard {
@@ -105,14 +86,6 @@ pub(super) async fn run(args: &ColdHistoryArgs) -> Result<(), CliError> {
     let (change, call, done) = match &args.command {
         ColdHistoryCommand::Status(change) => return change.ask(Method::GET, PATH, status_text).await,
         ColdHistoryCommand::Discard { segment, yes, change } => return discard(change, segment, *yes).await,
-        ColdHistoryCommand::Claim { yes: false, .. } => {
-            return Err(CliError::Usage(
-                "other copies of this cluster will lose old messages; add --yes to confirm".into(),
-            ));
-        }
-        ColdHistoryCommand::Claim { change, .. } => {
-            (change, Call::new(Method::POST, format!("{PATH}/claim")), "this cluster now owns its folder".to_owned())
-        }
         ColdHistoryCommand::On { after, change } => {
             let call = post(format!("{PATH}/on"), &json!({ "after_seconds": after.as_secs() }));
             (change, call, format!("messages older than {} will move to file storage", age_text(after.as_secs())))
@@ -169,16 +142,13 @@ async fn until_off(admin: &AdminArgs) -> Result<(), CliError> {
         match status.state {
             ColdHistoryState::Off => return Ok(()),
             ColdHistoryState::On => return Err(CliError::Failed("another command has turned cold history on".into())),
-            ColdHistoryState::Recalling if status.messages == 0 && status.conflict == Some(true) => {
-                return Err(CliError::Failed(format!("all messages are on the nodes, but {CONFLICT}")));
-            }
             ColdHistoryState::Recalling if status.messages == shown => {}
             ColdHistoryState::Recalling => eprintln!("{} messages remain, {}", status.messages, size(status.bytes)),
         }
         unchanged = if status.messages == shown { unchanged + 1 } else { 0 };
         if unchanged == STALLED_POLLS {
             let hint = if shown == 0 {
-                "segments are not deleted for up to five minutes after a node starts"
+                "the next pass deletes the segments, unless `messenger cluster status` shows an unconfirmed timeline"
             } else {
                 "check the nodes' logs for a damaged segment, and see `messenger cluster cold-history discard --help`"
             };
@@ -202,8 +172,7 @@ fn status_text(status: &ColdHistoryStatus) -> String {
         (_, None) => "being moved back to the nodes".to_owned(),
     };
     let folder = status.folder.as_ref().map(|folder| format!(", under {folder}")).unwrap_or_default();
-    let warning = status.storage_error.as_deref().or((status.conflict == Some(true)).then_some(CONFLICT));
-    let warning = warning.map(|text| format!("\nwarning: {text}")).unwrap_or_default();
+    let warning = status.storage_error.as_ref().map(|text| format!("\nwarning: {text}")).unwrap_or_default();
     format!(
         "cold history is {state}\nin file storage: {} messages, {}{folder}{warning}",
         status.messages,

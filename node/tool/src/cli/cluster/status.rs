@@ -131,7 +131,7 @@ pub fn render(status: &ClusterStatus) -> String {
     if let Some(redundancy) = &status.redundancy {
         let _ = writeln!(text, "{}", redundancy_text(status, redundancy));
     }
-    text.push_str(super::confirm_restore::status_text(status));
+    text.push_str(&super::confirm_restore::status_text(status));
     text.push_str(&super::regions::text(status));
     text.push_str(&moves::text(&status.moves));
     let _ = writeln!(text, "{}", super::split::status_text(&status.splits));
@@ -310,6 +310,8 @@ mod tests {
             splits: messenger_base::operator_api::SplitsRow::default(),
             differing: vec![1],
             settings: SettingsRow::default(),
+            contradictions: Vec::new(),
+            timeline: None,
             restore_unconfirmed: false,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: vec![

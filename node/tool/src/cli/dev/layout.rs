@@ -75,6 +75,7 @@ impl Layout {
         let push = PushConfig { private_hosts, ..PushConfig::default() };
         let media = MediaConfig::kept_in(root.join("media").to_string_lossy().into_owned());
         let configs = (1..=nodes).map(|node| Config {
+            file: None,
             node: NodeConfig {
                 id: node.into(),
                 data_dir: "data".into(),

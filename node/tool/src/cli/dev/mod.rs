@@ -98,7 +98,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
     addresses_are_free(&layout)?;
     isolation::apply(&layout)?;
     if args.restore.is_some() && args.media.is_some() {
-        say("warning: this cluster deletes expired files from --media, so it must not be another cluster's storage");
+        say("warning: this cluster takes --media over, so a stopped cluster that used it cannot start again");
     }
     let mut children = Children::start(&layout)?;
     messenger_erased::spawn(mail::show(layout.mail_dir()));

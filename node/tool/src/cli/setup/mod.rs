@@ -135,7 +135,9 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
     outln!("\nMessenger is running at {url}. Its certificate renews automatically.");
     outln!("For operator commands, first run: . {}", layout.cluster().join("operator.env").display());
     if args.restore.is_requested() {
-        outln!("Check the restored data and its legal holds, and then run: messenger cluster confirm-restore");
+        outln!(
+            "Users can connect after you confirm the restore. Review it first: messenger cluster confirm-restore --dry-run"
+        );
         outln!("Backups contain no configuration, so add sections such as [backup] and [mail] to node.toml again.");
     }
     match node.first_admin(&args.admin_user, &url).await? {

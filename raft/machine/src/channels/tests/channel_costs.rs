@@ -64,8 +64,13 @@ impl Meter {
     pub(crate) fn run(&mut self, name: &'static str, op: impl Into<Op>) -> Reply {
         let id = CommandId((self.costs.len() as u128).to_be_bytes());
         let commands = vec![CommandHeader { id, retention: Retention::Keyed, body_hash: 1, bearer: None }.with(op)];
-        let batch =
-            CommandBatch { stamp: Millis(self.shard.now), version: self.shard.version, commands, traced: vec![] };
+        let batch = CommandBatch {
+            stamp: Millis(self.shard.now),
+            version: self.shard.version,
+            commands,
+            traced: vec![],
+            history: None,
+        };
         let counted = Counted { tables: &self.shard.tables, reads: Cell::new(0) };
         let mut overlay = Overlay::new(&counted);
         let mut applied = apply(&mut overlay, LogIndex(0), &batch).unwrap();

@@ -1,6 +1,6 @@
 //! The setting for cold history, and the scheduling of its jobs.
 //!
-//! Owns: the intervals between passes and between heartbeats.
+//! Owns: the interval between passes.
 //! Must not know: what a pass does.
 //! Invariants: a job that runs twice has one successor. A shard never returns to an earlier setting.
 
@@ -31,10 +31,12 @@ fn interval_ms(policy: ColdPolicy, now: Millis) -> u64 {
     }
 }
 
-/// Schedules the job that starts passes at a time, or an earlier one that writes only a heartbeat.
+/// Schedules the job that starts passes at a time. Before [`Feature::Timelines`], earlier jobs only let older nodes write a heartbeat.
 fn schedule(step: &mut Step<'_>, policy: ColdPolicy, passes_at: Millis, command: &Command) -> Result<Outcome, Stop> {
     let mut heartbeat = ColdHeartbeatQuery {}.look_up(&step.rows, step.now)?;
-    if policy.after_s.is_some() {
+    if step.has(Feature::Timelines) {
+        heartbeat.period_ms = 0;
+    } else if policy.after_s.is_some() {
         heartbeat.period_ms = heartbeat.period_ms.max(interval_ms(policy, step.now).min(MINUTE_MS));
     }
     let due = match heartbeat.period_ms {

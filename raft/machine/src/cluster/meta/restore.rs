@@ -5,7 +5,7 @@
 //! Invariants: only a cluster that was made for it takes a backup in, and one alone; until that has ended no node serves
 //! anybody, so that no client sees a part of it; doing a step again changes nothing.
 
-use super::{SECRET_BYTES, done, in_order, record, save};
+use super::{SECRET_BYTES, done, in_order, record, save, timeline};
 use crate::engine::step::{Step, Stop, refuse};
 use messenger_proto::command::Reply;
 use messenger_proto::error::ErrorCode;
@@ -43,6 +43,9 @@ pub(super) fn begin(step: &mut Step<'_>, op: &BeginRestore) -> Result<Reply, Sto
             return refuse(ErrorCode::InvalidRequest, "the splits do not match the shards");
         }
         state.splits.clone_from(&op.splits);
+    }
+    if let Some(begin) = op.timeline.as_ref().filter(|_| state.version.has(Feature::Timelines)) {
+        timeline::push(&mut state, begin, step.now);
     }
     state.secret = op.secret.clone();
     state.shards.clone_from(&op.shards);

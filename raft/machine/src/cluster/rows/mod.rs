@@ -16,4 +16,5 @@ pub mod cold_reference;
 pub mod cold_segment;
 pub mod cold_shard;
 pub mod cold_thread;
+pub mod run_gaps;
 pub mod scrub_state;

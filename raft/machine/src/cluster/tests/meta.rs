@@ -6,6 +6,7 @@ mod restore_confirmation;
 mod scale;
 mod signing;
 mod splits;
+mod timelines;
 
 use crate::cluster::meta;
 use crate::engine::tests::*;
@@ -32,7 +33,8 @@ impl Meta {
         let command =
             Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
         let mut overlay = Overlay::new(&self.0);
-        let batch = CommandBatch { stamp, commands: vec![command], version: Version::FIRST, traced: vec![] };
+        let batch =
+            CommandBatch { stamp, commands: vec![command], version: Version::FIRST, traced: vec![], history: None };
         let mut applied = meta::apply(&mut overlay, LogIndex(1), &batch).unwrap();
         let writes = overlay.into_writes();
         self.0.absorb(writes);
@@ -84,6 +86,7 @@ fn cluster(id: u8) -> ClusterState {
         restored: None,
         restore_unconfirmed: false,
         restore_note: None,
+        history: None,
         incarnation: None,
         signing_secrets: vec![],
         splits: Vec::new(),
@@ -118,7 +121,7 @@ fn a_cluster_that_was_made_for_it_takes_one_backup_in() {
     let begin = |backup: u128| {
         let (secret, shards) = (Bytes::from(vec![9; 32]), vec![placement(0, &[2])]);
         let (backup, splits) = (BackupId(backup), Vec::new());
-        MetaCommand::BeginRestore(BeginRestore { backup, secret, shards, replication: 1, splits })
+        MetaCommand::BeginRestore(BeginRestore { backup, secret, shards, replication: 1, splits, timeline: None })
     };
     let end = |backup: u128| MetaCommand::EndRestore(EndRestore { backup: BackupId(backup) });
     let waits = ClusterState { shards: vec![], restore: Some(Restore { backup: None }), ..cluster(1) };
@@ -143,7 +146,7 @@ fn a_node_keeps_its_data_directory() {
     let mut meta = Meta(MemoryTables::default());
     let check_in = |node, store| {
         let (node, store, versions) = (NodeId(node), StoreId([store; 16]), Versions::FIRST);
-        MetaCommand::CheckIn(CheckIn { node, store, versions, run: None, files: None, found: None })
+        MetaCommand::CheckIn(CheckIn { node, store, versions, run: None, files: None, found: None, begins_run: false })
     };
     assert_eq!(code(meta.run(check_in(1, 1))), ErrorCode::NotFound);
     meta.run(MetaCommand::Bootstrap(cluster(1))).unwrap();
@@ -166,6 +169,7 @@ fn a_node_that_checks_in_knows_its_last_run_from_version_seven_on() {
             run: Some(Run { number, id: run(number) }),
             found: found.map(run),
             files: None,
+            begins_run: false,
         })
     };
     let mut meta = Meta(MemoryTables::default());
@@ -355,7 +359,7 @@ fn a_version_is_in_force_once_every_node_speaks_it_and_keeps_others_away() {
     let spoken = |oldest, newest| Versions { oldest: Version(oldest), newest: Version(newest) };
     let check_in = |node: u64, versions| {
         let (node, store) = (NodeId(node), StoreId([node as u8; 16]));
-        MetaCommand::CheckIn(CheckIn { node, store, versions, run: None, files: None, found: None })
+        MetaCommand::CheckIn(CheckIn { node, store, versions, run: None, files: None, found: None, begins_run: false })
     };
     let finalize = |version| MetaCommand::Finalize(Finalize { version: Version(version) });
     let mut meta = Meta(MemoryTables::default());

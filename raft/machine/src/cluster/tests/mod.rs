@@ -1,5 +1,6 @@
 //! Tests of the cluster: its record, splits, backups and restores.
 
+mod history;
 pub(crate) mod meta;
 pub(crate) mod restore;
 pub(crate) mod restore_confirmation;

@@ -295,8 +295,13 @@ fn a_message_costs_no_look_up_more_unless_there_is_something_to_know() {
         let op = send(GROUP, "ann", 9);
         let command =
             Command { id: CommandId([3; 16]), retention: Retention::Keyed, body_hash: 1, nonce: 0, bearer, op };
-        let batch =
-            CommandBatch { stamp: Millis(shard.now), version: shard.version, commands: vec![command], traced: vec![] };
+        let batch = CommandBatch {
+            stamp: Millis(shard.now),
+            version: shard.version,
+            commands: vec![command],
+            traced: vec![],
+            history: None,
+        };
         let tables = Counting(&shard.tables, Cell::new(0));
         apply(&mut Overlay::new(&tables), LogIndex(99), &batch).unwrap().results.remove(0).unwrap();
         tables.1.get()

@@ -555,8 +555,8 @@ proptest! {
         for length in lengths {
             stamp = Millis(stamp.0 + 100_000);
             let commands: Vec<_> = commands.by_ref().take(length).collect();
-            single.extend(commands.iter().map(|command| CommandBatch { stamp, version: Version::FIRST, commands: vec![command.clone()], traced: vec![] }));
-            batched.push(CommandBatch { stamp, version: Version::FIRST, commands, traced: vec![] });
+            single.extend(commands.iter().map(|command| CommandBatch { stamp, version: Version::FIRST, commands: vec![command.clone()], traced: vec![], history: None }));
+            batched.push(CommandBatch { stamp, version: Version::FIRST, commands, traced: vec![], history: None });
         }
         prop_assert_eq!(run_batches(&batched), run_batches(&single));
     }

@@ -64,6 +64,7 @@ families! {
     cluster::cluster_shard::ClusterShardKey => Copied, // one per shard, in the meta group alone
     cluster::cluster_split::ClusterSplitKey => Copied, // one per split, in the meta group alone
     cluster::cold_gap::ColdGapKey => Prefix, // one per device that has skipped unavailable messages of a thread
+    cluster::run_gaps::RunGapsKey => Copied, // one, if the shard has changed since the cluster recorded a run
     threads::thread::ThreadKey => Prefix, // one per thread
     threads::head::HeadKey => Prefix, // one per thread
     threads::member::MemberKey => Prefix, // one per member there ever was

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use messenger_proto::asset_repair::AssetReference;
 use messenger_proto::ids::{BackupId, CommandId, Millis};
 use messenger_proto::split::Extent;
+use messenger_proto::timeline::HistoryStamp;
 use messenger_proto::version::Version;
 
 /// The value of [`ShardRow::usernames_from`] or [`ShardRow::members_from`] when no user is left. It sorts after every key.
@@ -61,8 +62,9 @@ messenger_proto::wire_struct! {
         1880 [ColdHistory] => has_cold: bool,
         /// The key of the first user whose threads may lack the status of the account. See [`crate::threads::backfill`].
         11 [Succession] => members_from: Bytes,
-        /// Threads and versions begin to count behind this: what had a lower number may have been lost with a cluster that
-        /// this one was restored from.
+        /// The run and the timeline of the last change; see [`crate::history`].
+        12 [Timelines] => history: Option<HistoryStamp>,
+        /// Threads and versions count from above this number, because another timeline may have used the lower ones.
         95 => ahead: u64,
         /// The backup that the shard began with, if it did.
         96 => load: Option<Load>,
@@ -83,7 +85,7 @@ messenger_proto::wire_struct! {
         5 => whole: bool,
         /// The last file reference that was checked; see [`crate::files::asset_repair`].
         6 [AssetRepair] => assets_checked: Option<AssetReference>,
-        /// Deletions are postponed; see [`crate::cluster::restore_confirmation`].
+        /// Deletions are postponed; see [`crate::cluster::confirmation`].
         7 [RestoreConfirmation] => unconfirmed: bool,
     }
 }

@@ -201,8 +201,13 @@ fn only_what_waits_for_its_time_wakes_who_keeps_it() {
     let wakes = |shard: &Shard, op: Op| {
         let command =
             Command { id: CommandId([9; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
-        let batch =
-            CommandBatch { stamp: Millis(shard.now), version: shard.version, commands: vec![command], traced: vec![] };
+        let batch = CommandBatch {
+            stamp: Millis(shard.now),
+            version: shard.version,
+            commands: vec![command],
+            traced: vec![],
+            history: None,
+        };
         let mut overlay = Overlay::new(&shard.tables);
         apply(&mut overlay, LogIndex(99), &batch).unwrap().results.remove(0).unwrap();
         adds_timed_rows(overlay.writes())

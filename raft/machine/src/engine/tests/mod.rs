@@ -106,7 +106,8 @@ impl Shard {
     }
 
     pub(crate) fn batch(&mut self, commands: Vec<Command>) -> Applied {
-        let batch = CommandBatch { stamp: Millis(self.now), version: self.version, commands, traced: vec![] };
+        let batch =
+            CommandBatch { stamp: Millis(self.now), version: self.version, commands, traced: vec![], history: None };
         let fenced = reach::Fenced::for_commands(&self.tables, &batch.commands);
         let mut overlay = Overlay::new(&fenced);
         let applied = apply(&mut overlay, LogIndex(self.log.len() as u64), &batch).unwrap();

@@ -201,8 +201,8 @@ proptest! {
             let version = Version(version);
             stamp = Millis(stamp.0.saturating_add_signed(pause));
             let commands: Vec<_> = commands.by_ref().take(length).collect();
-            single.extend(commands.iter().map(|command| CommandBatch { stamp, version, commands: vec![command.clone()], traced: vec![] }));
-            batched.push(CommandBatch { stamp, version, commands, traced: vec![] });
+            single.extend(commands.iter().map(|command| CommandBatch { stamp, version, commands: vec![command.clone()], traced: vec![], history: None }));
+            batched.push(CommandBatch { stamp, version, commands, traced: vec![], history: None });
         }
         prop_assert!(commands.peek().is_none());
         let in_batches = run_batches(&batched);
@@ -218,7 +218,7 @@ proptest! {
         let stamp = Millis(1_000_000);
         let commands = World::after(&attempts).tried;
         let single = |commands: &[Command]| {
-            commands.iter().map(|command| CommandBatch { stamp, version: Version::FIRST, commands: vec![command.clone()], traced: vec![] }).collect::<Vec<_>>()
+            commands.iter().map(|command| CommandBatch { stamp, version: Version::FIRST, commands: vec![command.clone()], traced: vec![], history: None }).collect::<Vec<_>>()
         };
         let once = run_batches(&single(&commands));
         let granted = |index: usize| match &once.1[index] {
@@ -237,7 +237,7 @@ proptest! {
             }
         }
         let commands: Vec<_> = log.iter().map(|(_, command)| command.clone()).collect();
-        let often = run_batches(&[CommandBatch { stamp, version: Version::FIRST, commands, traced: vec![] }]);
+        let often = run_batches(&[CommandBatch { stamp, version: Version::FIRST, commands, traced: vec![], history: None }]);
         prop_assert_eq!(&once.0, &often.0);
         prop_assert_eq!(&once.2, &often.2);
         for ((at, command), result) in log.iter().zip(&often.1) {

@@ -58,7 +58,8 @@ fn an_entry_is_encoded_routed_weighed_and_carried_out() {
     let op = Op::from_wire(&Op::from(bookmark.clone()).to_wire()).unwrap();
     assert_eq!(own_user(&op), Some(&user("ann")));
     let tables = MemoryTables::default();
-    let batch = CommandBatch { traced: vec![], stamp: Millis(1), version: Version::SEVEN, commands: vec![] };
+    let batch =
+        CommandBatch { traced: vec![], stamp: Millis(1), version: Version::SEVEN, commands: vec![], history: None };
     let mut step = Step::new(&tables, &batch).unwrap();
     let command = CommandHeader::INTERNAL.with(messenger_proto::command::ClaimKey {});
     dispatch(&mut step, &op, &command).unwrap();

@@ -207,7 +207,8 @@ fn a_replica_without_callers_or_subscribers_builds_only_what_search_and_erasure_
         unremembered(SendMessage { readable: true, ..text }.into()),
         unremembered(delete("ann", sent.id)),
     ];
-    let batch = CommandBatch { stamp: Millis(shard.now), version: shard.version, commands, traced: vec![] };
+    let batch =
+        CommandBatch { stamp: Millis(shard.now), version: shard.version, commands, traced: vec![], history: None };
     let run = |outputs| apply_for(&mut Overlay::new(&shard.tables), LogIndex(1), &batch, outputs).unwrap();
     let (all, least) = (run(Outputs::ALL), run(Outputs { replies: false, live_events: false }));
     assert_eq!((all.omitted, least.omitted), (Omitted::default(), Omitted { messages: 1, receipts: 1 }));

@@ -35,8 +35,13 @@ pub(crate) fn thread_with(version: Version, others: &[&str]) -> Shard {
 /// once for all the commands that are applied together.
 fn written(shard: &mut Shard, command: Command) -> Vec<&'static str> {
     shard.now += 1;
-    let batch =
-        CommandBatch { stamp: Millis(shard.now), version: shard.version, commands: vec![command], traced: vec![] };
+    let batch = CommandBatch {
+        stamp: Millis(shard.now),
+        version: shard.version,
+        commands: vec![command],
+        traced: vec![],
+        history: None,
+    };
     let mut overlay = Overlay::new(&shard.tables);
     apply(&mut overlay, LogIndex(1), &batch).unwrap().results.remove(0).unwrap();
     let writes = overlay.into_writes();

@@ -34,8 +34,13 @@ fn a_shard_goes_by_the_highest_version_its_log_named() {
             op,
         };
         let mut overlay = Overlay::new(&shard.tables);
-        let batch =
-            CommandBatch { stamp: Millis(1), version: Version(version), commands: vec![command], traced: vec![] };
+        let batch = CommandBatch {
+            stamp: Millis(1),
+            version: Version(version),
+            commands: vec![command],
+            traced: vec![],
+            history: None,
+        };
         apply(&mut overlay, messenger_proto::ids::LogIndex(1), &batch).unwrap();
         let writes = overlay.into_writes();
         shard.tables.absorb(writes);
@@ -278,7 +283,7 @@ fn corrupt_rows_fail_and_never_panic() {
         let applied = apply(
             &mut overlay,
             messenger_proto::ids::LogIndex(1),
-            &CommandBatch { stamp: Millis(0), version: Version::FIRST, commands, traced: vec![] },
+            &CommandBatch { stamp: Millis(0), version: Version::FIRST, commands, traced: vec![], history: None },
         );
         let resumed = answer(
             &broken.tables,

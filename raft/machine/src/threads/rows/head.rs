@@ -63,7 +63,7 @@ messenger_proto::wire_struct! {
         30 => channel: bool,
         /// Of a 1:1: one of the two was deleted, and nobody writes there any more.
         140 => deserted: bool,
-        /// Numbers that no event has, in order: one for each time the thread was restored.
+        /// Numbers that no event has, in order: one range for each timeline that the thread has entered.
         95 => skipped: Vec<Skipped>,
         /// The numbers of quiet imported messages, in order; see `imports::quiet`. Since version 9.
         50 => quiet: Vec<Skipped>,
@@ -116,6 +116,14 @@ impl HeadRow {
         let rev = self.rev.0.checked_add(1).ok_or_else(|| TableError("corrupt rev".into()))?;
         self.rev = Rev(rev);
         Ok(self.rev)
+    }
+
+    /// Skips the event numbers up to `floor`, if the thread has not reached it.
+    pub fn skip_to(&mut self, floor: Seq) {
+        if self.seq < floor {
+            self.skipped.push(Skipped { after: self.seq, numbers: floor.0 - self.seq.0 });
+            self.seq = floor;
+        }
     }
 
     /// Counts an event.

@@ -176,7 +176,7 @@ proptest! {
         let expected: std::collections::BTreeSet<_> = last.iter().flat_map(words).collect();
         prop_assert_eq!(index(&shard.tables), expected.into_iter().collect::<Vec<_>>());
         let commands = shard.log.iter().flat_map(|batch| batch.commands.clone()).collect();
-        let batch = CommandBatch { stamp: Millis(shard.now), version: Version::SEVEN, commands, traced: vec![] };
+        let batch = CommandBatch { stamp: Millis(shard.now), version: Version::SEVEN, commands, traced: vec![], history: None };
         prop_assert_eq!(index(&run_batches(&[batch]).0), index(&shard.tables));
     }
 }

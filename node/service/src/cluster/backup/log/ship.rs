@@ -48,6 +48,8 @@ pub struct Shipment {
     pub is_full: bool,
     /// The time through which all shards of this node are shipped; `None` if a shard has shipped nothing.
     pub through: Option<Millis>,
+    /// The location has entries that the logs lack. Nothing is shipped until the cluster has begun a new timeline.
+    pub found_rollback: bool,
 }
 
 /// Ships the log of one node.
@@ -132,7 +134,12 @@ impl Shipper {
             .as_ref()
             .is_some_and(|shipped| shards.iter().all(|(shard, log)| is_shipped(shipped, *shard, *log)));
         if state.rounds.skips(is_idle && !patience.is_zero(), IDLE_ROUNDS) {
-            return Ok(Shipment { bytes: 0, is_full: false, through: Some(self.clock.agreed()) });
+            return Ok(Shipment {
+                bytes: 0,
+                is_full: false,
+                through: Some(self.clock.agreed()),
+                found_rollback: false,
+            });
         }
         state.shipped = None;
         let records = self.read_progress(store, Origin::of(record), &self.peers(record, replicas), state).await?;
@@ -184,8 +191,16 @@ impl Shipper {
         if !has_timelines {
             evidence = Evidence::none(0);
         }
+        if record.timeline().began_at.0 > evidence.timeline {
+            evidence = Evidence::none(record.timeline().began_at.0);
+        }
+        let expected = evidence.timeline;
         for &(is_current, (shard, replica)) in &shards {
             evidence.compare(shard, replica, is_current, Millis(now)).await?;
+        }
+        // The evidence is kept until the cluster has begun a timeline, so that a crash repeats the detection.
+        if evidence.timeline != expected && record.version.has(Feature::Timelines) {
+            return Ok(Shipment { bytes: 0, is_full: false, through: None, found_rollback: true });
         }
         let (timeline, evidence) = (evidence.timeline, state.evidence.insert(evidence));
         let (known, stored) =
@@ -237,7 +252,12 @@ impl Shipper {
         let behind = shards.iter().filter(|(_, (shard, log))| !is_shipped(&shipped, *shard, *log));
         let through = behind.map(|(_, (shard, _))| progress.through(*shard)).min().unwrap_or(Some(now));
         (state.shipped, state.written) = (own.pending_parts.is_empty().then_some(shipped), Some((timeline, own)));
-        Ok(Shipment { bytes: bytes as u64, is_full: bytes >= SEGMENT_BYTES, through: through.map(Millis) })
+        Ok(Shipment {
+            bytes: bytes as u64,
+            is_full: bytes >= SEGMENT_BYTES,
+            through: through.map(Millis),
+            found_rollback: false,
+        })
     }
 
     /// Adds a replica's unshipped entries up to `last`, and returns whether that included all of them.

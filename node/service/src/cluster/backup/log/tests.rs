@@ -40,7 +40,9 @@ fn shipped(spans: &[(u32, u64, u64, u64)]) -> Progress {
 }
 
 fn entry(stamp: u64) -> Bytes {
-    CommandBatch { stamp: Millis(stamp), version: Version::FIRST, commands: vec![], traced: vec![] }.to_wire().into()
+    CommandBatch { stamp: Millis(stamp), version: Version::FIRST, commands: vec![], traced: vec![], history: None }
+        .to_wire()
+        .into()
 }
 
 fn windows(history: &History) -> Vec<(u64, u64)> {

@@ -1,7 +1,8 @@
 //! Detection of nodes that have returned to an earlier state, such as disk snapshots.
 //!
 //! Their logs then have other entries at indexes that are already backed up, and a replay would mix two histories. A node that
-//! detects this starts a new *timeline*, which is named by its start time and needs a new backup.
+//! detects this makes the cluster begin a [timeline](messenger_proto::timeline). The location names it by its start time, and it
+//! needs a new backup.
 //!
 //! Owns: the comparison of a replica's log with the location, once after each start.
 //! Must not know: how entries are shipped.

@@ -17,7 +17,7 @@ use messenger_machine::rows::key::Key;
 use messenger_machine::rows::message::MessageKey;
 use messenger_machine::split::Half;
 use messenger_machine::tables::{Direction, TableError, Tables};
-use messenger_proto::ids::{ClusterId, LogIndex, Millis};
+use messenger_proto::ids::{ClusterId, LogIndex, Millis, TimelineId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::slot::{SLOT_COUNT, Slot};
 use messenger_proto::split::SlotTable;
@@ -48,6 +48,8 @@ pub struct Plan {
     /// One line for each damaged directory and skipped replica.
     pub warnings: Vec<String>,
     pub(super) cluster: ClusterId,
+    /// The timeline of the surviving cluster record.
+    pub(super) timeline: Option<TimelineId>,
     pub(super) layout: Layout,
     pub(super) version: u32,
     /// No surviving shard lacks a change from before this time.
@@ -208,6 +210,7 @@ impl Plan {
             }
             shards.push(shard);
         }
-        Ok(Self { shards, warnings, cluster: survivors.cluster, layout, version, complete_until })
+        let timeline = survivors.record.as_ref().map(|record| record.timeline().id);
+        Ok(Self { shards, warnings, cluster: survivors.cluster, timeline, layout, version, complete_until })
     }
 }

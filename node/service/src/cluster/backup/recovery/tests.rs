@@ -42,7 +42,8 @@ fn log_with_split() -> Vec<Op> {
 fn replica(node: u64, term: u64, log: &[Op]) -> SurvivingReplica {
     let entry = |(index, op): (u64, &Op)| {
         let (stamp, version) = (Millis(index), Versions::SPOKEN.newest);
-        let batch = CommandBatch { traced: Vec::new(), stamp, version, commands: vec![plain(op.clone())] };
+        let batch =
+            CommandBatch { traced: Vec::new(), stamp, version, commands: vec![plain(op.clone())], history: None };
         (LogIndex(index), Bytes::from(batch.to_wire()))
     };
     let state = OfflineReplica {

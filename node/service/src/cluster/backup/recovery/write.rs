@@ -41,7 +41,6 @@ impl Plan {
         let manifest = Manifest {
             format: format_of(&shards, &self.layout.splits),
             backup_id,
-            // The restore skips the sequence numbers that can have been assigned since this time.
             made_at: Rfc3339(self.complete_until),
             finished_at: None,
             replayed: false,
@@ -49,6 +48,7 @@ impl Plan {
             version: env!("CARGO_PKG_VERSION").into(),
             cluster_id: self.cluster,
             incarnation: Some(IncarnationId(self.cluster.0)),
+            timeline: self.timeline,
             secret: self.layout.secret.clone(),
             store_format: self.version,
             shards,

@@ -80,7 +80,13 @@ impl ColdShard {
     }
 
     fn batch(&mut self, commands: Vec<Command>) -> Applied {
-        let batch = CommandBatch { stamp: Millis(self.now), version: self.version, commands, traced: Vec::new() };
+        let batch = CommandBatch {
+            stamp: Millis(self.now),
+            version: self.version,
+            commands,
+            traced: Vec::new(),
+            history: None,
+        };
         let mut overlay = Overlay::new(&self.tables);
         let applied = apply(&mut overlay, LogIndex(1), &batch).unwrap();
         let writes = overlay.into_writes();

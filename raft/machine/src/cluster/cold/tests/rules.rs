@@ -112,8 +112,13 @@ fn a_late_commit_drops_nothing() {
 #[test]
 fn a_rule_can_neither_ignore_nor_overwrite_an_offloaded_row() {
     let (cold, key) = (cold_with(3).0, MessageKey { thread: GROUP, seq: Seq(2) });
-    let batch =
-        CommandBatch { stamp: Millis(cold.now), version: cold.version, commands: Vec::new(), traced: Vec::new() };
+    let batch = CommandBatch {
+        stamp: Millis(cold.now),
+        version: cold.version,
+        commands: Vec::new(),
+        traced: Vec::new(),
+        history: None,
+    };
     for writes in [false, true] {
         let mut overlay = Overlay::new(&cold.tables);
         let result = run_one(&mut overlay, &batch, &mut Applied::default(), |step| {

@@ -79,7 +79,7 @@ fn removed_nodes_are_forgotten_from_version_9_and_their_ids_are_not_reused() {
     assert_eq!([2, 3, 1_003, 1_004].map(|id| state.was_removed(NodeId(id))), [false, true, true, false]);
     assert_eq!(code(meta.run(change(3, NodeState::Active))), ErrorCode::Conflict);
     let (store, versions) = (StoreId([9; 16]), Versions::SPOKEN);
-    let check_in = CheckIn { node: NodeId(3), store, versions, run: None, found: None, files: None };
+    let check_in = CheckIn { node: NodeId(3), store, versions, run: None, found: None, files: None, begins_run: false };
     assert_eq!(meta.run(MetaCommand::CheckIn(check_in)).unwrap_err().detail, "the node was removed");
 }
 
@@ -88,8 +88,13 @@ fn written_bytes(meta: &mut Meta, change: MetaCommand) -> usize {
     let op = Op::Meta(change);
     let command =
         Command { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, nonce: 0, bearer: None, op };
-    let batch =
-        CommandBatch { stamp: Millis(5), commands: vec![command], version: Versions::SPOKEN.newest, traced: vec![] };
+    let batch = CommandBatch {
+        stamp: Millis(5),
+        commands: vec![command],
+        version: Versions::SPOKEN.newest,
+        traced: vec![],
+        history: None,
+    };
     let mut overlay = Overlay::new(&meta.0);
     meta::apply(&mut overlay, LogIndex(1), &batch).unwrap().results.remove(0).unwrap();
     let writes = overlay.into_writes();

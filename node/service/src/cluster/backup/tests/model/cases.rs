@@ -8,7 +8,10 @@ use super::world::World;
 use super::{run, simulate};
 use crate::cluster::backup::log::{History, SavedPlan, marked_damaged, replay};
 use crate::cluster::backup::{PrunePolicy, Target, fresh_id, prune};
-use messenger_proto::cold::ColdHeartbeat;
+use crate::files::timeline_records::RunRecord;
+use messenger_proto::ids::{NodeId, RunId};
+use messenger_proto::meta::Run;
+use messenger_raft::types::RunProgress;
 use std::time::Duration;
 
 const BACKUP: Step = Backup { files: true };
@@ -28,7 +31,7 @@ sequences! {
         [Cold(true), Wait, BACKUP, React(5), Wait, Wait, Damage(Media, "history/", 0, Lose), Damage(Media, "history/", 0, Lose), Scheduled(1)];
     a_backup_uses_the_copy_in_the_log: [Continuous, Cold(true), Wait, Damage(Media, "history/", 0, Lose), BACKUP, Wait, Scheduled(1)];
     cleanup_keeps_a_segment_whose_replacement_is_missing: [Cold(true), Wait, Send, Wait, RevertBucket(Media, 1), Wait];
-    a_claim_after_a_rollback_keeps_the_newer_segment: [Cold(true), Wait, React(5), Wait, Wait, RevertDisks(2), Claim, Wait];
+    cleanup_after_a_rollback_keeps_the_newer_segment: [Cold(true), Wait, React(5), Wait, Wait, RevertDisks(2), Wait];
     a_restore_to_before_a_hold_erases_nothing: [SendFile(0), MaxAge(0), BACKUP, Hold(0, true), Restore(0), Wait, Confirm, Wait];
     a_schedule_prunes_only_its_own_cluster: [BACKUP, BACKUP, Neighbor];
     damaged_progress_hides_no_message: [Continuous, BACKUP, Send, Ship, Damage(Backups, "/progress/", 0, Flip(9)), Verify(0)];
@@ -189,10 +192,13 @@ fn an_idle_node_makes_few_requests_and_no_key_collects_many_versions() {
         round().await;
         assert_eq!(world.backups.items(|_, _| true) >> 100, 1, "a change is shipped in the next round");
 
-        for number in 1..=13_000 {
-            world.live.media.put_heartbeat(ColdHeartbeat { number, nonce: 1 }, true).await.unwrap();
+        let (records, record, mut last) = (world.live.media.timeline_records(), world.live.shards.record(), None);
+        for synced in 1..=13_000 {
+            let progress = RunProgress { run: Run { number: 1, id: RunId([1; 16]) }, synced };
+            let run = RunRecord::new(progress, world.process.advance(10_000), true);
+            records.record_run((&record, NodeId(1)), &run, last.replace(run).as_ref()).await.unwrap();
         }
-        assert_eq!(world.live.media.heartbeat().await.unwrap().number, 13_000);
+        assert_eq!(records.last_run(&record, NodeId(1)).await.unwrap(), last);
         assert!(world.live.bucket.state().versions_max < 5_000);
     });
 }

@@ -70,7 +70,6 @@ pub(super) struct Cluster {
     pub(super) bucket: Bucket,
     pub(super) media: Media,
     pub(super) shipper: Shipper,
-    started: Instant,
 }
 
 /// What a cluster can serve.
@@ -97,7 +96,7 @@ impl Cluster {
         let shards = Shards { disks: Arc::new(Mutex::new(disks)), record, process: Arc::clone(process), blocks };
         let shipper = Shipper::new(NodeId(node), HybridClock::with_source(process.clone()), Some(media.clone()), true);
         let router = Arc::new(Router::new(shards.clone(), watched));
-        Self { shards, router, bucket: bucket.clone(), media, shipper, started: Instant::now() }
+        Self { shards, router, bucket: bucket.clone(), media, shipper }
     }
 
     pub(super) fn disks(&self) -> Disks {
@@ -204,14 +203,7 @@ impl Cluster {
         };
         let (blocks, background) = (self.shards.blocks.clone(), Background::default());
         let work = BulkWork::new(&background, WorkKind::Erasure);
-        let pass = Pass {
-            router: Arc::clone(router),
-            media: self.media.clone(),
-            blocks,
-            background,
-            subject,
-            node_started: self.started,
-        };
+        let pass = Pass { router: Arc::clone(router), media: self.media.clone(), blocks, background, subject };
         match kind {
             _ if *kind == COLD_OFFLOAD => pass.offload(Wire::decode_from(payload).unwrap()).await,
             _ if *kind == COLD_CLEANUP => pass.clean(Wire::decode_from(payload).unwrap()).await,

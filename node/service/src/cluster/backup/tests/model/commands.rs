@@ -7,8 +7,8 @@ use crate::cluster::backup::log::{History, ShardLog};
 use crate::cluster::backup::manifest::{Manifest, format_of, tests::manifest};
 use crate::cluster::backup::recovery::{Plan, SurvivingFiles, tests::survivors};
 use crate::cluster::backup::*;
+use crate::cluster::cold;
 use crate::cluster::scrub::check::{Checked, Checker};
-use crate::cluster::{cold, restore_confirmation};
 use crate::files::media::Pace;
 use crate::files::stored_files;
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -21,8 +21,10 @@ use messenger_base::{
 use messenger_fixtures::plain;
 use messenger_machine::cold::salvage::blocks_in;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId};
-use messenger_proto::restore::{LoadRows, Whole};
+use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId, TimelineId};
+use messenger_proto::request::CommandHeader;
+use messenger_proto::restore::{LoadRows, ResumeDeletions, Whole};
+use messenger_proto::timeline::{Timeline, TimelineCause};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -76,6 +78,16 @@ impl Cluster {
         self.shards.process.advance(1)
     }
 
+    fn begin_timeline(&self) {
+        let (id, cause, began_at) = (TimelineId(rand::random()), TimelineCause::Rollback, self.now());
+        self.shards.record.send_modify(|record| {
+            let (parent, record) = (Some(record.timeline().id), Arc::make_mut(record));
+            let timeline = Timeline { id, parent, cause, began_at, branched_at: Millis(0) };
+            record.history.get_or_insert_default().timelines.push(timeline);
+            record.restore_unconfirmed = true;
+        });
+    }
+
     pub(super) async fn ship(&self, store: &BackupStore) -> Outcome {
         self.ship_with(store, Duration::ZERO).await
     }
@@ -83,7 +95,10 @@ impl Cluster {
     pub(super) async fn ship_with(&self, store: &BackupStore, patience: Duration) -> Outcome {
         let logs: Vec<Log> = (0..self.shards.count()).map(|shard| Log(self.shards.clone(), shard)).collect();
         let logs: Vec<&dyn ShardLog> = logs.iter().map(|log| log as &dyn ShardLog).collect();
-        self.shipper.ship(store, &self.shards.record(), &logs, patience).await?;
+        if self.shipper.ship(store, &self.shards.record(), &logs, patience).await?.found_rollback {
+            self.begin_timeline();
+            self.shipper.ship(store, &self.shards.record(), &logs, patience).await?;
+        }
         self.shipper.copy_files(store).await
     }
 
@@ -103,6 +118,7 @@ impl Cluster {
         let splits: Vec<_> =
             record.splits.iter().map(|split| BackupSplit { parent: split.parent.0, at: split.at }).collect();
         let manifest = Manifest {
+            timeline: record.timelines().last().map(|timeline| timeline.id),
             format: format_of(&shards, &splits),
             made_at: Rfc3339(now),
             finished_at: Some(Rfc3339(self.now())),
@@ -168,7 +184,7 @@ impl Cluster {
     pub(super) async fn confirm_restore(&self) {
         self.shards.record.send_modify(|record| Arc::make_mut(record).restore_unconfirmed = false);
         for shard in 0..self.router.shard_count() {
-            restore_confirmation::resume(&self.router, ShardId(shard), deadline()).await.unwrap();
+            self.router.run_on(ShardId(shard), CommandHeader::INTERNAL, ResumeDeletions {}, deadline()).await.unwrap();
         }
     }
 

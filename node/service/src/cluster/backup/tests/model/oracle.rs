@@ -6,7 +6,6 @@ use super::commands::Restored;
 use super::steps::Step;
 use super::world::{HOUR, Message, World};
 use crate::cluster::backup::{Target, begun_at};
-use crate::cluster::cold;
 use crate::files::stored_files;
 use messenger_proto::ids::Millis;
 use std::collections::BTreeSet;
@@ -223,7 +222,6 @@ impl World {
         }
         self.holds = [false; 2];
         self.confirm().await;
-        drop(cold::claim(&self.live.router, &self.live.media).await);
         self.live.bucket.state().objects.retain(|_, object| object.harm != Some(super::bucket::Harm::Archive));
         self.discard().await;
         for _ in 0..3 {

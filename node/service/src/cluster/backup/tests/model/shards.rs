@@ -82,6 +82,7 @@ impl Shards {
             version: self.record().version,
             commands: vec![command],
             traced: vec![],
+            history: self.record().history_stamp(),
         }
     }
 

@@ -24,7 +24,6 @@ pub(super) enum Step {
     /// Two hours pass, and the due jobs run.
     Wait,
     Cold(bool),
-    Claim,
     Discard,
     /// Turns on the continuous backup.
     Continuous,
@@ -73,7 +72,6 @@ fn concerns(feature: u64, step: Step) -> bool {
             Wait | Send
                 | React(_)
                 | Split(_)
-                | Claim
                 | Scheduled(_)
                 | RevertDisks(_)
                 | RevertBucket(Store::Media, _)
@@ -107,7 +105,7 @@ fn step(kind: usize, random: &mut StdRng) -> Step {
         14 => Step::MaxAge(number % 2),
         15 => Step::Split(number % 3),
         16 => Step::Cold(random.random()),
-        17 => Step::Claim,
+        17 => Step::Confirm,
         18 => Step::Discard,
         19 => Step::Ship,
         20 | 21 => Step::Scheduled(2 - u8::from(is_usual)),

@@ -110,7 +110,6 @@ impl World {
                 | Step::Backup { .. }
                 | Step::Scheduled(_)
                 | Step::Prune(_)
-                | Step::Claim
                 | Step::RestoreFiles
                 | Step::Scrub
         );
@@ -260,7 +259,6 @@ impl World {
             {
                 cold::set(&self.live.router, is_on.then_some(3_600), deadline()).await.unwrap();
             }
-            Step::Claim => drop(cold::claim(&self.live.router, &self.live.media).await),
             Step::Discard => self.discard().await,
             Step::Continuous => {
                 self.is_continuous = true;
