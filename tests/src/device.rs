@@ -305,11 +305,12 @@ impl Device {
 
     /// Opens this device's realtime connection, naming the last message it saw.
     pub async fn connect_from(&self, last_seen: Option<&str>) -> Socket {
-        let mut query = format!("device_id={}", self.device);
-        if let Some(id) = last_seen {
-            query.push_str("&last_seen_id=");
-            query.push_str(id);
-        }
+        self.connect_with(&last_seen.map(|id| format!("&last_seen_id={id}")).unwrap_or_default()).await
+    }
+
+    /// Opens this device's realtime connection with further parameters, each of which begins with `&`.
+    pub async fn connect_with(&self, parameters: &str) -> Socket {
+        let query = format!("device_id={}{parameters}", self.device);
         let socket = Socket::open(self.http.addr(), &query, &self.token).await;
         match self.http.watch() {
             Some(watch) => socket.watched(watch.clone()),

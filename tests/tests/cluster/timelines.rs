@@ -6,7 +6,6 @@ use crate::moderation::administration::with_role;
 use jiff::{SignedDuration, Timestamp};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, base64, ids, number, text, text_of, unique};
-use messenger_tests::socket::Socket;
 use messenger_tests::wait;
 use serde_json::{Value, json};
 use std::fs;
@@ -61,11 +60,6 @@ fn messages(events: &[Value]) -> Vec<String> {
     events.iter().filter(|event| event["t"] == "msg").map(|event| text(event, "id")).collect()
 }
 
-async fn hello(cluster: &Cluster, position: &str) -> Value {
-    let (tablet, query) = (cluster.device(1, "ben", "tablet"), format!("device_id=tablet&history={position}"));
-    Socket::open(cluster.client_addr(1), &query, tablet.token()).await.next_of("hello").await
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_a_rollback_a_device_reloads_and_misses_no_new_message() {
     for (size, is_recorded) in [(SINGLE, true), (SINGLE, false), (TRIO, true)] {
@@ -111,7 +105,8 @@ async fn after_a_rollback_a_device_reloads_and_misses_no_new_message() {
         assert_eq!(events[0]["t"], "reload");
         assert!(messages(&events).ends_with(&new), "{events:?}");
         assert!(poll(&ben, &id).await.0.iter().all(|event| event["t"] != "reload"));
-        assert_eq!(hello(&cluster, &position).await["reload"], true);
+        let mut socket = cluster.device(1, "ben", "tablet").connect_with(&format!("&history={position}")).await;
+        assert_eq!(socket.next_of("hello").await["reload"], true);
     }
 }
 
