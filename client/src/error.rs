@@ -10,6 +10,9 @@ use messenger_proto::error::{ErrorCode, FIELDS_DETAIL};
 use serde::Deserialize;
 use std::time::Duration;
 
+/// The code of a request whose position is from another history of the server.
+pub(crate) const HISTORY_CHANGED: &str = "history_changed";
+
 /// A validation error in one field of a request.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct FieldError {

@@ -13,7 +13,7 @@ use super::rows::{OutgoingRow, RECIPIENTS, RecipientsRow, message_key};
 use super::trust::KEYS_CHANGED;
 use crate::call::{Caller, Sender};
 use crate::devices::Mismatch;
-use crate::error::ClientError;
+use crate::error::{ClientError, HISTORY_CHANGED};
 use crate::files::{length, named};
 use crate::model::Message;
 #[cfg(feature = "os")]
@@ -78,7 +78,9 @@ impl E2eError {
     pub fn passes(&self) -> bool {
         match self {
             Self::Client(error) => {
-                error.retryable() || error.code() == KEYS_CHANGED || matches!(error, ClientError::Closed(_))
+                error.retryable()
+                    || matches!(error.code(), KEYS_CHANGED | HISTORY_CHANGED)
+                    || matches!(error, ClientError::Closed(_))
             }
             Self::Nobody | Self::Changing => true,
             Self::Seal(_) | Self::BackupExists | Self::WrongRecoveryKey => false,
@@ -296,6 +298,7 @@ impl<C: Caller> E2e<C> {
     /// # Errors
     /// Returns [`E2eError`] if a request or the store fails. The next call sends the rest.
     pub async fn recover(&self, sender: &impl Sender) -> Result<(), E2eError> {
+        self.publish_after_change().await?;
         self.compare_read_marks().await?;
         for _ in 0..ROUNDS_MAX {
             let queued = self.key_store.queue_control()?;

@@ -191,6 +191,15 @@ pub(super) fn encrypt(tx: &mut Tx<'_>, roster: &Roster, payload: &Payload) -> Re
     Ok(GroupMessage { key_id: key.holders.key_id, key_messages: key.row.key_messages, body }.ciphertext())
 }
 
+/// Discards the keys of all threads, so that each thread's next message creates and distributes a new one.
+pub(super) fn discard_keys(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (thread, _) in tx.with_prefix::<OwnKeyRow>(OWN_KEYS, b"")? {
+        tx.delete(OWN_KEYS, &thread)?;
+        tx.delete(KEY_HOLDERS, &thread)?;
+    }
+    Ok(())
+}
+
 /// Sends the thread's key to a device again with the next message, because the device could not read something.
 pub(super) fn serve_again(tx: &mut Tx<'_>, thread: ThreadId, whose: &DeviceRef) -> Result<(), StoreError> {
     let Some(mut holders) = tx.get::<HoldersRow>(KEY_HOLDERS, &thread.0)? else { return Ok(()) };

@@ -246,7 +246,8 @@ impl KeyStore {
         self.store.write(|tx| {
             let (mut row, _) = account(tx)?;
             row.unpublished.retain(|key| !keys.one_time_prekeys.iter().any(|sent| sent.key_id == key.id));
-            row.published = true;
+            // The registration may have been replaced while the request was in flight.
+            row.published |= row.registration == keys.registration_id;
             tx.put(ACCOUNT, ONLY, &row)
         })
     }
@@ -275,11 +276,7 @@ impl KeyStore {
     /// # Errors
     /// Returns [`StoreError`] if the store fails.
     pub fn register_anew(&self) -> Result<(), StoreError> {
-        self.store.write(|tx| {
-            let (row, _) = account(tx)?;
-            let (registration, unpublished) = (fresh_registration(), Vec::new());
-            tx.put(ACCOUNT, ONLY, &AccountRow { registration, unpublished, published: false, ..row })
-        })
+        self.store.write(register_anew)
     }
 
     /// Stores a copy of a thread under a name that the caller chooses, for use while offline.
@@ -306,6 +303,13 @@ pub(super) fn account(tx: &Tx<'_>) -> Result<(AccountRow, Account), StoreError> 
     let row = tx.get::<AccountRow>(ACCOUNT, ONLY)?.ok_or(StoreError::Damaged("the keys are missing"))?;
     let account = sessions::restore_account(&row.pickle)?;
     Ok((row, account))
+}
+
+/// See [`KeyStore::register_anew`].
+pub(super) fn register_anew(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    let (row, _) = account(tx)?;
+    let (registration, unpublished) = (fresh_registration(), Vec::new());
+    tx.put(ACCOUNT, ONLY, &AccountRow { registration, unpublished, published: false, ..row })
 }
 
 pub(super) fn own_identity(tx: &Tx<'_>) -> Result<Identity, StoreError> {

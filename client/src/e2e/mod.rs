@@ -46,6 +46,7 @@ mod rows;
 mod sends;
 mod sessions;
 mod thread_kinds;
+mod timeline;
 mod trust;
 mod versions;
 mod waiting;

@@ -142,6 +142,17 @@ pub(super) fn enqueue(
     Ok(number)
 }
 
+/// Discards the ciphertexts of all queued messages. A message keeps its number, so the cluster recognizes one that it has committed.
+pub(super) fn unseal_all(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (key, mut row) in tx.with_prefix::<OutgoingRow>(OUTBOX, b"")? {
+        if !row.key.is_empty() {
+            (row.key, row.envelopes, row.shared) = (String::new(), Vec::new(), Bytes::new());
+            tx.put(OUTBOX, &key, &row)?;
+        }
+    }
+    Ok(())
+}
+
 impl KeyStore {
     /// Adds a message to the outbox and returns its number. Send it with [`E2e::deliver`](super::E2e::deliver).
     ///

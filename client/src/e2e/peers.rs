@@ -9,6 +9,7 @@ use super::key_store::{KeyStore, News, account, now};
 use super::keys::pins::fingerprint;
 use super::rows::{PEERS, PeerRow, SessionRow, USERS, UserRow, peer_key, peer_of, peers_of};
 use super::sessions;
+use super::timeline::may_reuse_prekeys;
 use crate::devices::{Bundle, Device, DeviceRef, ListedDevice};
 
 use crate::e2e::keys::attestation;
@@ -181,7 +182,9 @@ impl KeyStore {
         listed: &[ListedDevice],
     ) -> Result<Vec<News>, StoreError> {
         let whose = DeviceRef { user_id: user.clone(), device_id: bundle.device_id.clone() };
-        let believed = match believe(user, bundle) {
+        // The signed prekey can start any number of sessions.
+        let one_time_prekey = if may_reuse_prekeys(tx)? { None } else { bundle.one_time_prekey.clone() };
+        let believed = match believe(user, &Bundle { one_time_prekey, ..bundle.clone() }) {
             Ok(believed) => believed,
             Err(why) => return Ok(vec![News::NotBelieved(whose, why)]),
         };

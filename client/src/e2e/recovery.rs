@@ -300,6 +300,19 @@ fn ask_again(tx: &mut Tx<'_>, thread: ThreadId, whom: &DeviceRef) -> Result<(), 
     Ok(())
 }
 
+/// Makes every resend request due again, because the request or its response may have been lost.
+pub(super) fn repeat_requests(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (key, row) in tx.with_prefix::<MissingRow>(MISSING, b"")? {
+        tx.put(MISSING, &key, &MissingRow { asked_at: row.asked_at.min(LONG_AGO), ..row })?;
+    }
+    for (key, peer) in tx.with_prefix::<PeerRow>(PEERS, b"")? {
+        if peer.asked > 0 {
+            tx.put(PEERS, &key, &PeerRow { asked: 0, ..peer })?;
+        }
+    }
+    Ok(())
+}
+
 /// Whether this device knows a thread as a conversation of two, with this user.
 fn is_pair(tx: &Tx<'_>, thread: ThreadId, user: &UserId) -> Result<bool, StoreError> {
     let known = tx.with_prefix::<ThreadRow>(THREADS, b"")?;

@@ -169,6 +169,7 @@ impl Device {
         match method {
             "publish" => json(&self.e2e.publish().await?),
             "publishIfGone" => json(&self.e2e.publish_if_gone().await?),
+            "historyChanged" => json(&self.e2e.history_changed()?),
             "connected" => {
                 store.replays();
                 self.e2e.forget_all();

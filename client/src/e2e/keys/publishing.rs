@@ -50,7 +50,8 @@ impl<C: Caller> E2e<C> {
     async fn publish_keys(&self) -> Result<bool, E2eError> {
         let device = self.key_store.device().clone();
         let (in_store, is_known) = match endpoints::key_counts(&self.caller, &device).await {
-            Ok(counts) => (counts.one_time, true),
+            // A new registration starts without one-time prekeys.
+            Ok(counts) => (if self.key_store.is_published()? { counts.one_time } else { 0 }, true),
             Err(ClientError::Refused(problem)) if problem.code == "not_found" => {
                 // A cluster that was restored from before it knew this device may have handed out what it has forgotten.
                 if self.key_store.is_published()? {
@@ -93,12 +94,13 @@ impl<C: Caller> E2e<C> {
 
     /// Publishes this device's keys if the cluster no longer has them, for example after the device was deleted or the
     /// cluster was restored. Returns whether they were missing. It also publishes the device's attestation if the
-    /// cluster was upgraded or the account key changed.
+    /// cluster was upgraded or the account key changed, and new prekeys after [`E2e::history_changed`].
     ///
     /// # Errors
     /// Returns [`E2eError`] if a request or the store fails.
     pub async fn publish_if_gone(&self) -> Result<bool, E2eError> {
         match endpoints::key_counts(&self.caller, self.key_store.device()).await {
+            Ok(_) if !self.key_store.is_published()? => self.publish().await.map(|()| false),
             Ok(StoredKeys { has_attestation: None, .. }) => Ok(false),
             Ok(StoredKeys { has_attestation: Some(true), .. })
                 if !self.key_store.account_row()?.attestation.is_empty() =>

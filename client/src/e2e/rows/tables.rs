@@ -71,7 +71,9 @@ pub(crate) const COLLECTED: Table = Table::new("collected");
 pub(crate) const LOST_CONTROL: Table = Table::new("lost_control");
 /// By thread: what release 0.4.0 verified of a signed group.
 pub(crate) const SIGNED_MEMBERS: Table = Table::new("signed_members");
-pub(crate) const ALL: [Table; 33] = [
+/// One row: when the server's history last changed.
+pub(crate) const HISTORY_CHANGE: Table = Table::new("history_change");
+pub(crate) const ALL: [Table; 34] = [
     ACCOUNT,
     PEERS,
     USERS,
@@ -105,4 +107,5 @@ pub(crate) const ALL: [Table; 33] = [
     LOOKUPS,
     COLLECTED,
     LOST_CONTROL,
+    HISTORY_CHANGE,
 ];

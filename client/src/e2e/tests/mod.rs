@@ -8,6 +8,7 @@ mod crash;
 mod files;
 mod group;
 mod group_schedules;
+mod history_change;
 mod model;
 mod readable;
 mod recovery;

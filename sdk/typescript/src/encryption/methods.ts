@@ -13,6 +13,7 @@ export function encryptionOf(device: OpenDevice, isPersistent: boolean, store: S
     store,
     publish: () => run("publish"),
     publishIfGone: () => call<boolean>("publishIfGone"),
+    historyChanged: () => run("historyChanged"),
     connected: () => run("connected"),
     take: (frame) => call<Taken>("take", frame),
     takeMessages: (messages) => call<Taken>("takeMessages", messages),
