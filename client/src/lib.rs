@@ -64,6 +64,8 @@ mod outbox;
 #[cfg(feature = "os")]
 mod pool;
 #[cfg(feature = "os")]
+mod position;
+#[cfg(feature = "os")]
 pub mod readable;
 #[cfg(feature = "os")]
 mod rest;

@@ -7,6 +7,7 @@
 //! more are taken; a silent connection is given up.
 
 mod attempts;
+mod history;
 mod supervision;
 mod tokens;
 
@@ -17,6 +18,7 @@ use crate::live::{AckMode, EndReason, Item, LiveConfig, LiveEvent, Taken};
 use crate::outbox::{Outbox, Reply, Unsent};
 use crate::socket::{CloseReason, FrameDetail, Socket, SocketItem};
 use attempts::Attempts;
+pub(crate) use history::ConnectionHistory;
 use messenger_proto::ids::{MessageId, ThreadId};
 use std::sync::Arc;
 use std::time::Duration;
@@ -75,6 +77,8 @@ pub(super) struct Task {
     /// The earliest time for the next attempt, after a rate limit.
     not_before: Option<Instant>,
     supervision: Option<Arc<Supervision>>,
+    /// The history of the current connection.
+    history: Arc<ConnectionHistory>,
 }
 
 /// What one connection carries along.
@@ -118,6 +122,7 @@ impl Task {
             stale_token: None,
             not_before: None,
             supervision,
+            history: Arc::default(),
         }
     }
 
@@ -227,7 +232,8 @@ impl Task {
                         greeted |= matches!(incoming.frame, ServerFrame::Hello(_));
                         if let Some(supervision) = &self.supervision {
                             // While the queue is full, the socket is not read, so a response would be delayed.
-                            connected.attempts.set_accepting(&supervision.socket, greeted && events.capacity() > 0);
+                            let history = (greeted && events.capacity() > 0).then_some(&self.history);
+                            connected.attempts.set_accepting(&supervision.socket, history);
                         }
                         if let Err(reason) = self.frame(connected, incoming, detail).await {
                             return reason.into();
@@ -335,9 +341,10 @@ impl Task {
         &mut self,
         connected: &mut Connected,
         incoming: Incoming,
-        detail: FrameDetail,
+        mut detail: FrameDetail,
     ) -> Result<(), CloseReason> {
         let Incoming { frame_seq, frame } = incoming;
+        self.follow_history(&frame, &mut detail);
         match frame {
             ServerFrame::Ping => connected.socket.send(&ClientFrame::Pong).await?,
             ServerFrame::Hello(hello) => self.hello(connected, hello),

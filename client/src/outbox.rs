@@ -100,6 +100,12 @@ impl Outbox {
         }
     }
 
+    /// Drops the read marks, because they may name messages that the server has lost.
+    pub(super) fn forget_reads(&mut self) {
+        self.reads.clear();
+        self.unwritten_reads.clear();
+    }
+
     /// Takes a frame that means something now or never.
     pub(super) fn remark(&mut self, frame: ClientFrame) {
         if self.remarks.len() < REMARKS_MAX {

@@ -8,6 +8,7 @@ use crate::address::ServerUrl;
 use crate::error::{ClientError, Problem};
 use crate::frames::{ClientFrame, Incoming, ServerFrame};
 use crate::http1::TransportError;
+use crate::live_task::ConnectionHistory;
 use crate::model::encode_query;
 use crate::readable::Readable;
 use crate::rest::bearer;
@@ -89,10 +90,12 @@ pub enum SocketItem {
 #[derive(Default)]
 pub(crate) struct FrameDetail {
     pub(crate) readable: Option<Readable>,
-    /// The whole frame, if its kind is unknown.
+    /// The whole frame, if it is `hello` or its kind is unknown.
     pub(crate) json: Option<Box<serde_json::Value>>,
     /// The text of a `sent` frame. It is empty for other kinds.
     pub(crate) sent: Bytes,
+    /// For a `reload` frame, the history of its connection.
+    pub(crate) history: Option<Arc<ConnectionHistory>>,
 }
 
 /// Parses a frame again for its plain text, unless it has a ciphertext.
@@ -156,11 +159,28 @@ impl Socket {
     /// # Errors
     /// The same as [`Socket::connect`].
     pub async fn connect_resuming(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
-        let handshake = Self::handshake(config, resume_id);
+        Self::connect_at(config, resume_id, None).await
+    }
+
+    /// Connects like [`Socket::connect_resuming`], and presents a position: the `history` token of an earlier `hello`, optionally
+    /// followed by a dot and the greatest message id seen. If it is from another history, a `reload` frame follows `hello`.
+    ///
+    /// # Errors
+    /// The same as [`Socket::connect`].
+    pub async fn connect_at(
+        config: &SocketConfig,
+        resume_id: Option<&str>,
+        position: Option<&str>,
+    ) -> Result<Self, ClientError> {
+        let handshake = Self::handshake(config, resume_id, position);
         timeout(config.limit, handshake).await.map_err(|_| ClientError::TimedOut(config.limit))?
     }
 
-    async fn handshake(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
+    async fn handshake(
+        config: &SocketConfig,
+        resume_id: Option<&str>,
+        position: Option<&str>,
+    ) -> Result<Self, ClientError> {
         let unreachable = |reason| ClientError::Unreachable { server: config.server.to_string(), reason };
         let mut url = format!("ws://{}/v1/realtime?device_id=", config.server.authority());
         encode_query(config.device.as_str(), &mut url);
@@ -171,6 +191,10 @@ impl Socket {
         if let Some(id) = resume_id {
             url.push_str("&resume_id=");
             encode_query(id, &mut url);
+        }
+        if let Some(position) = position {
+            url.push_str("&history=");
+            encode_query(position, &mut url);
         }
         let mut request = url.into_client_request().map_err(|e| ClientError::Protocol(e.to_string()))?;
         request.headers_mut().insert(AUTHORIZATION, bearer(&config.token)?);
@@ -212,11 +236,11 @@ impl Socket {
             Ok(text) => match Incoming::parse(&text) {
                 Ok(incoming) => {
                     let readable = readable_of(&incoming.frame, &text);
-                    let is_unknown = matches!(incoming.frame, ServerFrame::Other(_));
-                    let json = is_unknown.then(|| serde_json::from_str(&text).ok()).flatten();
+                    let needs_json = matches!(incoming.frame, ServerFrame::Other(_) | ServerFrame::Hello(_));
+                    let json = needs_json.then(|| serde_json::from_str(&text).ok()).flatten();
                     let is_sent = matches!(incoming.frame, ServerFrame::Sent { .. });
                     let sent = if is_sent { Bytes::from(text) } else { Bytes::new() };
-                    (SocketItem::Frame(incoming), FrameDetail { readable, json, sent })
+                    (SocketItem::Frame(incoming), FrameDetail { readable, json, sent, history: None })
                 }
                 Err(e) => (SocketItem::Closed(CloseReason::broken(e.to_string())), FrameDetail::default()),
             },

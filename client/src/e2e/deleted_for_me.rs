@@ -36,6 +36,14 @@ pub(super) fn deletion_of(tx: &Tx<'_>, key: &[u8]) -> Result<Option<DeletedRow>,
     tx.get(DELETED, key)
 }
 
+/// Prepares for a server that may have lost deletions: its counts start from other values, and the backup may have the messages again.
+pub(super) fn forget_applied(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (thread, _) in tx.with_prefix::<CountRow>(APPLIED, b"")? {
+        tx.delete(APPLIED, &thread)?;
+    }
+    tx.with_prefix::<DeletedRow>(DELETED, b"")?.iter().try_for_each(|(key, _)| delete_record(tx, key))
+}
+
 impl KeyStore {
     fn erase(&self, tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
         let record: Option<Record> = tx.get(HISTORY, key)?;

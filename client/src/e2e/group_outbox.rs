@@ -168,6 +168,9 @@ impl KeyStore {
             let (Some(mut holders), Some(mut row)) = (holders, tx.get::<OwnKeyRow>(OWN_KEYS, &thread.0)?) else {
                 return Ok(());
             };
+            // The server can report the loss of this message only if the position includes it.
+            #[cfg(feature = "os")]
+            self.put_position(tx)?;
             holders.served.extend(message.devices);
             // The first messages served most of the devices.
             row.key_messages.truncate(KEY_MESSAGES_MAX - 1);

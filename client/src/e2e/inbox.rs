@@ -69,6 +69,8 @@ impl KeyStore {
     /// Returns [`StoreError`] if the store fails.
     pub fn receive_naming(&self, message: &Message, files: Vec<MessageFile>) -> Result<Arrival, StoreError> {
         self.store.write(|tx| {
+            #[cfg(feature = "os")]
+            self.put_position(tx)?;
             if message.ciphertext.is_some() {
                 pin_encrypted(tx, message.thread_id)?;
             } else if is_readable(tx, message.thread_id)? {
@@ -358,7 +360,7 @@ fn is_control(message: &Message) -> bool {
     message.content_type == messenger_proto::envelope::CONTROL
 }
 
-fn reactions_of(message: &Message) -> Vec<RecordReaction> {
+pub(crate) fn reactions_of(message: &Message) -> Vec<RecordReaction> {
     let reactions = message.reactions.iter().flat_map(|reaction| {
         let by = reaction.by.iter().filter_map(|user| UserId::new(user).ok());
         by.map(|by| RecordReaction { emoji: reaction.emoji.clone(), by })

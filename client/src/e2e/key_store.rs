@@ -2,8 +2,8 @@
 //!
 //! Owns: opening the store, the device's own keys and what it publishes of them.
 //! Must not know: the network.
-//! Invariants: each method is one atomic write or one read; what it answers is on disk. Nothing is kept in memory but
-//! whose keys they are.
+//! Invariants: each method is one atomic write or one read; what it answers is on disk. Keys and messages are not cached
+//! in memory.
 
 use super::group_inbox::forget_old_keyless;
 use super::rows::{ACCOUNT, ALL, AccountRow, KeyRow, ONLY, PEERS, PeerRow, THREADS, ThreadRow};
@@ -88,6 +88,8 @@ pub struct KeyStore {
     /// What comes is what was missed.
     pub(super) in_replay: AtomicBool,
     pub(super) holds_for_verified: AtomicBool,
+    #[cfg(feature = "os")]
+    pub(super) position: Arc<crate::position::SharedPosition>,
 }
 
 impl KeyStore {
@@ -122,7 +124,11 @@ impl KeyStore {
             device,
             in_replay: AtomicBool::new(true),
             holds_for_verified: AtomicBool::new(false),
+            #[cfg(feature = "os")]
+            position: Arc::default(),
         };
+        #[cfg(feature = "os")]
+        key_store.load_position()?;
         key_store.store.write(|tx| match tx.get::<AccountRow>(ACCOUNT, ONLY)? {
             Some(row) if row.stores_warnings && !row.identity.is_empty() => Ok(()),
             Some(row) => {

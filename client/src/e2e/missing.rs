@@ -82,12 +82,12 @@ impl KeyStore {
 
     /// Returns the position to mark as read after the user has seen a thread up to `shown_to`. The position stops
     /// before the first message from another user that this device could not decrypt and may still receive. Returns
-    /// `None` if no stored message precedes that one.
+    /// `None` if no stored message precedes that one. It is never a message that the server has lost.
     ///
     /// # Errors
     /// Returns [`StoreError`] if the store fails.
     pub fn read_up_to(&self, thread: ThreadId, shown_to: MessageId) -> Result<Option<MessageId>, StoreError> {
-        self.store.read(|view| {
+        let position = self.store.read(|view| {
             for (key, _) in view.with_prefix::<MissingRow>(MISSING, &thread.0)? {
                 if key > message_key(thread, shown_to) {
                     break;
@@ -102,7 +102,10 @@ impl KeyStore {
                 }
             }
             Ok(Some(shown_to))
-        })
+        });
+        #[cfg(feature = "os")]
+        let position = self.last_not_lost(thread, position?);
+        position
     }
 
     /// Returns the messages of a thread that this device could not decrypt and may still receive. It stops waiting for

@@ -81,7 +81,9 @@ pub use trust::KeyWarning;
 pub use waiting::{Opened, WaitingReader};
 #[cfg(feature = "os")]
 pub(crate) use {
+    inbox::reactions_of,
     readable::readable_record,
     rows::ALL as TABLES,
     sends::{NewSend, SendRow, StoredSend},
+    timeline::reloads::{Reconciliation, Reload},
 };

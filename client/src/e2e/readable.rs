@@ -127,6 +127,7 @@ impl KeyStore {
     /// Returns [`StoreError`] if the store fails.
     pub fn receive_readable(&self, message: &Message, readable: &Readable) -> Result<Option<Received>, StoreError> {
         self.store.write(|tx| {
+            self.put_position(tx)?;
             let key = message_key(message.thread_id, message.id);
             if !is_readable(tx, message.thread_id)? || deletion_of(tx, &key)?.is_some() {
                 return Ok(None);

@@ -4,10 +4,11 @@
 //! Must not know: what a message contains, or how a failed attempt is retried.
 //! Invariants: a frame is written once, and never on a later connection. When a connection ends, its attempts fail.
 
+use super::ConnectionHistory;
 use crate::error::ClientError;
 use bytes::Bytes;
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
@@ -25,19 +26,36 @@ struct Attempt {
     reply: oneshot::Sender<Outcome>,
 }
 
+struct Accepting {
+    sender: mpsc::Sender<Attempt>,
+    history: Arc<ConnectionHistory>,
+}
+
 /// The connection that currently accepts attempts, if there is one.
 #[derive(Default)]
-pub(crate) struct OpenSocket(Mutex<Option<mpsc::Sender<Attempt>>>);
+pub(crate) struct OpenSocket(Mutex<Option<Accepting>>);
 
 impl OpenSocket {
-    fn lock(&self) -> MutexGuard<'_, Option<mpsc::Sender<Attempt>>> {
+    fn lock(&self) -> MutexGuard<'_, Option<Accepting>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Writes a frame and waits up to `limit` for its response. Returns `None` if no connection accepts it.
-    pub(crate) async fn send(&self, request_id: String, frame: String, limit: Duration) -> Option<Outcome> {
+    /// Writes a frame and waits up to `limit` for its response. Returns `None` if no connection accepts it. `changes`
+    /// identifies the history that the message was encrypted for, which must be the connection's.
+    pub(crate) async fn send(
+        &self,
+        changes: u64,
+        request_id: String,
+        frame: String,
+        limit: Duration,
+    ) -> Option<Outcome> {
         let (reply, response) = oneshot::channel();
-        self.lock().as_ref()?.try_send(Attempt { request_id, frame, reply }).ok()?;
+        self.lock()
+            .as_ref()
+            .filter(|open| open.history.changes.get() == Some(&changes))?
+            .sender
+            .try_send(Attempt { request_id, frame, reply })
+            .ok()?;
         let Ok(outcome) = timeout(limit, response).await else {
             // Later messages skip the connection until it delivers another frame.
             *self.lock() = None;
@@ -61,9 +79,9 @@ impl Attempts {
         Self { sender, receiver, unanswered: HashMap::new(), invalid: 0 }
     }
 
-    /// Sets whether this connection accepts new attempts through `socket`.
-    pub(super) fn set_accepting(&self, socket: &OpenSocket, is_accepting: bool) {
-        *socket.lock() = is_accepting.then(|| self.sender.clone());
+    /// Sets whether this connection accepts new attempts through `socket`. It does if its history is given.
+    pub(super) fn set_accepting(&self, socket: &OpenSocket, history: Option<&Arc<ConnectionHistory>>) {
+        *socket.lock() = history.map(|history| Accepting { sender: self.sender.clone(), history: Arc::clone(history) });
     }
 
     /// Returns the next frame to write. It is safe to cancel.

@@ -5,6 +5,8 @@
 //! Invariants: any frame answers a probe, and only one probe is outstanding.
 
 use super::attempts::OpenSocket;
+use crate::position::SharedPosition;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -16,6 +18,7 @@ const EXPECTED_WITHIN: Duration = Duration::from_secs(2);
 /// The settings and signals of a supervised connection.
 pub(crate) struct Supervision {
     pub(crate) socket: OpenSocket,
+    pub(super) position: Arc<SharedPosition>,
     heartbeat: Duration,
     probe: Duration,
     is_away: AtomicBool,
@@ -32,10 +35,10 @@ pub(super) enum Signal {
 
 impl Supervision {
     /// A connection is probed after `heartbeat` of silence, and abandoned if it stays silent for `probe`.
-    pub(crate) fn new(heartbeat: Duration, probe: Duration) -> Self {
+    pub(crate) fn new(heartbeat: Duration, probe: Duration, position: Arc<SharedPosition>) -> Self {
         let (woken, expecting, presence_changed) = (Notify::new(), Notify::new(), Notify::new());
         let socket = OpenSocket::default();
-        Self { socket, heartbeat, probe, is_away: AtomicBool::new(false), woken, expecting, presence_changed }
+        Self { socket, position, heartbeat, probe, is_away: AtomicBool::new(false), woken, expecting, presence_changed }
     }
 
     /// Reconnects immediately, or probes the connection.

@@ -61,15 +61,16 @@ impl Task {
 
     /// Opens a socket with a token. The connection ends if the device was deleted and must not come back by itself.
     async fn open(&mut self, at: usize, token: &Arc<str>) -> Result<Result<Socket, ClientError>, Over> {
+        let (position, last_seen) = self.present_position();
         let config = SocketConfig {
             server: self.config.servers.at(at).clone(),
             token: Arc::clone(token),
             device: self.config.device.clone(),
-            last_seen: self.taken.borrow().last_seen,
+            last_seen,
             limit: self.config.handshake,
         };
         let socket = tokio::select! {
-            socket = Socket::connect(&config) => socket,
+            socket = Socket::connect_at(&config, None, position.as_deref()) => socket,
             () = self.events.closed() => return Err(Over::Closed),
             () = self.closing.notified() => return Err(Over::Closed),
         };

@@ -118,7 +118,11 @@ impl Inner {
         let e2e = E2eClient::new(rest.clone(), Arc::clone(&key_store), Arc::new(move |news| for_news.emit_news(news)));
         Ok(Self {
             outbox: Outbox::new(key_store.stored_sends()?),
-            supervision: Arc::new(Supervision::new(options.timeouts.heartbeat, options.timeouts.probe)),
+            supervision: Arc::new(Supervision::new(
+                options.timeouts.heartbeat,
+                options.timeouts.probe,
+                Arc::clone(key_store.position()),
+            )),
             e2e: e2e.with_notices(Arc::new(notified)),
             options,
             rest,

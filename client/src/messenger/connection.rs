@@ -7,6 +7,8 @@
 
 use super::outbox::AuthFailures;
 use super::{Activity, Error, Event, Inner, Result, State, Task, blocking, deletions};
+use crate::e2e::Reload;
+use crate::live_task::ConnectionHistory;
 use crate::socket::FrameDetail;
 use crate::{Backoff, Gap, GapReader, Live, LiveEvent, ServerFrame};
 use messenger_proto::ids::{MessageId, ThreadId};
@@ -21,7 +23,8 @@ const SORTED_MAX: usize = 100_000;
 const GAPS_MAX: usize = 1_024;
 
 /// The last gap that was read in each thread. If the connection broke meanwhile, the server repeats the gap, and only its end is read.
-type ReadGaps = HashMap<ThreadId, GapReader>;
+/// Each has the position's number of history changes, because another history can have a gap at the same `seq`.
+type ReadGaps = HashMap<ThreadId, (u64, GapReader)>;
 
 /// The retry policy of the requests that must complete before a frame is acknowledged.
 pub(super) struct FrameRetries<'a> {
@@ -63,6 +66,8 @@ impl<'a> FrameRetries<'a> {
 
 pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
     let (mut was_online, mut gaps) = (false, ReadGaps::new());
+    // The position's number of changes, if the current connection began with a reload.
+    let mut reloaded = None;
     loop {
         let next = tokio::select! {
             biased;
@@ -74,19 +79,34 @@ pub(super) async fn run(inner: Arc<Inner>, mut live: Live) {
             inner.end(Error::internal());
             return live.close().await;
         };
+        let mut result = Ok(());
         match event {
-            LiveEvent::Connected { server, .. } => inner.connected(server, std::mem::replace(&mut was_online, true)),
+            LiveEvent::Connected { server, .. } => {
+                reloaded = None;
+                result = inner.write(|it| Ok(it.key_store.save_position()?)).await;
+                inner.connected(server, std::mem::replace(&mut was_online, true));
+            }
             LiveEvent::Disconnected { reason } => {
                 inner.upkeep.set_caught_up(false);
                 inner.set_state(State::Offline { reason });
             }
             LiveEvent::Ended(reason) => inner.end(reason.into()),
             LiveEvent::Frame(frame) => {
-                if let Err(error) = inner.frame(frame, detail, &mut gaps).await {
-                    inner.end(error);
-                    return live.abandon().await;
+                if let (Some(changes), ServerFrame::Message(message)) = (reloaded, &frame) {
+                    // The connection may have read this frame before the reload was stored.
+                    inner.key_store.position().observe(changes, message.id);
                 }
+                result = match (&detail.history, &detail.json) {
+                    (Some(history), Some(json)) => {
+                        inner.take_reload(history, json).await.map(|changes| reloaded = Some(changes))
+                    }
+                    _ => inner.frame(frame, detail, &mut gaps).await,
+                };
             }
+        }
+        if let Err(error) = result {
+            inner.end(error);
+            return live.abandon().await;
         }
     }
 }
@@ -99,6 +119,15 @@ impl Inner {
         self.upkeep.connected(is_again);
         self.outbox.hurry();
         self.set_state(State::Online { server });
+    }
+
+    /// Handles a `reload` frame, and then lets its connection carry sends.
+    async fn take_reload(self: &Arc<Self>, history: &ConnectionHistory, frame: &serde_json::Value) -> Result<u64> {
+        let text = |name: &str| frame[name].as_str().map(str::to_owned);
+        let reload =
+            Reload { presented: history.presented.changes, token: text("history"), branched_at: text("branched_at") };
+        let changes = self.write(move |it| it.reload(&reload)).await?;
+        Ok(*history.changes.get_or_init(|| changes))
     }
 
     /// Runs work that writes to the store.
@@ -169,7 +198,9 @@ impl Inner {
     /// Fetches what the replay left out, including changes to stored messages.
     async fn fill(self: &Arc<Self>, gap: &Gap, gaps: &mut ReadGaps) -> Result<()> {
         let (thread, after) = (gap.thread_id, gap.after_id.as_deref().and_then(|id| id.parse::<MessageId>().ok()));
-        let (mut reader, mut new) = (GapReader::resume(gaps.remove(&thread), gap), Vec::new());
+        let changes = self.key_store.position().get().changes;
+        let earlier = gaps.remove(&thread).filter(|(read_in, _)| *read_in == changes).map(|(_, reader)| reader);
+        let (mut reader, mut new) = (GapReader::resume(earlier, gap), Vec::new());
         let mut retries = FrameRetries::new(self);
         loop {
             match reader.next_full(&self.rest).await.map_err(Error::from) {
@@ -197,7 +228,7 @@ impl Inner {
         if gaps.len() >= GAPS_MAX {
             gaps.clear();
         }
-        gaps.insert(thread, reader);
+        gaps.insert(thread, (changes, reader));
         self.write(move |it| it.announce_all(thread, new)).await
     }
 }

@@ -5,6 +5,7 @@
 //! Invariants: codes are stable, and the text is that of the underlying error.
 
 use crate::e2e::{E2eError, SealError, StoreError};
+use crate::error::HISTORY_CHANGED;
 use crate::files::{InvalidFiles, TransferError};
 use crate::{ClientError, EndReason, Problem};
 use std::fmt;
@@ -260,6 +261,10 @@ impl From<E2eError> for Error {
         let code = match error {
             E2eError::Client(ClientError::Refused(problem)) if problem.code == "keys_changed" => {
                 return Self::new(ErrorKind::Encryption, &problem.code, problem.title.as_str()).with(true, Cause::None);
+            }
+            // The message is encrypted again for the next attempt.
+            E2eError::Client(error) if error.code() == HISTORY_CHANGED => {
+                return Self::from(error.clone()).with(true, Cause::Client(error));
             }
             E2eError::Client(error) => return error.into(),
             E2eError::Seal(error) => return error.into(),

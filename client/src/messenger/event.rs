@@ -48,6 +48,9 @@ pub enum Event {
     Devices(DeviceEvent),
     /// Everything that was missed while offline has been received.
     CaughtUp,
+    /// The server's history went back, as after a restore from a backup, and the store has been reconciled with it. `lost` messages
+    /// were marked as [lost](Message::is_lost). Nothing before `branched_at` (RFC 3339) was lost. Reload any server state that you cache.
+    HistoryChanged { branched_at: Option<String>, lost: usize },
     /// The state of the connection changed.
     State(State),
     /// Any other frame of the realtime API.
@@ -74,6 +77,8 @@ pub enum Change {
     Decrypted,
     /// Its metadata was replaced, and nothing else changed.
     Metadata,
+    /// The server lost it, or has it again; see [`Message::is_lost`].
+    Lost,
 }
 
 /// Progress of background work.
@@ -113,6 +118,8 @@ pub enum Task {
     Outbox,
     /// Verifying a signed group after its members changed.
     Membership,
+    /// Comparing the stored messages with the server's after its history changed.
+    History,
 }
 
 impl Task {
@@ -127,6 +134,7 @@ impl Task {
             Self::Backup => "backup",
             Self::Outbox => "outbox",
             Self::Membership => "membership",
+            Self::History => "history",
         }
     }
 }

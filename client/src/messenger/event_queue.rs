@@ -45,7 +45,15 @@ fn event_of(message: Message) -> Event {
 
 /// Whether an event is dropped only after all others. Warnings about devices, in particular, are not repeated.
 fn is_important(event: &Event) -> bool {
-    matches!(event, Event::State(_) | Event::CaughtUp | Event::Devices(_) | Event::Failed { .. } | Event::Error { .. })
+    matches!(
+        event,
+        Event::State(_)
+            | Event::CaughtUp
+            | Event::HistoryChanged { .. }
+            | Event::Devices(_)
+            | Event::Failed { .. }
+            | Event::Error { .. }
+    )
 }
 
 impl EventQueue {

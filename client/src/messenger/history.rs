@@ -36,8 +36,8 @@ pub(super) fn unstored(message: &FullMessage, me: &UserId) -> Option<Message> {
 
 impl Messenger {
     /// Returns the last `count` messages of a thread, or the last ones before `before`, oldest first. For the previous page, pass the
-    /// id of the first result. A readable thread is fetched from the server. An encrypted one contains what this device has received
-    /// or restored from a backup.
+    /// id of the first result. A readable thread is fetched from the server, and includes this device's [lost](Message::is_lost)
+    /// messages. An encrypted one contains what this device has received or restored from a backup.
     ///
     /// # Errors
     /// `invalid_argument` if `count` exceeds 1,000; `readable_not_allowed`; a request or the store failed.
@@ -55,7 +55,8 @@ impl Messenger {
         if self.kind_of(thread).await? == Encryption::E2e {
             return self.with_store(move |key_store| query.read(key_store, thread)).await;
         }
-        self.store_readable(thread, query.fetch(self.rest(), thread).await?).await
+        let fetched = self.store_readable(thread, query.fetch(self.rest(), thread).await?).await?;
+        self.with_store(move |key_store| query.with_lost(key_store, thread, fetched)).await
     }
 
     /// Stores fetched messages of a readable thread, and returns them as stored.
@@ -93,7 +94,9 @@ impl Messenger {
                 Ok(self.store_readable(thread, vec![message]).await?.pop())
             }
             Ok(_) => Ok(None),
-            Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(None),
+            Err(ClientError::Refused(problem)) if problem.status == 404 => {
+                Ok(self.stored_message(thread, id)?.filter(|message| message.is_lost))
+            }
             Err(error) => Err(error.into()),
         }
     }

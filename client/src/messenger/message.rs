@@ -67,6 +67,8 @@ pub struct Message {
     pub is_own: bool,
     /// Set in an [`Event::Message`](super::Event::Message) that is late because the message could not be decrypted at first.
     pub was_unreadable: bool,
+    /// Whether the server lost it because its history went back. Only devices that had received it still have it.
+    pub is_lost: bool,
     record: Record,
 }
 
@@ -105,7 +107,8 @@ impl Message {
     pub(crate) fn load(key_store: &KeyStore, record: Record) -> Result<Self> {
         let (thread, id) = (record.thread, record.id);
         let (reply_to, files) = (key_store.reply_to(thread, id)?, key_store.files(thread, id)?);
-        let message = Self::of_record(record, key_store.user(), reply_to, files);
+        let is_lost = key_store.is_lost(thread, id)?;
+        let message = Self { is_lost, ..Self::of_record(record, key_store.user(), reply_to, files) };
         Ok(if message.kind == MessageKind::Encrypted {
             message
         } else {
@@ -143,6 +146,7 @@ impl Message {
             reactions: record.reactions.clone(),
             is_own: record.sender == *me,
             was_unreadable: false,
+            is_lost: false,
             record,
         }
     }

@@ -4,8 +4,10 @@
 //! Must not know: the outbox. These calls are not queued, so they fail while the cluster is unreachable.
 //! Invariants: in an encrypted thread, an edit is encrypted and every text of the edit history comes from the store.
 
+use super::transport::Transport;
 use super::{Error, ErrorKind, Message, Messenger, Result, marks, unblocked};
 use crate::e2e::{KeyStore, RecordKind};
+use crate::error::HISTORY_CHANGED;
 use crate::readable::{Encryption, MessageVersion};
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 
@@ -72,8 +74,14 @@ impl Messenger {
         }
         let record = self.with_store(move |key_store| key_store.record(thread, id)?.ok_or_else(not_in_thread)).await?;
         let text = marks::edited(&record.text, text);
-        let members = self.inner.members.of(thread);
-        Ok(unblocked(Box::pin(self.e2e().edit_with_reason(thread, id, &text, members, reason))).await?)
+        let attempt = || async {
+            let (e2e, members) = (self.e2e().with_caller(Transport::new(&self.inner)), self.inner.members.of(thread));
+            unblocked(Box::pin(e2e.edit_with_reason(thread, id, &text, members, reason))).await.map_err(Error::from)
+        };
+        match attempt().await {
+            Err(error) if error.code() == HISTORY_CHANGED => attempt().await,
+            result => result,
+        }
     }
 
     /// Returns the last 50 versions of a message, oldest first and ending with the current one. A deleted message has none.

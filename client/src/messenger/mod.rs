@@ -61,6 +61,7 @@ mod outbox;
 mod privacy;
 mod query;
 mod receiving;
+mod reload;
 mod reply_threads;
 mod search;
 mod sending;

@@ -129,6 +129,38 @@ impl MessageQuery {
         Err(ClientError::Protocol(format!("the query needs more than {REQUESTS_MAX} pages; specify a shorter range")))
     }
 
+    /// Adds the matching lost messages to the result of [`MessageQuery::fetch`].
+    pub(super) fn with_lost(
+        &self,
+        key_store: &KeyStore,
+        thread: ThreadId,
+        mut found: Vec<Message>,
+    ) -> Result<Vec<Message>> {
+        let (since, until) = self.bounds(thread);
+        let mut lost = key_store.lost_in(thread)?;
+        lost.retain(|id| since < Some(*id) && until.is_none_or(|until| *id < until));
+        if lost.is_empty() {
+            return Ok(found);
+        }
+        if since.is_none() {
+            lost.reverse();
+        }
+        let fetched = found.len();
+        for id in lost {
+            if found.len() - fetched == self.count {
+                break;
+            }
+            let message = key_store.record(thread, id)?.map(|record| Message::load(key_store, record)).transpose()?;
+            found.extend(message.filter(|message| self.filter.is_none_or(|filter| filter.accepts(message))));
+        }
+        found.sort_by_key(|message| message.id);
+        found.dedup_by_key(|message| message.id);
+        if since.is_none() {
+            found.reverse();
+        }
+        Ok(self.oldest_first(found))
+    }
+
     pub(super) fn read(&self, key_store: &KeyStore, thread: ThreadId) -> Result<Vec<Message>> {
         let (since, until) = self.bounds(thread);
         // Replies are newer than their root.

@@ -245,6 +245,9 @@ impl Inner {
             batch.into_iter().try_for_each(|opened| self.take_opened(opened))?;
         }
         self.key_store.caught_up()?;
+        if self.key_store.due_reconciliation()?.is_some() {
+            self.upkeep.reconcile();
+        }
         self.upkeep.set_caught_up(true);
         self.events.emit(Event::CaughtUp);
         Ok(())

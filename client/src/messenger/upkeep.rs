@@ -30,6 +30,7 @@ enum Job {
     Recovery,
     DeviceCheck,
     Membership,
+    History,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -49,7 +50,7 @@ enum Keys {
 
 #[derive(Default)]
 struct Status {
-    jobs: [JobStatus; 4],
+    jobs: [JobStatus; 5],
     /// The signed groups whose members have changed since their last check.
     groups: HashSet<ThreadId>,
     keys: Keys,
@@ -61,7 +62,7 @@ struct Status {
 impl Status {
     fn request(&mut self, job: Job) {
         let is_allowed = match job {
-            Job::Keys => true,
+            Job::Keys | Job::History => true,
             Job::Recovery => self.is_ready(),
             Job::DeviceCheck => self.keys == Keys::Published,
             Job::Membership => self.is_caught_up && !self.groups.is_empty(),
@@ -88,6 +89,10 @@ impl Upkeep {
 
     pub(super) fn recover(&self) {
         self.request(Job::Recovery);
+    }
+
+    pub(super) fn reconcile(&self) {
+        self.request(Job::History);
     }
 
     pub(super) fn check_keys(&self) {
@@ -148,7 +153,7 @@ impl Inner {
             is_first
         });
         if is_first {
-            for job in [Job::Keys, Job::Recovery, Job::DeviceCheck, Job::Membership] {
+            for job in [Job::Keys, Job::Recovery, Job::DeviceCheck, Job::Membership, Job::History] {
                 self.spawn(Arc::clone(self).run_job(job));
             }
         }
@@ -173,6 +178,7 @@ impl Inner {
                 Job::Recovery => (Task::Recovery, self.recover().await),
                 Job::DeviceCheck => (Task::DeviceCheck, self.check_devices().await),
                 Job::Membership => (Task::Membership, self.check_groups().await),
+                Job::History => (Task::History, Box::pin(self.reconcile()).await),
             };
             again = match result {
                 Ok(again) => {
@@ -220,7 +226,7 @@ impl Inner {
     }
 
     /// Returns when more resends can be requested.
-    async fn recover(&self) -> Result<Option<Duration>> {
+    async fn recover(self: &Arc<Self>) -> Result<Option<Duration>> {
         // A message whose group key can be fetched needs no resend, so the keys come first.
         let fetched = self.e2e.fetch_keys().await;
         self.events.refresh()?;
@@ -328,7 +334,7 @@ impl Messenger {
         self.inner.upkeep.request(Job::DeviceCheck);
     }
 
-    /// Whether no key publication, recovery, or check of devices or groups is running or about to start. One that waits for a retry
+    /// Whether no key publication, recovery, reconciliation, or check of devices or groups is running or about to start. One that waits for a retry
     /// does not count.
     #[must_use]
     pub fn is_idle(&self) -> bool {

@@ -4,6 +4,7 @@
 //! Must not know: sockets, once one is opened.
 
 use super::{Fault, NOW, Node, THREAD, Who, commit_once, files, keys, shown_to, socket};
+use crate::position::HEADER;
 use crate::token::bearer_of;
 use bytes::Bytes;
 use futures_util::stream;
@@ -114,7 +115,17 @@ async fn answer(node: Node, mut request: Request<Incoming>) -> Answer {
             json(StatusCode::OK, &json!({"threads": [summary], "next_cursor": null}))
         }
         (&Method::GET, ["v1", "threads", id]) => json(StatusCode::OK, &thread(&node, id)),
-        (&Method::POST, ["v1", "threads", id, "messages"]) => send(&node, &who, id, key.as_deref(), &sent),
+        (&Method::POST, ["v1", "threads", id, "messages"]) => {
+            let position = headers.get(HEADER).and_then(|position| position.to_str().ok());
+            let is_rejected = node.memory.lock().unwrap().is_other_history(position);
+            let mut answer = if is_rejected {
+                problem(409, "history_changed")
+            } else {
+                send(&node, &who, id, key.as_deref(), &sent)
+            };
+            answer.headers_mut().insert(HEADER, node.memory.lock().unwrap().token().parse().unwrap());
+            answer
+        }
         (&Method::GET, ["v1", "threads", _, "messages"]) => history(&node, &who, &params),
         (&Method::GET, ["v1", "messages", _, "recipients"]) => recipients(),
         (_, ["v1", "messages", id, rest @ ..]) => change(&node, &who, &method, id, rest, &sent),
@@ -166,7 +177,8 @@ fn history(node: &Node, who: &Who, params: &Params) -> Answer {
         return changed(node, who, after.parse().unwrap(), size);
     }
     let skip = params.get("cursor").map_or(0, |cursor| cursor.parse().unwrap());
-    let all = node.memory.lock().unwrap().messages.clone();
+    let mut all = node.memory.lock().unwrap().messages.clone();
+    all.retain(|row| params.get("before").is_none_or(|before| row["id"].as_str() < Some(before)));
     let rows: Vec<_> = all.iter().rev().skip(skip).take(size).map(|row| shown_to(who, row.clone())).collect();
     let end = skip + rows.len();
     let next = (end < all.len()).then(|| end.to_string());

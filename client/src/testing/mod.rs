@@ -6,12 +6,13 @@
 //!
 //! Owns: fake nodes with shared state, which tests can inspect and modify.
 //! Must not know: the real cluster's implementation.
-//! Invariants: a committed message is never lost, and each device receives only its own envelopes.
+//! Invariants: a committed message is lost only by [`FakeCluster::roll_back`], and each device receives only its own envelopes.
 
 #![allow(clippy::unwrap_used, reason = "only tests run this, and what they get wrong is to be loud")]
 #![allow(clippy::missing_panics_doc, reason = "the same")]
 
 mod files;
+mod history;
 mod http;
 mod keys;
 mod socket;
@@ -83,6 +84,9 @@ pub struct Memory {
     pub files: BTreeMap<String, FakeFile>,
     /// One user's private data entries. With `None`, the cluster does not provide the routes for them.
     pub data: Option<BTreeMap<String, Value>>,
+    /// The position that each connection and each send over REST presented.
+    pub positions: Vec<Option<String>>,
+    history: history::History,
     events: Vec<Value>,
     acked: HashMap<Who, usize>,
 }
@@ -270,8 +274,9 @@ fn shown_to(who: &Who, mut body: Value) -> Value {
 
 fn commit(node: &Shared, sender: &str, device: &str, thread: &str, body: &Value) -> Value {
     let mut memory = node.memory.lock().unwrap();
-    let number = memory.messages.len() as u128 + 1;
-    let mut message = json!({"id": MessageId(number << 64).to_string(), "thread_id": thread, "seq": number as u64,
+    let seq = memory.messages.len() + 1;
+    let id = MessageId(((seq + memory.history.lost.len()) as u128) << 64);
+    let mut message = json!({"id": id.to_string(), "thread_id": thread, "seq": seq,
         "sender_id": sender, "sender_device_id": device, "client_seq": body["client_seq"],
         "ciphertext": body["ciphertext"], "content_type": "text", "created_at": NOW, "deleted": false});
     if body["envelopes"].is_array() {

@@ -36,7 +36,13 @@ pub(super) fn open(node: Node, who: Who, params: &Params, request: &mut Request<
     });
     let missed: Vec<_> = memory.events.iter().cloned().enumerate().skip(from).collect();
     memory.resumes.push(last_seen);
-    let live = node.live.subscribe();
+    let mut greeting = vec![json!({"t": "hello", "connection_id": "c", "user_id": who.0.as_str(),
+        "device_id": who.1.as_str(), "server_time": NOW, "ping_interval_s": 30, "history": memory.token()})];
+    if memory.is_other_history(params.get("history").map(String::as_str)) {
+        greeting[0]["reload"] = json!(true);
+        greeting.push(json!({"t": "reload", "history": memory.token(), "branched_at": memory.history.branched_at}));
+    }
+    let (live, token) = (node.live.subscribe(), memory.token());
     drop(memory);
     node.note();
     let accept = request.headers().get("sec-websocket-key").map(|key| derive_accept_key(key.as_bytes()));
@@ -44,7 +50,10 @@ pub(super) fn open(node: Node, who: Who, params: &Params, request: &mut Request<
     tokio::spawn(async move {
         let Ok(upgraded) = upgrade.await else { return };
         let stream = WebSocketStream::from_raw_socket(TokioIo::new(upgraded), Role::Server, None).await;
-        let talk = Talk { stream, who, frame_seq: 0, places: VecDeque::new() };
+        let mut talk = Talk { stream, who, token, frame_seq: 0, places: VecDeque::new() };
+        for frame in greeting {
+            talk.write(None, frame).await;
+        }
         converse(talk, node, live, missed).await;
     });
     let mut answer = Response::new(body(""));
@@ -59,6 +68,8 @@ pub(super) fn open(node: Node, who: Who, params: &Params, request: &mut Request<
 struct Talk {
     stream: WebSocketStream<TokioIo<Upgraded>>,
     who: Who,
+    /// The history in which the connection was opened.
+    token: String,
     frame_seq: u64,
     /// Frames that stand for events, and which.
     places: VecDeque<(u64, usize)>,
@@ -85,9 +96,6 @@ impl Talk {
 }
 
 async fn converse(mut talk: Talk, node: Node, mut live: Live, missed: Vec<(usize, Value)>) {
-    let hello = json!({"t": "hello", "connection_id": "c", "user_id": talk.who.0.as_str(),
-        "device_id": talk.who.1.as_str(), "server_time": NOW, "ping_interval_s": 30});
-    talk.write(None, hello).await;
     let mut shown = missed.first().map_or(0, |(place, _)| *place);
     let most = node.memory.lock().unwrap().replayed_max.unwrap_or(usize::MAX);
     let left_out = missed.len().saturating_sub(most);
@@ -115,12 +123,16 @@ async fn converse(mut talk: Talk, node: Node, mut live: Live, missed: Vec<(usize
     loop {
         tokio::select! {
             frame = live.recv() => match frame {
+                Ok((None, frame)) if frame["t"] == "close" => return,
                 Ok((Some(place), _)) if place < shown => {}
                 Ok((place, frame)) => talk.write(place, frame).await,
                 Err(_) => return,
             },
             frame = talk.stream.next() => {
                 let Some(Ok(WsMessage::Text(text))) = frame else { return };
+                if node.memory.lock().unwrap().token() != talk.token {
+                    return;
+                }
                 let frame: Value = serde_json::from_str(&text).unwrap();
                 let mut noted = frame.clone();
                 noted["from"] = json!(talk.who.0.as_str());

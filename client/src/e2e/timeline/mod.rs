@@ -7,6 +7,11 @@
 //! Ann sends her group key, and the server is restored from before that message while Ben is offline. Her store still lists Ben as a
 //! holder, so he could not read her next message. After [`KeyStore::history_changed`], that message has a new key, which is sent first.
 
+#[cfg(feature = "os")]
+mod lost;
+#[cfg(feature = "os")]
+pub(super) mod reloads;
+
 use super::key_store::{KeyStore, now, register_anew};
 use super::missing::is_within;
 use super::recovery::repeat_requests;

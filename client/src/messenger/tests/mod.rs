@@ -7,6 +7,7 @@ mod connection;
 mod events;
 mod link;
 mod outbox;
+mod reload;
 mod transport;
 
 use super::*;

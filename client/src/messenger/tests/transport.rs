@@ -17,7 +17,7 @@ fn send_frames(cluster: &FakeCluster) -> Vec<Value> {
     cluster.memory().frames.iter().filter(|frame| frame["t"] == "send").cloned().collect()
 }
 
-fn post(key: &str, query: &str, body: &Value) -> Call {
+pub(super) fn post(key: &str, query: &str, body: &Value) -> Call {
     Call::new(http::Method::POST, format!("/v1/threads/{THREAD}/messages{query}"))
         .body(body.to_string())
         .header(IDEMPOTENCY_KEY, key_value(key).unwrap())
