@@ -34,6 +34,8 @@ impl Conversation {
             // A line for each checkpoint would repeat the text several times.
             Event::Changed { message, change: Change::Edited, .. }
                 if message.stream_state.as_deref() == Some("open") => {}
+            Event::Changed { message, change: Change::Lost, .. } => self.lost(&message),
+            Event::HistoryChanged { lost, .. } => self.history_changed(lost).await?,
             Event::Changed { before, message, change } => self.changed(before.record(), message.record(), &change),
             Event::Removed { id, .. } => {
                 if let Some(backlog) = &mut self.backlog {
@@ -115,6 +117,7 @@ impl Conversation {
             Task::Recovery => "cannot request a resend of unreadable messages: ",
             Task::DeviceCheck => "cannot check your devices: ",
             Task::Membership => "cannot verify the members of a group: ",
+            Task::History => "cannot check which messages the server has lost: ",
             _ => "",
         };
         self.notice(&format!("{context}{error}"));
@@ -127,6 +130,24 @@ impl Conversation {
         }
         self.show_holds().await?;
         self.reconcile_queue().await
+    }
+
+    /// Reports that the server has lost a message on screen, or has it again.
+    fn lost(&mut self, message: &Message) {
+        if message.thread_id == self.thread.id && Some(message.id) <= self.shown_to {
+            self.show_some(|view| Some(view.lost(message.record(), message.is_lost)));
+        }
+    }
+
+    async fn history_changed(&mut self, lost: usize) -> Result<()> {
+        let kept = match lost {
+            0 => String::new(),
+            1 => "; 1 message that it lost is kept on this device".into(),
+            _ => format!("; {lost} messages that it lost are kept on this device"),
+        };
+        self.notice(&format!("the server was restored to an earlier state{kept}"));
+        self.check_group();
+        self.tell_read_again().await
     }
 
     fn show_some(&mut self, text: impl FnOnce(&mut View) -> Option<String>) {

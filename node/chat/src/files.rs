@@ -46,7 +46,12 @@ impl View {
 
     /// The same with the files that are kept.
     pub(super) fn kept_record(&mut self, key_store: &KeyStore, record: &Record) -> Result<String, StoreError> {
-        Ok(self.record_with(record, &key_store.files(record.thread, record.id)?, &key_store.author(record)?))
+        let mut text =
+            self.record_with(record, &key_store.files(record.thread, record.id)?, &key_store.author(record)?);
+        if key_store.is_lost(record.thread, record.id)? {
+            text.push_str(&self.style.dim(" (lost by the server)"));
+        }
+        Ok(text)
     }
 
     fn number_of(&mut self, file: &MessageFile) -> usize {

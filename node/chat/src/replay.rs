@@ -176,6 +176,12 @@ impl Conversation {
         self.tell_read().await
     }
 
+    /// Sends the read position even if it was sent before, because the server may have lost it.
+    pub(super) async fn tell_read_again(&mut self) -> Result<()> {
+        self.reading.read_to = None;
+        self.tell_read().await
+    }
+
     /// Sends the read position if it has advanced. It goes over the connection, so the chat does not wait for a response.
     pub(super) async fn tell_read(&mut self) -> Result<()> {
         let (Some(seen_to), Some(live)) = (self.reading.seen_to, self.messenger.live()) else { return Ok(()) };

@@ -273,6 +273,12 @@ impl View {
         })
     }
 
+    /// Reports that the server has lost a message, or has it again.
+    pub(super) fn lost(&self, record: &Record, is_lost: bool) -> String {
+        let (what, at) = (quote(&content(record)), self.clock.minute(&record.created_at));
+        self.notice(&format!("the server {} {what}, sent at {at}", if is_lost { "lost" } else { "recovered" }))
+    }
+
     /// An emoji came or went.
     #[must_use]
     pub fn reaction(&self, record: &Record, reaction: &ReactionFrame) -> String {

@@ -60,6 +60,8 @@ pub enum Change {
     Decrypted,
     /// Only its metadata changed.
     Metadata,
+    /// The server lost it, or has it again; see `is_lost`.
+    Lost,
 }
 
 /// Something that happened. `Received` and `Unreadable` are durable: they are repeated after a restart until they are acknowledged.
@@ -168,6 +170,12 @@ pub enum Event {
     Lagged {
         dropped: i64,
     },
+    /// The server's history went back, as after a restore, and `lost` stored messages were marked as lost. Nothing before
+    /// `branched_at` was lost.
+    HistoryChanged {
+        branched_at: Option<String>,
+        lost: i64,
+    },
 }
 
 impl Event {
@@ -182,6 +190,7 @@ impl Event {
                     rust::Change::Reaction(_) => Change::Reaction,
                     rust::Change::Decrypted => Change::Decrypted,
                     rust::Change::Metadata => Change::Metadata,
+                    rust::Change::Lost => Change::Lost,
                     _ => Change::Edited,
                 };
                 Self::Changed { message: message.into(), change }
@@ -208,6 +217,9 @@ impl Event {
             rust::Event::Failed { message, error, .. } => Self::Failed { message: message.into(), error: error.into() },
             rust::Event::Devices(event) => Self::from_devices(&event),
             rust::Event::CaughtUp => Self::CaughtUp,
+            rust::Event::HistoryChanged { branched_at, lost, .. } => {
+                Self::HistoryChanged { branched_at, lost: signed(lost as u64) }
+            }
             rust::Event::State(state) => Self::StateChanged { state: state.into() },
             rust::Event::Error { task, error, .. } => {
                 Self::BackgroundError { task: task.as_str().to_owned(), error: error.into() }

@@ -73,6 +73,9 @@ pub struct Message {
     /// The name of the incoming webhook that wrote it. `sender_id` is then the webhook's creator.
     #[uniffi(default = None)]
     pub webhook_name: Option<String>,
+    /// Whether the server lost it because its history went back. Only devices that had received it still have it.
+    #[uniffi(default = false)]
+    pub is_lost: bool,
 }
 
 impl From<rust::Message> for Message {
@@ -108,6 +111,7 @@ impl From<rust::Message> for Message {
             reactions: reactions.map(|it| Reaction { emoji: it.emoji, user_id: it.by.to_string() }).collect(),
             is_own: message.is_own,
             was_unreadable: message.was_unreadable,
+            is_lost: message.is_lost,
             command,
             card_json: message.card.map(|card| card.to_string()),
             stream_state: message.stream_state,

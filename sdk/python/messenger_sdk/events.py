@@ -33,13 +33,14 @@ class Unreadable(Event):
 
 
 class Change(enum.Enum):
-    """How a message changed. `DELETED` includes expiry."""
+    """How a message changed. `DELETED` includes expiry. `LOST` means that `Message.is_lost` changed."""
 
     EDITED = "edited"
     DELETED = "deleted"
     REACTION = "reaction"
     DECRYPTED = "decrypted"
     METADATA = "metadata"
+    LOST = "lost"
 
 
 @dataclass(frozen=True)
@@ -172,6 +173,16 @@ class Devices(Event):
 @dataclass(frozen=True)
 class CaughtUp(Event):
     """Everything that arrived while this device was offline has been delivered."""
+
+
+@dataclass(frozen=True)
+class HistoryChanged(Event):
+    """The server's history went back, as after a restore from a backup. Reload any server state that you cache."""
+
+    branched_at: datetime | None
+    """Nothing before this time was lost. `None` if the time is unknown."""
+    lost: int
+    """The number of stored messages that were marked with `Message.is_lost`."""
 
 
 @dataclass(frozen=True)

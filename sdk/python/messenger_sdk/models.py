@@ -170,6 +170,8 @@ class Message:
     """Whether the application's back end posted it. No participant can write or change a system message."""
     webhook_name: str | None = None
     """The name of the incoming webhook that wrote it. `sender_id` is then the webhook's creator."""
+    is_lost: bool = False
+    """Whether the server lost it because its history went back. Only devices that had received it still have it."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -122,3 +122,16 @@ async fn it_is_asked_for_once_its_writer_has_a_device_again() {
     bob.sees("alice: two\n").await;
     assert!(!bob.seen().concat().contains("reconnected"));
 }
+
+#[tokio::test]
+async fn a_message_that_the_server_lost_is_reported_and_stays_in_the_history() {
+    let place = Place::new(1).await;
+    let (mut alice, bob) = place.both().await;
+    bob.types("gone").await;
+    alice.sees("bob: gone").await;
+    place.cluster.roll_back(0, None);
+    alice.sees("the server lost “gone”").await;
+    alice.sees("1 message that it lost is kept on this device").await;
+    alice.types("/history").await;
+    alice.sees("bob: gone (lost by the server)").await;
+}

@@ -16,7 +16,7 @@ sealed interface Event {
     /** A new message without text. If it is decrypted later, [Received] follows with `wasUnreadable`. */
     data class Unreadable(val message: Message) : Event
 
-    /** A message was edited, deleted, reacted to or decrypted. */
+    /** A message was edited, deleted, reacted to, decrypted, or lost by the server. */
     data class Changed(val message: Message, val change: Change) : Event
 
     /** Stored messages became readable. */
@@ -71,6 +71,12 @@ sealed interface Event {
     /** All missed events have been received. */
     data object CaughtUp : Event
 
+    /**
+     * The server's history went back, as after a restore from a backup, and [lost] stored messages were marked with `isLost`. Nothing
+     * before [branchedAt] was lost. Reload any server state that you cache.
+     */
+    data class HistoryChanged(val branchedAt: String?, val lost: Long) : Event
+
     /** The connection was established, lost or permanently ended. */
     data class StateChanged(val state: ConnectionState) : Event
 
@@ -104,6 +110,7 @@ internal fun NativeEvent.toEvent(): Event = when (this) {
     is NativeEvent.Presence -> Event.Presence(userId, status, lastSeen)
     is NativeEvent.Devices -> Event.Devices(name, userId, deviceId, threadId, unverified, isUnsigned)
     is NativeEvent.CaughtUp -> Event.CaughtUp
+    is NativeEvent.HistoryChanged -> Event.HistoryChanged(branchedAt, lost)
     is NativeEvent.StateChanged -> Event.StateChanged(state.toState())
     is NativeEvent.Other -> Event.Other(json)
     is NativeEvent.BackgroundError -> Event.BackgroundError(task, error.toException())
