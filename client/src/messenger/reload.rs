@@ -116,19 +116,19 @@ impl Comparison<'_> {
 
     /// Stores whether each message is lost, and reports those for which that has changed.
     fn mark(&mut self, thread: ThreadId, states: Vec<(Record, bool)>) -> Result<()> {
-        let (mut changes, mut changed) = (Vec::new(), Vec::new());
+        let (mut changes, mut reported) = (Vec::new(), Vec::new());
         for (record, is_absent) in states {
             let is_lost = is_absent && !matches!(record.kind, MessageKind::Deleted | MessageKind::Expired);
             if self.inner.key_store.is_lost(thread, record.id)? != is_lost {
                 changes.push((record.id, is_lost));
-                changed.push(self.inner.load(record)?);
+                reported.push(self.inner.load(record)?);
                 self.lost += usize::from(is_lost);
             }
         }
         if !changes.is_empty() {
             self.inner.key_store.set_lost(thread, &changes)?;
         }
-        for before in changed {
+        for before in reported {
             if let Some(message) = self.inner.stored(thread, before.id)? {
                 self.inner.events.emit(Event::Changed { before: Box::new(before), message, change: Change::Lost });
             }
