@@ -168,6 +168,9 @@ impl KeyStore {
             let (Some(mut holders), Some(mut row)) = (holders, tx.get::<OwnKeyRow>(OWN_KEYS, &thread.0)?) else {
                 return Ok(());
             };
+            // The server can report the loss of this message only if the position includes it.
+            #[cfg(feature = "os")]
+            self.put_position(tx)?;
             holders.served.extend(message.devices);
             // The first messages served most of the devices.
             row.key_messages.truncate(KEY_MESSAGES_MAX - 1);
@@ -189,6 +192,15 @@ pub(super) fn encrypt(tx: &mut Tx<'_>, roster: &Roster, payload: &Payload) -> Re
     let body = key.session.encrypt(payload.seal().map_err(|_| SealError::TooLong(1))?).to_bytes().into();
     key.save(tx, payload.thread)?;
     Ok(GroupMessage { key_id: key.holders.key_id, key_messages: key.row.key_messages, body }.ciphertext())
+}
+
+/// Discards the keys of all threads, so that each thread's next message creates and distributes a new one.
+pub(super) fn discard_keys(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (thread, _) in tx.with_prefix::<OwnKeyRow>(OWN_KEYS, b"")? {
+        tx.delete(OWN_KEYS, &thread)?;
+        tx.delete(KEY_HOLDERS, &thread)?;
+    }
+    Ok(())
 }
 
 /// Sends the thread's key to a device again with the next message, because the device could not read something.

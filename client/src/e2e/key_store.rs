@@ -2,8 +2,8 @@
 //!
 //! Owns: opening the store, the device's own keys and what it publishes of them.
 //! Must not know: the network.
-//! Invariants: each method is one atomic write or one read; what it answers is on disk. Nothing is kept in memory but
-//! whose keys they are.
+//! Invariants: each method is one atomic write or one read; what it answers is on disk. Keys and messages are not cached
+//! in memory.
 
 use super::group_inbox::forget_old_keyless;
 use super::rows::{ACCOUNT, ALL, AccountRow, KeyRow, ONLY, PEERS, PeerRow, THREADS, ThreadRow};
@@ -88,6 +88,8 @@ pub struct KeyStore {
     /// What comes is what was missed.
     pub(super) in_replay: AtomicBool,
     pub(super) holds_for_verified: AtomicBool,
+    #[cfg(feature = "os")]
+    pub(super) position: Arc<crate::position::SharedPosition>,
 }
 
 impl KeyStore {
@@ -122,7 +124,11 @@ impl KeyStore {
             device,
             in_replay: AtomicBool::new(true),
             holds_for_verified: AtomicBool::new(false),
+            #[cfg(feature = "os")]
+            position: Arc::default(),
         };
+        #[cfg(feature = "os")]
+        key_store.load_position()?;
         key_store.store.write(|tx| match tx.get::<AccountRow>(ACCOUNT, ONLY)? {
             Some(row) if row.stores_warnings && !row.identity.is_empty() => Ok(()),
             Some(row) => {
@@ -246,7 +252,8 @@ impl KeyStore {
         self.store.write(|tx| {
             let (mut row, _) = account(tx)?;
             row.unpublished.retain(|key| !keys.one_time_prekeys.iter().any(|sent| sent.key_id == key.id));
-            row.published = true;
+            // The registration may have been replaced while the request was in flight.
+            row.published |= row.registration == keys.registration_id;
             tx.put(ACCOUNT, ONLY, &row)
         })
     }
@@ -275,11 +282,7 @@ impl KeyStore {
     /// # Errors
     /// Returns [`StoreError`] if the store fails.
     pub fn register_anew(&self) -> Result<(), StoreError> {
-        self.store.write(|tx| {
-            let (row, _) = account(tx)?;
-            let (registration, unpublished) = (fresh_registration(), Vec::new());
-            tx.put(ACCOUNT, ONLY, &AccountRow { registration, unpublished, published: false, ..row })
-        })
+        self.store.write(register_anew)
     }
 
     /// Stores a copy of a thread under a name that the caller chooses, for use while offline.
@@ -306,6 +309,13 @@ pub(super) fn account(tx: &Tx<'_>) -> Result<(AccountRow, Account), StoreError> 
     let row = tx.get::<AccountRow>(ACCOUNT, ONLY)?.ok_or(StoreError::Damaged("the keys are missing"))?;
     let account = sessions::restore_account(&row.pickle)?;
     Ok((row, account))
+}
+
+/// See [`KeyStore::register_anew`].
+pub(super) fn register_anew(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    let (row, _) = account(tx)?;
+    let (registration, unpublished) = (fresh_registration(), Vec::new());
+    tx.put(ACCOUNT, ONLY, &AccountRow { registration, unpublished, published: false, ..row })
 }
 
 pub(super) fn own_identity(tx: &Tx<'_>) -> Result<Identity, StoreError> {
