@@ -137,13 +137,15 @@ generate: build ## regenerate the SDK's API types and notification tables, and t
 	@npm --silent --prefix sdk/typescript run build
 	@MESSENGER_BIN="$(MESSENGER)" npm --silent --prefix sdk/typescript run generate
 
-chaos: setup ## inject faults into nodes, disks, clocks and networks for about ten minutes, and check every invariant
+chaos: setup ## inject faults into nodes, disks, clocks and networks for about twenty minutes, and check every invariant
 	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 6m
+	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) rollback
 
-chaos-long: setup ## the same for two hours
+chaos-long: setup ## the same for about three hours
 	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 2h
+	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) rollback --rounds 30
 
 prove: setup ## inject known bugs, and check that the fault tests detect each one
 	@$(CARGO) build --locked --workspace --bins

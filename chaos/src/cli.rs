@@ -5,9 +5,10 @@
 
 mod arguments;
 mod help;
+mod rollback;
 mod values;
 
-use self::arguments::{PlaceArgs, ProveArgs, ReplayArgs, RunArgs, ShrinkArgs, SimArgs};
+use self::arguments::{PlaceArgs, ProveArgs, ReplayArgs, RollbackArgs, RunArgs, ShrinkArgs, SimArgs};
 use self::help::{
     EXIT_STATUS, PROVE_EXAMPLES, REPLAY_EXAMPLES, RUN_EXAMPLES, SHRINK_EXAMPLES, SIM_EXAMPLES, SIM_STATUS,
 };
@@ -15,6 +16,7 @@ use crate::called;
 use crate::chart;
 use crate::proof;
 use crate::report::{self, Played, Verdict};
+use crate::rollback::plan::{CASES, Case};
 use crate::round::{self, Plan, Planned};
 use crate::scenarios::{SCENARIOS, Scenario};
 use crate::shrink::{Chosen, shrink};
@@ -71,6 +73,9 @@ enum Commands {
         #[command(flatten)]
         place: PlaceArgs,
     },
+    /// Start nodes on old copies and emptied disks, restore backups, and check that history never goes back unnoticed
+    #[command(after_help = help::ROLLBACK_HELP)]
+    Rollback(RollbackArgs),
     /// Simulate one seed in this process
     #[command(hide = true)]
     Simulate {
@@ -170,7 +175,7 @@ enum Commands {
         #[command(flatten)]
         options: day::Options,
     },
-    /// List the scenarios
+    /// List the scenarios of `run` and the cases of `rollback`
     List,
 }
 
@@ -184,6 +189,7 @@ pub fn main() -> ExitCode {
         Commands::Grow { nodes, seed, place } => {
             place.prepare().map(|_| crate::growth::run(nodes, Seed(seed), &place.report))
         }
+        Commands::Rollback(args) => args.place.prepare().and_then(|_| rollback::run(&args)),
         Commands::Prove(args) => prove(&args),
         Commands::Sim(args) => room(&args.report).and_then(|()| {
             sim::play_all(args.seeds, args.nodes, args.length, args.only.as_ref(), &args.report).map_err(Into::into)
@@ -224,9 +230,7 @@ pub fn main() -> ExitCode {
             day::simulate(&directory, options).map(|()| Verdict::Kept).map_err(Into::into)
         }
         Commands::List => {
-            for Scenario { name, about, kinds } in &SCENARIOS {
-                println!("{name:<10} {about} ({})", kinds.join(", "));
-            }
+            list();
             Ok(Verdict::Kept)
         }
     };
@@ -239,6 +243,16 @@ pub fn main() -> ExitCode {
             eprintln!("messenger-chaos: {error}");
             2.into()
         }
+    }
+}
+
+fn list() {
+    for Scenario { name, about, kinds } in &SCENARIOS {
+        println!("{name:<10} {about} ({})", kinds.join(", "));
+    }
+    println!("\nCases of `rollback`:");
+    for Case { name, about, .. } in &CASES {
+        println!("{name:<16} {about}");
     }
 }
 

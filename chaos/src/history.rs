@@ -14,6 +14,7 @@ pub mod keys;
 pub mod members;
 pub mod presence;
 pub mod receipts;
+pub mod rollback;
 pub mod search;
 pub mod starvation;
 pub mod waking;
@@ -267,6 +268,8 @@ pub struct Record {
     pub witnesses: Vec<starvation::Witness>,
     /// What a phone found when it woke.
     pub wakes: Vec<waking::Wake>,
+    /// Old copies, emptied disks and restores, and what followed them.
+    pub rollbacks: rollback::Rollbacks,
 }
 
 impl Record {

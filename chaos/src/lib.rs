@@ -26,6 +26,7 @@ pub mod proof;
 pub mod readable;
 pub mod report;
 pub mod restored;
+pub mod rollback;
 pub mod round;
 pub mod run;
 pub mod scenarios;

@@ -89,8 +89,9 @@ fn said_by(panic: &(dyn std::any::Any + Send)) -> String {
     text.unwrap_or("it did not say why").to_owned()
 }
 
-fn keep_logs(cluster: &Cluster, logs: &Path) {
-    for node in cluster.nodes() {
+/// Copies the log of every node, including those that have left the cluster.
+pub(crate) fn keep_logs(cluster: &Cluster, logs: &Path) {
+    for node in 1..=cluster.size().nodes + cluster.added() {
         let kept = std::fs::copy(cluster.node_directory(node).join("log"), logs.join(format!("node-{node}.log")));
         if let Err(error) = kept {
             eprintln!("cannot save the log of node {node}: {error}");

@@ -17,6 +17,7 @@ mod power;
 mod proof;
 mod recover;
 mod regions;
+mod rollback;
 mod scale;
 mod second_node;
 mod sim;

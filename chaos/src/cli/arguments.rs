@@ -3,7 +3,8 @@
 //! Owns: their names, defaults and help.
 //! Must not know: what the commands do.
 
-use super::values::{duration, mistake, named, seeds};
+use super::values::{case, duration, mistake, named, seeds};
+use crate::rollback::plan::Case;
 use crate::scenarios::Scenario;
 use crate::shrink::Chosen;
 use clap::Args;
@@ -80,6 +81,21 @@ pub(super) struct ProveArgs {
     /// Bug to inject [default: all bugs in sequence]
     #[arg(long, value_name = "NAME", value_parser = mistake)]
     pub(super) bug: Option<Bug>,
+    #[command(flatten)]
+    pub(super) place: PlaceArgs,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct RollbackArgs {
+    /// Fixed case to run, see `list`; repeatable [default: all cases, then the random rounds]
+    #[arg(long, value_name = "NAME", value_parser = case, conflicts_with_all = ["seeds", "rounds"])]
+    pub(super) case: Vec<&'static Case>,
+    /// Run only random rounds, with these seeds: a range that excludes its end, or a single seed
+    #[arg(long, value_name = "A..B", value_parser = seeds, conflicts_with = "rounds")]
+    pub(super) seeds: Option<Range<u64>>,
+    /// Number of random rounds that follow the fixed cases
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    pub(super) rounds: u32,
     #[command(flatten)]
     pub(super) place: PlaceArgs,
 }

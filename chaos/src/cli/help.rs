@@ -101,3 +101,14 @@ Exit status:
   0  all invariants held
   1  an invariant was violated, or the run aborted
   2  invalid command line, or the messenger binary is missing";
+
+pub(super) const ROLLBACK_HELP: &str = "\
+Examples:
+  messenger-chaos rollback
+  messenger-chaos rollback --case old-majority --case restore-twice
+  messenger-chaos rollback --seeds 0..20
+
+Exit status:
+  0  all invariants held
+  1  an invariant was violated, or a round aborted, for example because the cluster could not be repaired
+  2  invalid command line, or the messenger binary is missing";

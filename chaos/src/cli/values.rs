@@ -3,6 +3,7 @@
 //! Owns: their syntax and error messages.
 //! Must not know: which commands use them.
 
+use crate::rollback::plan::Case;
 use crate::scenarios::{Scenario, scenario};
 use messenger_proto::bug_injection::Bug;
 use std::ops::Range;
@@ -10,6 +11,10 @@ use std::time::Duration;
 
 pub(super) fn named(name: &str) -> Result<&'static Scenario, String> {
     scenario(name).ok_or_else(|| "unknown scenario; `messenger-chaos list` lists the scenarios".into())
+}
+
+pub(super) fn case(name: &str) -> Result<&'static Case, String> {
+    Case::named(name).ok_or_else(|| "unknown case; `messenger-chaos list` lists the cases".into())
 }
 
 pub(super) fn mistake(name: &str) -> Result<Bug, String> {

@@ -23,6 +23,7 @@ pub mod reads;
 pub mod receipts;
 pub mod receipts_told;
 pub mod replicas;
+pub mod rollback;
 pub mod search;
 pub mod sequence;
 pub mod starvation;
@@ -52,7 +53,7 @@ impl fmt::Display for Violation {
 pub type Check = fn(&Record) -> Vec<String>;
 
 /// Every invariant, by name.
-pub const INVARIANTS: [(&str, Check); 25] = [
+pub const INVARIANTS: [(&str, Check); 32] = [
     ("an acknowledged message is stored exactly once, on every node", durable::check),
     ("seq has no gaps, and every node tells the same history", sequence::check),
     ("what ended before another began comes before it", order::check),
@@ -78,6 +79,13 @@ pub const INVARIANTS: [(&str, Check); 25] = [
     (starvation::PROMISE, starvation::check),
     (waking::PROMISE, waking::check),
     (waits::PROMISE, waits::check),
+    (rollback::durable::PROMISE, rollback::durable::check),
+    (rollback::delivery::PROMISE, rollback::delivery::check),
+    (rollback::sequence::PROMISE, rollback::sequence::check),
+    (rollback::restarts::PROMISE, rollback::restarts::check),
+    (rollback::empty_disk::PROMISE, rollback::empty_disk::check),
+    (rollback::superseded::PROMISE, rollback::superseded::check),
+    (rollback::quorum::PROMISE, rollback::quorum::check),
 ];
 
 /// Judges a run by every invariant.

@@ -9,6 +9,7 @@ mod cold;
 mod leaders;
 mod play;
 mod presence;
+mod rollback;
 mod splits;
 mod starvation;
 mod storage;
@@ -224,6 +225,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         within: AT_ONCE,
         size: SMALL,
         play: |play| Box::pin(clients::phone_wakes(play)),
+    },
+    Scene {
+        bug: Bug::FalseMatch,
+        mistake: "a follower acknowledges entries that contradict its committed log",
+        promise: oracle::rollback::quorum::PROMISE,
+        within: Duration::from_mins(2),
+        size: SMALL,
+        play: |play| Box::pin(rollback::contradicted_follower_returns(play)),
     },
 ];
 

@@ -9,6 +9,7 @@ mod expiry;
 mod keys;
 mod members;
 mod receipts;
+mod rollback;
 mod search;
 
 use messenger_chaos::history::{Ear, Glance, Heard, Origin, Outcome, Record, Replica, Send, Span, Stored, Tick};
