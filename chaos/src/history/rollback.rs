@@ -13,8 +13,10 @@ pub struct Rollbacks {
     pub mistakes: Vec<Mistake>,
     /// The messages that were acknowledged.
     pub acknowledged: Vec<Acknowledged>,
-    /// The cluster's state after each step.
+    /// The repaired cluster after each step, once the devices have caught up or their time has run out.
     pub checkpoints: Vec<Checkpoint>,
+    /// What single nodes returned before a repair. Devices may still be behind at these times.
+    pub reads: Vec<Checkpoint>,
     /// What each device received, by its name.
     pub devices: BTreeMap<String, Vec<(Tick, Received)>>,
     /// Nodes that were started on an emptied disk.
@@ -56,12 +58,12 @@ pub struct Message {
     pub seq: u64,
 }
 
-/// A repaired cluster whose devices have had time to catch up.
+/// The messages that nodes store at some time.
 #[derive(Debug, Clone)]
 pub struct Checkpoint {
     /// The checkpoint covers the messages that were acknowledged before this time.
     pub covers: Tick,
-    /// When the devices had caught up, or their time had run out.
+    /// When the nodes were read.
     pub at: Tick,
     /// The ids of the messages that each node returned.
     pub stored: BTreeMap<u16, BTreeSet<String>>,

@@ -16,6 +16,8 @@ use std::time::Duration;
 
 /// The messages between a copy and its use. The lost log stays longer than the new one, so that a follower is ahead of its leader.
 const LOST: usize = 60;
+/// The messages between the targets of two restores. They take longer than the first restore, which thus goes further back in time.
+const BETWEEN_BACKUPS: usize = 110;
 /// How long nodes that neither exit nor become ready are observed, before the other nodes return.
 const OBSERVE: Duration = Duration::from_secs(8);
 /// How long senders try after each leader transfer.
@@ -93,7 +95,7 @@ impl Round<'_> {
             self.use_without_other_nodes(&first).await;
             servers::start(cluster, &knowing);
             self.observe(cluster, &knowing, OBSERVE).await;
-            self.transfer_leaders(&[knowing, first].concat()).await;
+            self.transfer_leaders(&[first, knowing].concat()).await;
         } else {
             servers::start(cluster, &stopped);
         }
@@ -110,12 +112,13 @@ impl Round<'_> {
         self.transfer_leaders(nodes).await;
     }
 
-    /// Makes each running node the leader twice, while the senders keep trying.
+    /// Makes each running node the leader in turn, and then the first again, while the senders keep trying.
     async fn transfer_leaders(&self, nodes: &[u16]) {
-        for node in nodes.repeat(2) {
+        for node in nodes.iter().chain(nodes.first()).copied() {
             if self.cluster().exit_status(node).is_none() {
                 servers::transfer_leaders(self.cluster(), node).await;
                 self.traffic.accepts(3, AFTER_TRANSFER).await;
+                self.traffic.read_back(self.cluster(), node).await;
             }
         }
     }
@@ -176,6 +179,9 @@ impl Round<'_> {
         let backed_up_at = self.traffic.now();
         let _backup = cluster.back_up(&backups.to_string_lossy());
         self.traffic.burst(cluster, self.nodes()[0], LOST / 4).await;
+        if twice {
+            assert!(self.traffic.accepts(BETWEEN_BACKUPS, 2 * PATIENCE).await, "the cluster accepts too few messages");
+        }
         let shipped_at = self.traffic.now();
         if twice {
             cluster.wait_shipped(&log.to_string_lossy());

@@ -102,13 +102,18 @@ pub(super) async fn replicate(cluster: &Cluster, limit: Duration) -> bool {
     !before.is_empty() && within(limit, has_caught_up).await
 }
 
-/// Requests that a node lead every shard. The cluster may refuse.
+/// Requests that a node lead every shard, and waits briefly for that. The cluster may be unable to comply.
 pub(crate) async fn transfer_leaders(cluster: &Cluster, to: u16) {
     let (admin, operator) = (Http::new(cluster.admin_addr(to)), bearer("dana"));
     for shard in 0..cluster.size().shards {
         let (path, headers) = (format!("/admin/shards/{shard}/transfer?to={to}"), [("authorization", &*operator)]);
         let _outcome = timeout(TRANSFER_WITHIN, admin.request(Method::POST, &path, &headers, "")).await;
     }
+    let leads_all = async || {
+        let status = cluster.overview(to).await;
+        status["shards"].as_array().is_some_and(|shards| shards.iter().all(|shard| shard["leader"] == to))
+    };
+    let _outcome = timeout(TRANSFER_WITHIN, within(TRANSFER_WITHIN, leads_all)).await;
 }
 
 /// Starts a cluster that waits for a restore. It has the size, keys and file storage of `original`, and a new id and new addresses.

@@ -30,6 +30,8 @@ const RENEWING: &str = "renewing";
 const THREADS: usize = 3;
 /// The longest time for one request.
 pub(super) const ATTEMPT: Duration = Duration::from_secs(5);
+/// The longest time for reading all messages from a cluster that may be unavailable.
+const READ_WITHIN: Duration = Duration::from_secs(1);
 /// The pause before a device reconnects or polls again.
 pub(super) const RETRY: Duration = Duration::from_millis(200);
 /// The pause between two messages of a sender.
@@ -203,6 +205,29 @@ impl Traffic {
         status == Some(404)
     }
 
+    /// The ids of all messages that a node returns, unless a request fails.
+    async fn stored(&self, cluster: &Cluster, node: u16) -> Option<BTreeSet<String>> {
+        let (device, mut stored) = (cluster.device(node, READER, "eye"), BTreeSet::new());
+        for thread in &self.shared.threads {
+            let mut cursor = Some(String::new());
+            while let Some(from) = cursor {
+                let path = format!("/v1/threads/{thread}/messages?page_size=100{from}");
+                let page = device.try_call(Method::GET, &path, &[], "").await.ok()?.json();
+                stored.extend(ids(page["messages"].as_array()?));
+                cursor = page["next_cursor"].as_str().map(|next| format!("&cursor={next}"));
+            }
+        }
+        Some(stored)
+    }
+
+    /// Records what a node stores, if it responds in time.
+    pub(super) async fn read_back(&self, cluster: &Cluster, node: u16) {
+        let at = self.now();
+        if let Ok(Some(stored)) = timeout(READ_WITHIN, self.stored(cluster, node)).await {
+            self.shared.record().reads.push(Checkpoint { covers: at, at, stored: BTreeMap::from([(node, stored)]) });
+        }
+    }
+
     /// Wakes the sleepers, waits for all devices, and records what each node stores.
     ///
     /// # Panics
@@ -215,12 +240,9 @@ impl Traffic {
         assert!(self.accepts(THREADS, PATIENCE).await, "the cluster accepts no messages");
         let covers = self.now();
         self.deliver(covers).await;
-        let (at, mut stored) = (self.now(), BTreeMap::<u16, BTreeSet<String>>::new());
+        let (at, mut stored) = (self.now(), BTreeMap::new());
         for node in cluster.nodes() {
-            let device = cluster.device(node, READER, "eye");
-            for thread in &self.shared.threads {
-                stored.entry(node).or_default().extend(ids(&device.history(thread).await));
-            }
+            stored.insert(node, wait::eventually("the node returns its messages", || self.stored(cluster, node)).await);
         }
         self.shared.record().checkpoints.push(Checkpoint { covers, at, stored });
         assert!(self.clients.try_join_next().is_none(), "a client failed");

@@ -30,6 +30,7 @@ fn sound() -> Rollbacks {
         mistakes: vec![Mistake { at: Tick(35), undoes_from: Some(Tick(15)), is_detectable: true }],
         acknowledged: (1..=6).map(sent).collect(),
         checkpoints: vec![checkpoint(34, &[1, 2, 3]), checkpoint(70, &[1, 4, 5, 6])],
+        reads: vec![checkpoint(45, &[1, 4])],
         devices: BTreeMap::from([("phone".into(), received)]),
         emptied: vec![(1, Boot::Exited(Some(9))), (2, Boot::Waiting), (3, Boot::Ready { is_empty: false })],
         superseded: vec![(1, Boot::Exited(Some(9)))],
@@ -69,6 +70,7 @@ fn a_sound_record_passes() {
 fn a_message_that_is_lost_after_the_mistake_or_before_the_copy_is_detected() {
     violates(&[durable::PROMISE], |record| lose(record, 1, 4));
     violates(&[durable::PROMISE], |record| lose(record, 1, 1));
+    violates(&[durable::PROMISE], |record| record.reads[0] = checkpoint(45, &[1]));
 }
 
 #[test]

@@ -11,19 +11,17 @@ use std::collections::BTreeSet;
 /// The invariant's name.
 pub const PROMISE: &str = "a device is told to reload, or receives every message and holds none that the cluster lost";
 
-/// The violations.
+/// The first violation of each device.
 #[must_use]
 pub fn check(record: &Record) -> Vec<String> {
     let record = &record.rollbacks;
-    let mut broken = Vec::new();
-    for checkpoint in &record.checkpoints {
-        for (device, received) in &record.devices {
-            let at = checkpoint.at.seconds();
-            let found = differences(record, checkpoint, received);
-            broken.extend(found.into_iter().map(|what| format!("at {at:.1} s, {device} {what}")));
-        }
-    }
-    broken
+    let first_violation = |(device, received): (&String, &Vec<_>)| {
+        record.checkpoints.iter().find_map(|checkpoint| {
+            let (at, found) = (checkpoint.at.seconds(), differences(record, checkpoint, received));
+            (!found.is_empty()).then(|| format!("at {at:.1} s, {device} {}", found.join(", and ")))
+        })
+    };
+    record.devices.iter().filter_map(first_violation).collect()
 }
 
 fn differences(record: &Rollbacks, checkpoint: &Checkpoint, received: &[(Tick, Received)]) -> Vec<String> {
@@ -41,8 +39,8 @@ fn differences(record: &Rollbacks, checkpoint: &Checkpoint, received: &[(Tick, R
     let due = record.covered_by(checkpoint).filter(|sent| sent.during.from >= reloaded).map(|sent| &sent.message.id);
     let missed: Vec<&String> = due.filter(|id| is_stored(id) && !ever.contains(id)).collect();
     let lost: Vec<&String> = since_reload.into_iter().filter(|id| !is_stored(id)).collect();
-    let describe = |(ids, what): (Vec<&String>, &str)| {
-        Some(format!("{what} without a reload: {} messages, from {}", ids.len(), ids.first()?))
+    let describe = |(ids, verb, noun): (Vec<&String>, &str, &str)| {
+        Some(format!("{verb} {} {noun}, such as {}", ids.len(), ids.first()?))
     };
-    [(missed, "has missed messages"), (lost, "holds lost messages")].into_iter().filter_map(describe).collect()
+    [(missed, "has missed", "messages"), (lost, "holds", "lost messages")].into_iter().filter_map(describe).collect()
 }

@@ -15,7 +15,7 @@ pub const PROMISE: &str =
 pub fn check(record: &Record) -> Vec<String> {
     let record = &record.rollbacks;
     let mut broken = Vec::new();
-    for checkpoint in &record.checkpoints {
+    for checkpoint in record.reads.iter().chain(&record.checkpoints) {
         let is_required = |sent: &&Acknowledged| !record.mistakes.iter().any(|one| undoes(one, sent, checkpoint));
         let required: Vec<&Acknowledged> = record.covered_by(checkpoint).filter(is_required).collect();
         for (node, stored) in &checkpoint.stored {
