@@ -127,7 +127,7 @@ mod tests {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
                 members_from: usernames_from.clone(), usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
                 keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead, has_cold: ahead > 9,
-                history: has_webhooks.then_some(HistoryStamp { run: last, timeline: swept_to, confirmed: last }),
+                history: has_webhooks.then_some(HistoryStamp { run: last, timeline: last, confirmed: last }),
             });
         }
     }
