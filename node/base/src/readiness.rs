@@ -6,6 +6,7 @@
 
 use crate::features::Features;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
 
 /// Whether a node takes requests.
@@ -42,6 +43,7 @@ fn misconfigured(missing: Features) -> String {
 struct Shared {
     phase: watch::Sender<Phase>,
     waits_for: watch::Sender<&'static str>,
+    restarts: AtomicBool,
 }
 
 /// A node's readiness; cheap to clone.
@@ -51,7 +53,7 @@ pub struct Readiness(Arc<Shared>);
 impl Default for Readiness {
     fn default() -> Self {
         let (phase, waits_for) = (watch::Sender::new(Phase::Starting), watch::Sender::new("the node is starting"));
-        Self(Arc::new(Shared { phase, waits_for }))
+        Self(Arc::new(Shared { phase, waits_for, restarts: AtomicBool::new(false) }))
     }
 }
 
@@ -129,6 +131,17 @@ impl Readiness {
     /// On its way out, for good.
     pub fn draining(&self) {
         self.0.phase.send_replace(Phase::Draining);
+    }
+
+    /// Records that the node will start again in the same process after it has drained.
+    pub fn plan_restart(&self) {
+        self.0.restarts.store(true, Ordering::Release);
+    }
+
+    /// See [`Readiness::plan_restart`].
+    #[must_use]
+    pub fn will_restart(&self) -> bool {
+        self.0.restarts.load(Ordering::Acquire)
     }
 
     /// Whether it is on its way out.

@@ -27,7 +27,10 @@ pub(super) fn start(
 ) -> (Option<AbortOnDropHandle<()>>, Option<LogShipping>) {
     let schedule = config.backup.clone().zip(make).map(|(config, make)| {
         let (host, clock, readiness) = (node.host.clone(), node.clock.clone(), node.readiness.clone());
-        AbortOnDropHandle::new(messenger_erased::spawn(Backups { config, make, host, clock, readiness }.follow()))
+        let history = std::sync::Arc::clone(&node.history);
+        AbortOnDropHandle::new(messenger_erased::spawn(
+            Backups { config, make, host, clock, readiness, history }.follow(),
+        ))
     });
     let ship = |config| {
         LogShipping::start(config, (node.host.clone(), node.meta.clone()), node.clock.clone(), node.media.clone())

@@ -56,27 +56,6 @@ pub fn first_record(config: &Config, cluster: ClusterId, version: Version) -> Re
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn only_a_cluster_of_version_8_without_a_shard_count_splits_automatically() {
-        let first = |shards: Option<u32>, version| {
-            let node = json!({"id": 1, "client_addr": "a:1", "peer_addr": "a:2", "admin_addr": "a:3"});
-            let cluster = json!({"id": "c", "shards": shards, "nodes": [node]});
-            let config = json!({"node": {"id": 1, "data_dir": "d"}, "auth": {"keys": "k"}, "cluster": cluster});
-            let config: Config = serde_json::from_value(config).unwrap();
-            let record = first_record(&config, ClusterId([1; 16]), version).unwrap();
-            (record.shards.len(), record.auto_split)
-        };
-        assert_eq!(first(None, Version::EIGHT), (2, true));
-        assert_eq!(first(Some(2), Version::EIGHT), (2, false));
-        assert_eq!(first(None, Version::SEVEN), (2, false));
-    }
-}
-
 /// The file beside the configuration that records the bootstrap. It holds the cluster id, or nothing if systemd has created it.
 fn marker(config: &Config) -> Option<PathBuf> {
     config.file.as_ref().map(|file| file.with_added_extension("bootstrapped"))
@@ -119,5 +98,26 @@ pub(super) fn mark_created(config: &Config, cluster: ClusterId) {
     let is_missing = |path: &PathBuf| std::fs::read_to_string(path).ok().as_ref() != Some(&id);
     if let Some(Err(error)) = marker(config).filter(is_missing).map(|path| std::fs::write(path, &id)) {
         tracing::debug!(%error, "cannot record the bootstrap beside the configuration");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_a_cluster_of_version_8_without_a_shard_count_splits_automatically() {
+        let first = |shards: Option<u32>, version| {
+            let node = json!({"id": 1, "client_addr": "a:1", "peer_addr": "a:2", "admin_addr": "a:3"});
+            let cluster = json!({"id": "c", "shards": shards, "nodes": [node]});
+            let config = json!({"node": {"id": 1, "data_dir": "d"}, "auth": {"keys": "k"}, "cluster": cluster});
+            let config: Config = serde_json::from_value(config).unwrap();
+            let record = first_record(&config, ClusterId([1; 16]), version).unwrap();
+            (record.shards.len(), record.auto_split)
+        };
+        assert_eq!(first(None, Version::EIGHT), (2, true));
+        assert_eq!(first(Some(2), Version::EIGHT), (2, false));
+        assert_eq!(first(None, Version::SEVEN), (2, false));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Owns: the checks that precede the first vote, the new timeline that they may require, and the restart on a later one.
 //! Must not know: how a disk is compared with a location.
-//! Invariants: a node whose disk is known to be old votes only after every other node has had the chance to reject it. Its shards start
+//! Invariants: a node whose disk is known to be old votes only after the other nodes have had the chance to reject it. Its shards start
 //! after the new timeline has begun.
 
 use super::BootError;
@@ -13,9 +13,11 @@ use messenger_proto::feature::Feature;
 use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::timeline::BeginTimeline;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 const POLL_EVERY: Duration = Duration::from_millis(100);
+/// How long a node on an old copy waits for the others. One of them may be lost, or rejected for an even older copy.
+const MEET_WITHIN: Duration = Duration::from_mins(2);
 /// The number of peers that are queried for their readiness.
 const PEERS_QUERIED: usize = 8;
 
@@ -55,24 +57,30 @@ impl Node {
         Ok(Arrival { begins_run, rollback })
     }
 
-    /// A node that is down may have the lost entries, so the others must not continue without it.
+    /// A node that is down may have the lost entries. If it returns after the wait, it is contradicted, and its entries are kept.
     async fn meet_all_nodes(&self, record: &ClusterState) {
         self.readiness
             .waiting("the data directory is an old copy; waiting for all other nodes, which may have newer data");
         let others = || record.present().filter(|node| node.id != self.host.node() && node.state != NodeState::Absent);
-        while !others().all(|node| self.links.connected().contains(&node.id)) {
+        let until = Instant::now() + MEET_WITHIN;
+        while Instant::now() < until && !others().all(|node| self.links.connected().contains(&node.id)) {
             sleep(POLL_EVERY).await;
         }
     }
 
     /// Begins the timeline that a rollback or a discarded history requires.
     pub(super) async fn begin_timeline(&self, arrival: &Arrival) -> Result<(), BootError> {
-        for timeline in self.host.required_timeline()?.into_iter().chain(arrival.rollback) {
+        let required = self.host.required_timeline()?;
+        for timeline in required.into_iter().chain(arrival.rollback) {
             let record = self.meta.known_record().await?;
             if record.version.has(Feature::Timelines) && record.timeline().began_at <= timeline.after {
                 self.meta.begin_timeline(timeline).await?;
                 tracing::warn!("began a new timeline; users cannot connect until `messenger cluster confirm-restore`");
             }
+        }
+        // Before version 12 no timeline can begin, and a much later one would only lock users out.
+        if required.is_some() {
+            self.host.clear_required_timeline()?;
         }
         Ok(())
     }

@@ -99,7 +99,7 @@ pub enum BootError {
     /// No node of the cluster that it should join answers.
     #[error("{0}")]
     Unreachable(String),
-    /// The node has stopped in good order, and must start again in a new process.
+    /// The node has shut down cleanly, and must start again in a new process.
     #[error("the node must restart, because the cluster has changed its history")]
     Restart,
     /// A second signal came while it drained.

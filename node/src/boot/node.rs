@@ -245,6 +245,9 @@ async fn live(
         // Also while it starts: some of its replicas may lead already.
         () = signals.next() => Ok(()),
     };
+    if matches!(ended, Err(BootError::Restart)) {
+        node.readiness.plan_restart();
+    }
     tokio::select! {
         () = drain(&node, serving, shipping) => ended,
         () = signals.next() => {
@@ -295,7 +298,7 @@ pub struct Node {
     pub(super) spoken: Versions,
     peers: watch::Receiver<Arc<Peers>>,
     pub(super) runs: Runs,
-    pub(super) history: HistoryWatch,
+    pub(super) history: Arc<HistoryWatch>,
     registry: Registry,
     stop: CancellationToken,
 }
@@ -363,7 +366,7 @@ fn assemble(
     );
     Ok(Node {
         meta,
-        history,
+        history: Arc::new(history),
         host,
         clock,
         links,

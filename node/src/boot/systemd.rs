@@ -71,7 +71,7 @@ impl SystemdNotifier {
                 },
             };
             let now = *phase.borrow_and_update();
-            let news = lines(now, readiness.why_not().as_deref());
+            let news = lines(now, readiness.why_not().as_deref(), readiness.will_restart());
             if said.as_ref() != Some(&news) && self.say(&news) {
                 said = Some(news);
             }
@@ -83,7 +83,7 @@ impl SystemdNotifier {
     }
 }
 
-fn lines(phase: Phase, why_not: Option<&str>) -> String {
+fn lines(phase: Phase, why_not: Option<&str>, restarts: bool) -> String {
     let status = why_not.unwrap_or("ready");
     match phase {
         Phase::Starting => format!("STATUS=starting: {status}"),
@@ -91,6 +91,8 @@ fn lines(phase: Phase, why_not: Option<&str>) -> String {
         Phase::Ready | Phase::Leaderless | Phase::CutOff | Phase::Misconfigured(_) => {
             format!("READY=1\nSTATUS={status}")
         }
+        // systemd kills a service that keeps running after `STOPPING=1`.
+        Phase::Draining if restarts => "STATUS=restarting".to_owned(),
         Phase::Draining => format!("STOPPING=1\nSTATUS={status}"),
     }
 }
@@ -98,6 +100,14 @@ fn lines(phase: Phase, why_not: Option<&str>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_restart_in_place_is_not_reported_as_a_stop() {
+        assert_eq!(
+            [false, true].map(|restarts| lines(Phase::Draining, None, restarts).contains("STOPPING")),
+            [true, false]
+        );
+    }
 
     #[test]
     fn a_watchdog_is_served_if_it_is_this_process_s() {

@@ -5,6 +5,7 @@
 //! Invariants: the meta group's leader makes each backup, and abandons it if it loses leadership. The schedule depends only on the
 //! stored backups, so a new leader continues it. A failed backup is retried with backoff. Only this cluster's backups are pruned.
 
+use super::history_watch::HistoryWatch;
 use futures_util::future::BoxFuture;
 use messenger_base::config::BackupConfig;
 use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST, BACKUP_LOG_GAP};
@@ -18,6 +19,7 @@ use messenger_service::cluster::backup::manifest::{Manifest, Origin};
 use messenger_service::cluster::backup::{BackupStore, BackupStoreError, PrunePolicy, fresh_id, log, prune};
 use metrics::{counter, gauge};
 use std::fmt::Display;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -116,6 +118,7 @@ pub(crate) struct Backups {
     pub(crate) host: Host,
     pub(crate) clock: HybridClock,
     pub(crate) readiness: Readiness,
+    pub(crate) history: Arc<HistoryWatch>,
 }
 
 impl Backups {
@@ -182,6 +185,7 @@ impl Backups {
         if !self.leads() || !(needs_base || is_damaged || rule.is_due(known, self.clock.agreed())) {
             return Ok(());
         }
+        self.history.check_owns_backups().await?;
         if needs_base && known.is_some() {
             tracing::warn!("the shipped log does not continue from the newest backup; making a new one");
         }
@@ -192,6 +196,7 @@ impl Backups {
         if let Some(newest) = find_newest(&store, cluster).await.map_err(one_line)? {
             rule.newest = Some(newest.made_at.0);
             counter!(BACKUP_FAILURES).increment((newest.missing_segments() > 0).into());
+            self.history.check_owns_backups().await?;
             self.prune_after(&store, &newest).await;
         }
         Ok(())

@@ -160,6 +160,21 @@ impl HistoryWatch {
         Ok(Some(Millis(run.at)))
     }
 
+    /// Fails unless this node may add and prune backups: its disk is current, and no other timeline owns their location.
+    pub(crate) async fn check_owns_backups(&self) -> Result<(), String> {
+        let record = self.host.record().borrow().clone();
+        for (location, progress) in self.locations.iter().filter(|(it, _)| matches!(it, Location::Backups(_))) {
+            let owner = owner_of(location, &record).await.map_err(|error| error.to_string())?;
+            if record.is_unconfirmed() || owner.is_some_and(|owner| owner.excludes(&record)) {
+                return Err(format!("{location} belongs to another timeline"));
+            }
+            if !progress.lock().await.is_compared {
+                return Err(format!("the data directory may be older than {location}"));
+            }
+        }
+        Ok(())
+    }
+
     /// Compares and renews every location once.
     pub(crate) async fn renew(&self) -> Result<(), Stop> {
         join_all(self.locations.iter().map(|(location, progress)| self.renew_one(location, progress)))
@@ -243,7 +258,7 @@ impl HistoryWatch {
             _ => drop(location.take_over(&record, self.clock.agreed(), false).await?),
         }
         // The first record precedes readiness, but the node is about to serve.
-        let is_serving = progress.written.is_none() || self.readiness.why_not().is_none();
+        let is_serving = progress.written.is_none() || self.readiness.is_serving() || self.readiness.is_misconfigured();
         self.write(location, progress, &record, is_serving).await?;
         if let Location::Files(media) = location {
             media.allow_deletions(true);

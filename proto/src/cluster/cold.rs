@@ -16,7 +16,8 @@ use bytes::Bytes;
 use prost::encoding::WireType;
 use std::fmt;
 
-/// The cluster's job that writes its [`ColdHeartbeat`]. If its payload is empty, it also starts the other two in every shard.
+/// The cluster's job that starts the other two in every shard. One with a payload only lets a node of an earlier release write a
+/// [`ColdHeartbeat`].
 pub const COLD_SCHEDULE: JobKind = JobKind::of("cold_schedule");
 /// A shard's job that offloads old messages.
 pub const COLD_OFFLOAD: JobKind = JobKind::of("cold_offload");
@@ -200,7 +201,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// A value that the cluster periodically commits and then writes to file storage, by which its copies detect each other.
+    /// A value by which copies of a cluster detected each other before version 12. Stored rows and logs still contain it.
     #[derive(Copy, Default)]
     pub struct ColdHeartbeat { 1 => number: u64, 2 => nonce: u64 }
 }

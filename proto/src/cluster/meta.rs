@@ -129,7 +129,7 @@ crate::wire_struct! {
         /// See [`crate::restore::NoteRestore`].
         1901 [RestoreNotes] => restore_note: Option<String>,
         /// See [`crate::timeline`].
-        2300 [Timelines] => history: Option<ClusterHistory>,
+        2300 [Timelines] => history: Option<Box<ClusterHistory>>,
     }
 }
 

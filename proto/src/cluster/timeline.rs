@@ -66,7 +66,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// The cluster's history as a shard's leader knows it. Every field only grows, so an outdated leader takes nothing back.
+    /// The cluster's history as a shard's leader knows it. Every field only grows, so an outdated leader cannot revert it.
     #[derive(Copy, Default)]
     pub struct HistoryStamp {
         /// When the current run began.

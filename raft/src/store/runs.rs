@@ -72,6 +72,14 @@ impl Store {
         self.0.engine.sync()
     }
 
+    /// Deletes the record of [`Store::require_timeline`]. On disk when it returns.
+    pub(crate) fn clear_required_timeline(&self) -> Result<(), StoreError> {
+        let mut batch = WriteBatch::default();
+        batch.delete_cf(self.0.engine.family(keys::META), keys::REQUIRED_TIMELINE);
+        self.0.engine.write(batch)?;
+        self.0.engine.sync()
+    }
+
     /// The argument of the last call to [`Store::require_timeline`].
     pub(crate) fn required_timeline(&self) -> Result<Option<BeginTimeline>, StoreError> {
         let row = self.0.engine.get(keys::META, keys::REQUIRED_TIMELINE)?;

@@ -140,11 +140,16 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
     for expected in [&*format!("{scheduled} from ann"), "API keys: 1", "accounts: 1", "older than 12 seconds"] {
         assert!(review.contains(expected), "{review}");
     }
-    let doctor = String::from_utf8(run(&cluster, &["doctor"]).stdout).expect("the output is text");
+    let doctor = cluster.messenger_as("prometheus", &["doctor", "--config", &cluster.config(1).to_string_lossy()]);
+    let doctor = String::from_utf8_lossy(&doctor.stdout);
     assert!(doctor.contains("confirm-restore"), "{doctor}");
 
     // The operator repeats the lost changes with new tokens.
-    let _ = cluster.device(1, &admin.user, "repair").put(&hold, &json!({})).await.expect(204);
+    let admin = cluster.device(1, &admin.user, "repair");
+    let _ = admin.put(&hold, &json!({})).await.expect(204);
+    admin.delete(&hold).await.expect_problem(403, "forbidden");
+    admin.put("/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect_problem(403, "forbidden");
+    admin.get("/v1/threads").await.expect_problem(503, "unavailable");
     let repair = cluster.device(1, "ann", "repair");
     assert_eq!(repair.history(&other).await, Vec::<Value>::new());
     let _ = repair.delete(&cancel).await.expect(204);
@@ -186,7 +191,7 @@ async fn repeated_restores_never_reuse_a_number_and_fence_the_old_cluster() {
         assert!(error.contains("superseded"), "{error}");
 
         restored.confirm_restore();
-        let ann = restored.device(1, "ann", "phone");
+        let ann = restored.device(1, "ann", "tablet");
         assert_eq!(ann.get(&file).await.body, "kept");
         let next = number(&ann.send(&thread, "again").await, "seq");
         assert!(next > seen, "{next} follows {seen}");

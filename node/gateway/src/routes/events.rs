@@ -177,7 +177,7 @@ async fn in_current_history(
     let Some(token) = HistoryToken::current(router) else { return Ok((presented.unwrap_or_default(), None)) };
     let reload = match presented.as_ref().map(|id| id.history) {
         None => None,
-        Some(Some(position)) => position.check(router, state.deadline()).await?,
+        Some(Some(position)) => position.check_or_reload(router, state.deadline()).await?,
         // The id precedes version 12, and therefore every branch.
         Some(None) => {
             router.with_record(|record| !record.timelines().is_empty()).then_some(Reload { branched_at: None })

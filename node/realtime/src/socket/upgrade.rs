@@ -300,7 +300,7 @@ async fn open(node: Realtime, on_upgrade: OnUpgrade, ask: Ask) -> Option<(Box<Co
     };
     wire.trust();
     let checked = match history {
-        Some(position) => position.check(node.router(), deadline()).await,
+        Some(position) => position.check_or_reload(node.router(), deadline()).await,
         None => Ok(None),
     };
     let Ok(reload) = checked else {

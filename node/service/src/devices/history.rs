@@ -88,8 +88,7 @@ impl HistoryPosition {
     /// Returns `None` if the position is part of the cluster's history.
     ///
     /// # Errors
-    /// The shard's refusal, if it is temporary. An unavailable shard causes a reload, so that it does not block the device's other
-    /// threads.
+    /// The shard's refusal.
     pub async fn check(&self, router: &Router, deadline: Instant) -> Result<Option<Reload>, Refusal> {
         let Some(current) = HistoryToken::current(router).filter(|current| *current != self.token) else {
             return Ok(None);
@@ -100,13 +99,20 @@ impl HistoryPosition {
         }
         let Some((at, slot)) = self.newest else { return Ok(None) };
         let query = LostEventQuery { slot: slot.get().into(), at, run: self.token.run };
-        match Box::pin(router.ask_at(slot, query, deadline)).await {
-            Ok(lost) => Ok(lost.after.map(|after| {
-                report_loss();
-                Reload { branched_at: Some(after).filter(|time| time.0 > 0) }
-            })),
+        Ok(Box::pin(router.ask_at(slot, query, deadline)).await?.after.map(|after| {
+            report_loss();
+            Reload { branched_at: Some(after).filter(|time| time.0 > 0) }
+        }))
+    }
+
+    /// The same for a device that connects. An unavailable shard causes a reload, so that it does not block the device's other threads.
+    ///
+    /// # Errors
+    /// Any other refusal of the shard.
+    pub async fn check_or_reload(&self, router: &Router, deadline: Instant) -> Result<Option<Reload>, Refusal> {
+        match self.check(router, deadline).await {
             Err(refusal) if refusal.code == ErrorCode::Unavailable => Ok(Some(Reload { branched_at: None })),
-            Err(refusal) => Err(refusal),
+            checked => checked,
         }
     }
 }
@@ -137,7 +143,8 @@ mod tests {
             branched_at: Millis(branched_at),
         };
         let timelines = vec![timeline(1, 0), timeline(2, 30), timeline(3, 20), timeline(4, 40)];
-        let record = ClusterState { history: Some(ClusterHistory { timelines, run: Millis(0) }), ..cluster_state() };
+        let record =
+            ClusterState { history: Some(Box::new(ClusterHistory { timelines, run: Millis(0) })), ..cluster_state() };
         let points = [0, 1, 2, 3, 9].map(|ancestor| branch_point(&record, id(ancestor)).map(|time| time.0));
         assert_eq!(points, [None, Some(20), Some(20), Some(40), None]);
     }

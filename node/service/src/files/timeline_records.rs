@@ -81,6 +81,12 @@ impl Owner {
         self.began_at > record.timeline().began_at.0
     }
 
+    /// Whether the cluster must not delete anything in the location: it is superseded, or has not taken the location over yet.
+    #[must_use]
+    pub fn excludes(&self, record: &ClusterState) -> bool {
+        self.supersedes(record) || (self.precedes(record) && !self.is_of(record))
+    }
+
     /// Whether it began before the cluster's timeline.
     #[must_use]
     pub fn precedes(&self, record: &ClusterState) -> bool {
@@ -96,7 +102,7 @@ pub struct RunRecord {
     synced: u64,
     /// The time of the record, in milliseconds.
     pub at: u64,
-    /// False if the node had stopped or was not ready.
+    /// False if the node had stopped or was stopping.
     is_serving: bool,
 }
 

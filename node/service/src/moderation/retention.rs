@@ -78,6 +78,7 @@ pub async fn of_any_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAge
 /// `unavailable` before version 8; the shard's refusal.
 pub async fn set_for_cluster(actor: Actor<'_>, max_age: MaxAge, delay_s: Option<u32>) -> Result<(), Refusal> {
     actor.require(Feature::Retention)?;
+    check_erases_nothing(&actor, max_age.seconds.is_some())?;
     actor.do_once(SetClusterMaxAge { max_age, delay_s: max_age.seconds.and(delay_s) }).await.map(drop)
 }
 
@@ -94,9 +95,20 @@ pub async fn set_for_thread(
 ) -> Result<(), Refusal> {
     actor.refuse_guest().await?;
     actor.require(Feature::Retention)?;
+    check_erases_nothing(&actor, max_age.seconds.is_some())?;
     let delay_s = max_age.seconds.and(delay_s);
     let op = SetThreadMaxAge { thread, actor: actor.identity.user.clone(), max_age, as_server_admin, delay_s };
     actor.do_once(op).await.map(drop)
+}
+
+/// Rejects a change that can cause erasure while the timeline is unconfirmed, because the caller may have been dismissed since its
+/// branch point.
+fn check_erases_nothing(actor: &Actor<'_>, can_erase: bool) -> Result<(), Refusal> {
+    if can_erase && actor.router.unconfirmed_since().is_some() {
+        let detail = "Until an operator confirms the timeline, you can only place holds and remove maximum ages.";
+        return Err(Refusal::new(ErrorCode::Forbidden, detail));
+    }
+    Ok(())
 }
 
 /// Places or releases a legal hold.
@@ -105,6 +117,7 @@ pub async fn set_for_thread(
 /// `unavailable` before version 8; the shard's refusal.
 pub async fn set_hold(actor: Actor<'_>, thread: ThreadId, held: bool, reason: Option<String>) -> Result<(), Refusal> {
     actor.require(Feature::Retention)?;
+    check_erases_nothing(&actor, !held)?;
     actor.do_once(SetLegalHold { thread, actor: actor.identity.user.clone(), held, reason }).await.map(drop)
 }
 

@@ -149,4 +149,12 @@ impl Host {
     pub fn required_timeline(&self) -> Result<Option<BeginTimeline>, HostError> {
         Ok(self.inner.parts.store.required_timeline()?)
     }
+
+    /// Forgets the [`Host::required_timeline`].
+    ///
+    /// # Errors
+    /// [`HostError`] when storage fails.
+    pub fn clear_required_timeline(&self) -> Result<(), HostError> {
+        Ok(self.inner.parts.store.clear_required_timeline()?)
+    }
 }

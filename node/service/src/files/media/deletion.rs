@@ -91,9 +91,7 @@ impl Media {
         }
         if let Some(record) = self.0.record.get().and_then(|late| late.get()).map(|record| record.borrow().clone()) {
             let owner = self.timeline_records().owner(&record).await.map_err(|error| refused(&error))?;
-            if owner
-                .is_some_and(|owner| owner.supersedes(&record) || (owner.precedes(&record) && !owner.is_of(&record)))
-            {
+            if owner.is_some_and(|owner| owner.excludes(&record)) {
                 return Err(unavailable("file storage belongs to another timeline"));
             }
         }

@@ -20,7 +20,7 @@ messenger_proto::wire_struct! {
         1 => policy: ColdPolicy,
         2 => job: JobId,
         3 => heartbeat: Option<ColdHeartbeatState>,
-        /// When the next passes are due, if that job writes only a heartbeat.
+        /// When the next passes are due, if that job does not start them. Only before version 12.
         4 => passes_at: Option<Millis>,
     }
 }

@@ -17,7 +17,7 @@ use axum::http::header;
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt};
 use messenger_base::api::error::ApiError;
-use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
+use messenger_base::auth::{AuthError, Holder, Identity, KeyMark, Scopes};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::asset::{AssetId, KeptAsset};
 use messenger_proto::error::{ErrorCode as E, Refusal};
@@ -83,6 +83,9 @@ fn authenticate(state: &GatewayState, request: &Request) -> Result<(AssetId, Arc
     let mut seals = keys.iter().map(|key| CursorSeal::new(key, &user, List::UploadTicket));
     let (file, identity) =
         seals.find_map(|seal| open(&seal, user.clone(), &ticket, state.now())).ok_or_else(invalid)?;
+    if state.router().unconfirmed_since().is_some_and(|began_at| identity.issued_at < began_at) {
+        return Err(AuthError::UnconfirmedTimeline.into());
+    }
     let identity = Arc::new(identity);
     if let Some(gathered) = request.extensions().get::<Gathered>() {
         gathered.identified(&identity);

@@ -31,7 +31,7 @@ impl Side {
 /// Replicas by node.
 type Replicas = BTreeMap<u64, ReplicaHistory>;
 
-/// A group with halted replicas. After an interrupted resolution, one side can be empty.
+/// A group with two histories. After an interrupted resolution, one side can be empty.
 #[derive(Debug)]
 pub(super) struct Fork {
     pub(super) shard: Option<u32>,
@@ -64,18 +64,30 @@ impl Fork {
     }
 }
 
-/// The forks, given the halted replicas and what each running node stores.
+/// Whether a replica has a change from a time at which, in another replica's history, the cluster was stopped.
+fn is_abandoned(replica: &ReplicaHistory, all: &Replicas) -> bool {
+    let mut stops = all.values().flat_map(|other| &other.stops);
+    stops.any(|[after, until]| *after < replica.changed_at && replica.changed_at < *until)
+}
+
+/// The forks, given the halted replicas and what each running node stores. They include those that no leader has reported yet.
 pub(super) fn find(halted: &[ContradictionRow], stored: &BTreeMap<u64, Vec<ReplicaHistory>>) -> Vec<Fork> {
-    let fork = |shard| {
-        let is_contradicted =
-            |node: u64| halted.iter().any(|it| it.shard == shard && it.node == node && it.leader.is_some());
-        let replica = |(node, replicas): (&u64, &Vec<ReplicaHistory>)| {
-            Some((*node, replicas.iter().find(|replica| replica.shard == shard)?.clone()))
-        };
-        let (contradicted, leading) = stored.iter().filter_map(replica).partition(|(node, _)| is_contradicted(*node));
-        Fork { shard, contradicted, leading }
+    let mut groups: BTreeMap<Option<u32>, Replicas> = halted.iter().map(|it| (it.shard, Replicas::new())).collect();
+    for (node, replicas) in stored.iter().filter(|_| !halted.is_empty()) {
+        for replica in replicas {
+            groups.entry(replica.shard).or_default().insert(*node, replica.clone());
+        }
+    }
+    let fork = |(shard, all): (Option<u32>, Replicas)| {
+        let reports = |node: u64| halted.iter().filter(move |it| it.node == node && it.leader.is_some());
+        let differs = |node: u64| reports(node).any(|it| it.shard == shard) || is_abandoned(&all[&node], &all);
+        let is_known = all.keys().any(|node| differs(*node));
+        // After an interrupted resolution, only the node's other groups show which history is left.
+        let is_contradicted = |node: u64| if is_known { differs(node) } else { reports(node).next().is_some() };
+        let (contradicted, leading) = all.clone().into_iter().partition(|(node, _)| is_contradicted(*node));
+        (is_known || halted.iter().any(|it| it.shard == shard)).then_some(Fork { shard, contradicted, leading })
     };
-    halted.iter().map(|replica| replica.shard).collect::<BTreeSet<_>>().into_iter().map(fork).collect()
+    groups.into_iter().filter_map(fork).collect()
 }
 
 /// The side that a node is on, or the reason why it cannot be kept.
@@ -119,6 +131,21 @@ mod tests {
             |other: &[[u64; 2]]| forks(&[(2, Some(3))], &[(2, 40, &[[1, 5]]), (3, 90, other)])[0].agrees_until();
         assert_eq!(until(&[[1, 5], [20, 60]]), 20);
         assert_eq!(until(&[[1, 5]]), 0, "without such a stop, all messages are compared");
+    }
+
+    #[test]
+    fn a_fork_is_found_before_its_leader_reports_it() {
+        let replica =
+            |shard, changed_at, stops: &[[u64; 2]]| ReplicaHistory { shard, changed_at, stops: stops.to_vec() };
+        // In shard 1, node 2 is only behind.
+        let stored = BTreeMap::from([
+            (2, vec![replica(None, 40, &[]), replica(Some(0), 40, &[]), replica(Some(1), 20, &[])]),
+            (3, vec![replica(None, 90, &[]), replica(Some(0), 90, &[[20, 60]]), replica(Some(1), 90, &[[20, 60]])]),
+        ]);
+        let found = find(&[ContradictionRow { node: 2, shard: None, leader: Some(3) }], &stored);
+        assert_eq!(found.iter().map(|fork| fork.shard).collect::<Vec<_>>(), [None, Some(0)]);
+        assert!(found.iter().all(|fork| fork.contradicted.keys().eq([&2]) && fork.leading.keys().eq([&3])));
+        assert!(find(&[], &stored).is_empty());
     }
 
     #[test]
