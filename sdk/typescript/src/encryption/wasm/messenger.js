@@ -116,7 +116,7 @@ function __wbg_get_imports() {
         __wbg__wbg_cb_unref_09736879a3f67559: function(arg0) {
             arg0._wbg_cb_unref();
         },
-        __wbg_call_5fa1b65288bb889f: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4, arg5, arg6, arg7, arg8) {
+        __wbg_call_2c25696255bb69d3: function() { return handleError(function (arg0, arg1, arg2, arg3, arg4, arg5, arg6, arg7, arg8) {
             let v0;
             if (arg5 !== 0) {
                 v0 = getStringFromWasm0(arg5, arg6);
@@ -134,7 +134,7 @@ function __wbg_get_imports() {
             const ret = arg0.call(arg1, arg2);
             return ret;
         }, arguments); },
-        __wbg_flush_ba580182d1fe51c7: function() { return handleError(function (arg0) {
+        __wbg_flush_0e47e60748f4aa24: function() { return handleError(function (arg0) {
             arg0.flush();
         }, arguments); },
         __wbg_from_eac91875c8a5ffa4: function(arg0) {
@@ -182,7 +182,7 @@ function __wbg_get_imports() {
                 state0.a = 0;
             }
         },
-        __wbg_news_3bebdf5484ba0f43: function(arg0, arg1, arg2) {
+        __wbg_news_fe0db4cfb03b3b9d: function(arg0, arg1, arg2) {
             arg0.news(getStringFromWasm0(arg1, arg2));
         },
         __wbg_normalize_2d352f86793b4b5f: function(arg0, arg1, arg2) {
@@ -204,17 +204,17 @@ function __wbg_get_imports() {
         __wbg_queueMicrotask_4a1a4d8dd332373b: function(arg0) {
             queueMicrotask(arg0);
         },
-        __wbg_read_871ba450807a0906: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_read_eceb96240856ea6d: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             arg0.read(arg1, getArrayU8FromWasm0(arg2, arg3));
         }, arguments); },
-        __wbg_resize_b38db8d7281916fa: function() { return handleError(function (arg0, arg1) {
+        __wbg_resize_04c5b337f124f454: function() { return handleError(function (arg0, arg1) {
             arg0.resize(arg1);
         }, arguments); },
         __wbg_resolve_dbf78ab4942478b0: function(arg0) {
             const ret = Promise.resolve(arg0);
             return ret;
         },
-        __wbg_size_ac7f2870e5597646: function() { return handleError(function (arg0) {
+        __wbg_size_a53d875cb49c8a1e: function() { return handleError(function (arg0) {
             const ret = arg0.size();
             return ret;
         }, arguments); },
@@ -246,7 +246,7 @@ function __wbg_get_imports() {
             const ret = arg0.toLowerCase();
             return ret;
         },
-        __wbg_write_f1e88c270c4fe048: function() { return handleError(function (arg0, arg1, arg2, arg3) {
+        __wbg_write_67e851b335e3c5dd: function() { return handleError(function (arg0, arg1, arg2, arg3) {
             arg0.write(arg1, getArrayU8FromWasm0(arg2, arg3));
         }, arguments); },
         __wbindgen_generic_0000000000000001: function(arg0, arg1) {
