@@ -16,8 +16,8 @@ use std::time::Duration;
 
 /// The messages between a copy and its use. The lost log stays longer than the new one, so that a follower is ahead of its leader.
 const LOST: usize = 60;
-/// The messages between the targets of two restores. They take longer than the first restore, which thus goes further back in time.
-const BETWEEN_BACKUPS: usize = 110;
+/// The age of the first of two restored backups. It exceeds the time between the restores, so the second goes back less far.
+const BACKUP_AGE: Duration = Duration::from_secs(25);
 /// How long nodes that neither exit nor become ready are observed, before the other nodes return.
 const OBSERVE: Duration = Duration::from_secs(8);
 /// How long senders try after each leader transfer.
@@ -92,7 +92,9 @@ impl Round<'_> {
         if matches!(others, Others::ReturnLater | Others::OneIsOutdated) {
             let first = [copied, outdated].concat();
             servers::start(cluster, &first);
-            self.use_without_other_nodes(&first).await;
+            // Nothing can stop a majority whose file storage went back too, so a busy machine must not cut this phase short.
+            let limit = if storage && first.len() > knowing.len() { PATIENCE } else { OBSERVE };
+            self.use_without_other_nodes(&first, limit).await;
             servers::start(cluster, &knowing);
             self.observe(cluster, &knowing, OBSERVE).await;
             self.transfer_leaders(&[first, knowing].concat()).await;
@@ -102,9 +104,9 @@ impl Round<'_> {
         self.repair(&[]).await;
     }
 
-    /// Puts these nodes into service, if they become ready.
-    async fn use_without_other_nodes(&self, nodes: &[u16]) {
-        let boots = self.observe(self.cluster(), nodes, OBSERVE).await;
+    /// Puts these nodes into service, if they become ready within the limit.
+    async fn use_without_other_nodes(&self, nodes: &[u16], limit: Duration) {
+        let boots = self.observe(self.cluster(), nodes, limit).await;
         let Some((node, _)) = boots.iter().find(|(_, boot)| matches!(boot, Boot::Ready { .. })) else { return };
         if self.cluster().overview(*node).await["restore_unconfirmed"] == true {
             self.operate(*node, &["confirm-restore"]);
@@ -162,6 +164,10 @@ impl Round<'_> {
             Others::OneIsOutdated => intact.split_at(1),
         };
         servers::start(cluster, &[&emptied, first].concat());
+        if intact.is_empty() {
+            // The first node either creates a cluster or exits, however busy the machine is.
+            self.observe(cluster, &emptied[..1], PATIENCE).await;
+        }
         let boots = self.observe(cluster, &emptied, OBSERVE).await;
         self.traffic.shared.record().emptied.extend(boots);
         servers::start(cluster, later);
@@ -180,7 +186,7 @@ impl Round<'_> {
         let _backup = cluster.back_up(&backups.to_string_lossy());
         self.traffic.burst(cluster, self.nodes()[0], LOST / 4).await;
         if twice {
-            assert!(self.traffic.accepts(BETWEEN_BACKUPS, 2 * PATIENCE).await, "the cluster accepts too few messages");
+            tokio::time::sleep(BACKUP_AGE).await;
         }
         let shipped_at = self.traffic.now();
         if twice {

@@ -104,7 +104,9 @@ impl Round<'_> {
     fn replace(&self, failed: u16, running: &[u16], status: &Value, broken: &mut BTreeSet<u16>) -> String {
         let cluster = self.cluster();
         if running.len() < usize::from(cluster.size().nodes) {
-            let new = cluster.add(&format!("zone-of-{failed}"));
+            let row = status["nodes"].as_array().into_iter().flatten().find(|row| row["id"] == failed);
+            let Some(zone) = row.and_then(|row| row["zone"].as_str()) else { return "the status is unknown".into() };
+            let new = cluster.add(zone);
             cluster.start_joining(new, running[0]);
             self.traffic.log(&format!("node {new} joins to replace node {failed}"));
             return format!("node {new} is joining");
