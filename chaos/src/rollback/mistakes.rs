@@ -29,8 +29,8 @@ impl Round<'_> {
     /// Executes a step and repairs the cluster.
     pub(super) async fn execute(&mut self, step: Step) {
         match step {
-            Step::Restart(stop) => {
-                self.stop_all(stop);
+            Step::Restart(how) => {
+                self.stop_all(how);
                 servers::start(self.cluster(), &self.nodes());
                 self.cluster().wait_ready();
             }

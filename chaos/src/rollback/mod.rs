@@ -1,4 +1,4 @@
-//! Rounds in which an operator moves a cluster of real processes back in time, and then repairs it.
+//! Fault rounds in which an operator moves a cluster of real processes back in time, and then repairs it.
 //!
 //! For example, in the case `single-copy`, [`mistakes`] copies a stopped server's disk, lets [`traffic`] send messages that the
 //! [`devices`] receive, and puts the copy back. The server starts an unconfirmed timeline, which the [`operator`] confirms. A checkpoint
