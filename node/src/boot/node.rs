@@ -35,6 +35,7 @@ use messenger_proto::version::Versions;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::{Host, HostParts, stored_record};
+use messenger_raft::group::jobs::kinds::Kinds;
 use messenger_raft::group::registry::Registry;
 use messenger_raft::group::timing::Timing;
 use messenger_raft::search::SearchOptions;
@@ -303,6 +304,21 @@ pub struct Node {
     stop: CancellationToken,
 }
 
+/// Adds the kinds of jobs that need mail, pushes, webhooks or file storage.
+fn with_senders(
+    jobs: Kinds,
+    config: &Config,
+    sessions: &Arc<NodeSessions>,
+    (mails, pusher, webhooks): (Mails, &Pusher, &Webhooks),
+    media: Option<Media>,
+) -> Kinds {
+    let (online, present) = (Arc::clone(sessions), Arc::clone(sessions));
+    let waking = Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, id| online.is_connected(user, id)));
+    let digests = Digests { mails: mails.clone(), is_active: Arc::new(move |user| present.is_active(user)) };
+    let (scratch, previews) = (config.node.data_dir.clone(), &config.link_previews);
+    crate::jobs::digests::register(crate::jobs::kinds(jobs, mails, waking, webhooks, media, scratch, previews), digests)
+}
+
 fn assemble(
     config: &Config,
     limits: Limits,
@@ -321,14 +337,10 @@ fn assemble(
     let (cross, recorded) = (Arc::new(RouterCross::default()), Arc::new(OnceLock::new()));
     let mails = Mails { mailer: mailer.clone(), clock: clock.clone(), cross: cross.clone(), record: recorded.clone() };
     let (sessions, send_parts, ldap_parts) = (Arc::new(NodeSessions::default()), Arc::default(), LdapParts::default());
-    let (online, present) = (Arc::clone(&sessions), Arc::clone(&sessions));
-    let waking = Pushes::beside(&mails, pusher.clone(), Arc::new(move |user, id| online.is_connected(user, id)));
     let webhooks = Webhooks::new(webhook_sender, mails.clone());
-    let digests = Digests { mails: mails.clone(), is_active: Arc::new(move |user| present.is_active(user)) };
-    let (scratch, previews) = (config.node.data_dir.clone(), &config.link_previews);
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
-    let jobs = crate::jobs::kinds(jobs, mails, waking, &webhooks, media.clone(), scratch, previews);
-    let jobs = crate::jobs::ldap::register(crate::jobs::digests::register(jobs, digests), &cross, &ldap_parts);
+    let jobs = with_senders(jobs, config, &sessions, (mails, &pusher, &webhooks), media.clone());
+    let jobs = crate::jobs::ldap::register(jobs, &cross, &ldap_parts);
     let host = Host::new(HostParts {
         node: identity.node,
         store,
@@ -356,14 +368,8 @@ fn assemble(
     let transport = NodeTransport::new(identity.node, handler.clone(), links.clone());
     let router = Router::new(transport.clone(), host.record());
     cross.connect(router.clone());
-    let (meta, changed_at) = (MetaClient::new(host.clone(), links.clone()), host.last_change()?);
-    let history = HistoryWatch::new(
-        locations,
-        (host.clone(), meta.clone()),
-        runs.clone(),
-        (clock.clone(), readiness.clone()),
-        changed_at,
-    );
+    let meta = MetaClient::new(host.clone(), links.clone());
+    let history = HistoryWatch::new(locations, (&host, &meta), &runs, (&clock, readiness))?;
     Ok(Node {
         meta,
         history: Arc::new(history),

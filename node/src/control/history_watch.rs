@@ -18,7 +18,7 @@ use messenger_proto::ids::{Millis, NodeId, TimelineId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::timeline::{BeginTimeline, TimelineCause};
 use messenger_raft::clock::HybridClock;
-use messenger_raft::group::host::Host;
+use messenger_raft::group::host::{Host, HostError};
 use messenger_raft::transport::Runs;
 use messenger_service::cluster::timelines::{Location, LocationError};
 use messenger_service::files::timeline_records::{Owner, RENEW_EVERY, RunRecord, SILENT_AFTER, TimelineRecords};
@@ -112,13 +112,19 @@ pub(crate) fn rollback(branched_at: Millis, after: Millis) -> BeginTimeline {
 impl HistoryWatch {
     pub(crate) fn new(
         locations: Vec<Location>,
-        (host, meta): (Host, MetaClient),
-        runs: Runs,
-        (clock, readiness): (HybridClock, Readiness),
-        changed_at: Millis,
-    ) -> Self {
-        let locations = locations.into_iter().map(|location| (location, Mutex::default())).collect();
-        Self { locations, host, meta, runs, clock, readiness, changed_at }
+        (host, meta): (&Host, &MetaClient),
+        runs: &Runs,
+        (clock, readiness): (&HybridClock, &Readiness),
+    ) -> Result<Self, HostError> {
+        Ok(Self {
+            locations: locations.into_iter().map(|location| (location, Mutex::default())).collect(),
+            host: host.clone(),
+            meta: meta.clone(),
+            runs: runs.clone(),
+            clock: clock.clone(),
+            readiness: readiness.clone(),
+            changed_at: host.last_change()?,
+        })
     }
 
     pub(crate) fn locations(&self) -> Vec<Location> {

@@ -118,15 +118,15 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
     let file = ann.send_file(&held, "evidence").await;
     let key = stdout(&run(&cluster, &["key", "create", "--id", "ann", "--scopes", "chat.read"]));
     let revoked = Device::new(cluster.client_addr(1), "ann", "key", key.trim().to_owned());
-    let send_at = Timestamp::now() + SignedDuration::from_secs(12);
+    let send_at = Timestamp::now() + SignedDuration::from_secs(25);
     let later = json!({"content": "cancelled", "send_at": send_at.to_string()});
     let path = format!("/v1/threads/{other}/scheduled-messages");
     let scheduled = text(&ann.post(&path, &[("idempotency-key", "later")], &later).await.expect(201), "id");
-    let _ = admin.put("/v1/admin/retention", &json!({"max_age_seconds": 12})).await.expect(204);
+    let _ = admin.put("/v1/admin/retention", &json!({"max_age_seconds": 25})).await.expect(204);
     let copies = snapshot(&cluster);
-    let (hold, cancel) =
+    let (legal_hold, cancel) =
         (format!("/v1/admin/legal-holds/{held}"), format!("/v1/users/me/scheduled-messages/{scheduled}"));
-    let _ = admin.put(&hold, &json!({})).await.expect(204);
+    let _ = admin.put(&legal_hold, &json!({})).await.expect(204);
     let _ = ann.delete(&cancel).await.expect(204);
 
     stop(&cluster);
@@ -137,7 +137,7 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
         old.get(&format!("/v1/threads/{held}/messages")).await.expect_problem(503, "unavailable");
     }
     let review = cluster.does(1, &["confirm-restore", "--dry-run"]);
-    for expected in [&*format!("{scheduled} from ann"), "API keys: 1", "accounts: 1", "older than 12 seconds"] {
+    for expected in [&*format!("{scheduled} from ann"), "API keys: 1", "accounts: 1", "older than 25 seconds"] {
         assert!(review.contains(expected), "{review}");
     }
     let doctor = cluster.messenger_as("prometheus", &["doctor", "--config", &cluster.config(1).to_string_lossy()]);
@@ -146,8 +146,8 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
 
     // The operator repeats the lost changes with new tokens.
     let admin = cluster.device(1, &admin.user, "repair");
-    let _ = admin.put(&hold, &json!({})).await.expect(204);
-    admin.delete(&hold).await.expect_problem(403, "forbidden");
+    let _ = admin.put(&legal_hold, &json!({})).await.expect(204);
+    admin.delete(&legal_hold).await.expect_problem(403, "forbidden");
     admin.put("/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect_problem(403, "forbidden");
     admin.get("/v1/threads").await.expect_problem(503, "unavailable");
     let repair = cluster.device(1, "ann", "repair");

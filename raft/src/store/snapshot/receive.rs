@@ -27,7 +27,7 @@ const WRITE_BEHIND: usize = 2;
 
 /// A snapshot that came whole and can be installed.
 pub struct ReceivedSnapshot {
-    pub(super) header: Header,
+    pub(super) header: Box<Header>,
     pub(super) generation: Generation,
     pub(super) files: Vec<PathBuf>,
     pub(super) workplace: Workplace,
@@ -118,6 +118,6 @@ impl SnapshotSink {
         self.frames = mpsc::channel(1).0;
         let Written { header, files } = self.outcome().await?;
         let Self { generation, workplace, permit, .. } = self;
-        Ok(ReceivedSnapshot { header, generation, files, workplace, permit })
+        Ok(ReceivedSnapshot { header: Box::new(header), generation, files, workplace, permit })
     }
 }

@@ -71,8 +71,7 @@ impl Layout {
         let peers = peers(nodes, base_port);
         let web = WebConfig { servers: peers.iter().map(|peer| format!("http://{}", peer.client_addr)).collect() };
         // A push server to try things out with runs on this machine, too.
-        let private_hosts = vec!["127.0.0.1".into(), "localhost".into()];
-        let push = PushConfig { private_hosts, ..PushConfig::default() };
+        let push = PushConfig { private_hosts: vec!["127.0.0.1".into(), "localhost".into()], ..PushConfig::default() };
         let media = MediaConfig::kept_in(root.join("media").to_string_lossy().into_owned());
         let configs = (1..=nodes).map(|node| Config {
             file: None,

@@ -52,6 +52,15 @@ pub struct Shipment {
     pub found_rollback: bool,
 }
 
+impl State {
+    /// The evidence that applies to the cluster's timeline.
+    fn evidence_for(&self, record: &ClusterState) -> Evidence {
+        let (known, began_at) = (self.evidence.clone().unwrap_or_default(), record.timeline().began_at.0);
+        let applies = record.version.has(Feature::BackupTimelines) && known.timeline >= began_at;
+        if applies { known } else { Evidence::none(began_at) }
+    }
+}
+
 /// Ships the log of one node.
 pub struct Shipper {
     node: NodeId,
@@ -186,14 +195,7 @@ impl Shipper {
         let (origin, node, Millis(now)) = (Origin::of(record), self.node.0, self.clock.agreed());
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
         let mut shards: Vec<_> = join_all(confirmations).await.into_iter().zip(shards).collect();
-        let (mut evidence, has_timelines) =
-            (state.evidence.clone().unwrap_or_default(), record.version.has(Feature::BackupTimelines));
-        if !has_timelines {
-            evidence = Evidence::none(0);
-        }
-        if record.timeline().began_at.0 > evidence.timeline {
-            evidence = Evidence::none(record.timeline().began_at.0);
-        }
+        let mut evidence = state.evidence_for(record);
         let expected = evidence.timeline;
         for &(is_current, (shard, replica)) in &shards {
             evidence.compare(shard, replica, is_current, Millis(now)).await?;
@@ -228,8 +230,11 @@ impl Shipper {
         // These entries drop old messages, so their segments go first. If that fails, they stay pending like files.
         let _ = timeout(COLD_WITHIN, self.parts.copy(store, cold.into_iter().collect())).await;
         if !segment.runs.is_empty() {
-            let segment =
-                LogSegment { timeline, copies_files: has_timelines.then_some(self.parts.copies_files), ..segment };
+            let segment = LogSegment {
+                timeline,
+                copies_files: record.version.has(Feature::BackupTimelines).then_some(self.parts.copies_files),
+                ..segment
+            };
             let content = blocking::run(move || seal(segment.to_wire())).await.map_err(unreadable)?;
             store.put(&new_place(origin, self.clock.agreed()), content).await?;
         }
