@@ -135,11 +135,9 @@ impl Round<'_> {
         }
         self.traffic.log(&format!("messenger recover, from {} disks", disks.len()));
         let (to, storage) = (recovered.to_string_lossy(), servers::storage(self.original));
-        let mut arguments = vec!["recover", "--yes", "--to", &to];
+        let storage = storage.to_string_lossy();
+        let mut arguments = vec!["recover", "--yes", "--to", &to, "--reuse-media", &storage];
         arguments.extend(disks.iter().map(String::as_str));
-        if storage.join("store-id").exists() {
-            arguments.extend(["--reuse-media", storage.to_str().expect("temporary directories are UTF-8")]);
-        }
         let output = cluster.messenger(&arguments);
         assert!(output.status.success(), "recover failed: {output:?}");
         self.restore(&recovered, &[]);

@@ -199,7 +199,8 @@ fn stop(random: &mut StdRng) -> Stop {
 
 fn mistake(random: &mut StdRng, size: u16) -> Step {
     let nodes = Nodes(random.random_range(1..1 << size));
-    let choices: &[Others] = match u32::from(size) - nodes.0.count_ones() {
+    let unaffected = u32::from(size) - nodes.0.count_ones();
+    let choices: &[Others] = match unaffected {
         0 => &[Others::Restart],
         1 => &[Others::Run, Others::Restart, Others::ReturnLater],
         _ => &[Others::Run, Others::Restart, Others::ReturnLater, Others::OneIsOutdated, Others::OneIsOutdated],
@@ -209,7 +210,8 @@ fn mistake(random: &mut StdRng, size: u16) -> Step {
     let storage = others != Others::Run && random.random();
     match random.random_range(0..5) {
         0 => Step::Restore { twice: random.random(), old_nodes_boot: random.random() },
-        1 => Step::Empty { nodes, others, storage: storage && others == Others::Restart },
+        // Losing file storage while nodes keep their disks is a different fault, with its own procedure.
+        1 => Step::Empty { nodes, others, storage: storage && unaffected == 0 },
         _ => Step::OldCopy(OldCopy { nodes, frozen: random.random(), storage, stop: stop(random), others }),
     }
 }
