@@ -51,11 +51,13 @@ pub enum Bug {
     CutOffKeepsDevices,
     /// A replica keeps the memo of a thread that has changed.
     ResumeSkipsThread,
+    /// A follower acknowledges entries that contradict its committed ones.
+    FalseMatch,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 21] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -76,6 +78,7 @@ impl Bug {
         Self::DropBeforeUpload,
         Self::CutOffKeepsDevices,
         Self::ResumeSkipsThread,
+        Self::FalseMatch,
     ];
 
     /// Its name.
@@ -102,6 +105,7 @@ impl Bug {
             Self::DropBeforeUpload => "drop-before-upload",
             Self::CutOffKeepsDevices => "cut-off-keeps-devices",
             Self::ResumeSkipsThread => "resume-skips-thread",
+            Self::FalseMatch => "false-match",
         }
     }
 
