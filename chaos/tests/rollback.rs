@@ -23,8 +23,8 @@ fn devices_reload_after_disk_and_file_storage_go_back_together() {
 }
 
 #[test]
-fn a_second_restore_keeps_seq_increasing_and_fences_the_replaced_server() {
-    holds("restore-twice");
+fn a_server_on_an_emptied_disk_creates_no_cluster_and_is_restored() {
+    holds("single-empty");
 }
 
 #[test]
