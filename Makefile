@@ -137,12 +137,12 @@ generate: build ## regenerate the SDK's API types and notification tables, and t
 	@npm --silent --prefix sdk/typescript run build
 	@MESSENGER_BIN="$(MESSENGER)" npm --silent --prefix sdk/typescript run generate
 
-chaos: setup ## inject faults into nodes, disks, clocks and networks for about twenty minutes, and check every invariant
+chaos: setup ## inject faults into nodes, disks, clocks and networks for about ten minutes, then roll disks back, and check every invariant
 	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 6m
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) rollback
 
-chaos-long: setup ## the same for about three hours
+chaos-long: setup ## the same for two hours, and 30 rounds of rollbacks
 	@$(CARGO) build --locked --workspace --bins
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) run --for 2h
 	@MESSENGER_BIN="$(MESSENGER)" $(CHAOS) rollback --rounds 30

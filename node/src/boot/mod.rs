@@ -90,7 +90,8 @@ pub enum BootError {
     /// The data directory is not the latest that the node had.
     #[error(
         "the cluster rejected this node: {0}; a node cannot run without its latest data directory: replace the node as \
-         described in docs/troubleshooting/dead-node.md"
+         described in docs/troubleshooting/dead-node.md. If most nodes are rejected, keep their directories, and see \
+         docs/troubleshooting/copies.md"
     )]
     Outdated(String),
     /// The version in force in the cluster, or that of the data directory, is none that this program speaks.
