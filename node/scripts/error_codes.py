@@ -42,7 +42,7 @@ def server_codes() -> dict[str, list[str]]:
     """Returns the expected Status and Retry cells for each of the server's codes."""
     source = (ROOT / "proto/src/error.rs").read_text()
     statuses, retryable = match_arms(source, "status"), match_arms(source, "retryable")
-    codes = re.findall(rf"\d+ => (\w+) = {CODE}", source)
+    codes = re.findall(rf"\d+ (?:\[\w+\] )?=> (\w+) = {CODE}", source)
     return {code: [statuses[variant], "Yes" if retryable[variant] == "true" else "No"] for variant, code in codes}
 
 

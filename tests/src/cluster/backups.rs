@@ -124,16 +124,21 @@ impl Cluster {
         assert!(String::from_utf8_lossy(&output.stdout).contains("the timeline is confirmed"), "{output:?}");
     }
 
-    /// Starts a new cluster, of any size, with the newest backup of a place, and waits until every node is ready.
+    fn confirmed(self) -> Self {
+        self.confirm_restore();
+        self
+    }
+
+    /// Starts a new cluster, of any size, with the newest backup of a place, and confirms the restore.
     ///
     /// # Panics
     /// When it does not come up.
     #[must_use]
     pub fn restored(size: Size, place: &str) -> Self {
-        Self::launch(size, ports::free_base(size.nodes), &["--restore", place], |_, _| Environment::new())
+        Self::launch(size, ports::free_base(size.nodes), &["--restore", place], |_, _| Environment::new()).confirmed()
     }
 
-    /// The same for a point in time.
+    /// The same for a point in time, without the confirmation.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -142,17 +147,17 @@ impl Cluster {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place, "--at", time], |_, _| Environment::new())
     }
 
-    /// The same for the end of an encrypted continuous backup.
+    /// Restores and confirms the end of an encrypted continuous backup.
     ///
     /// # Panics
     /// If the cluster does not start.
     #[must_use]
     pub fn restored_encrypted(size: Size, place: &str, key_file: &str) -> Self {
         let arguments = ["--restore", place, "--at", "latest", "--key-file", key_file];
-        Self::launch(size, ports::free_base(size.nodes), &arguments, |_, _| Environment::new())
+        Self::launch(size, ports::free_base(size.nodes), &arguments, |_, _| Environment::new()).confirmed()
     }
 
-    /// The same with existing file storage.
+    /// Restores the newest backup with the given file storage, without the confirmation.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -162,7 +167,7 @@ impl Cluster {
         Self::launch(size, ports::free_base(size.nodes), &arguments, |_, _| Environment::new())
     }
 
-    /// The same with the contents of the original cluster's key file, whose encryption keys are not in a backup.
+    /// Restores and confirms the newest backup, with the contents of the original cluster's key file, whose encryption keys are not in a backup.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -173,5 +178,6 @@ impl Cluster {
             std::fs::write(directory.join("data/keys/dev.json"), keys).expect("the directory is writable");
             Environment::new()
         })
+        .confirmed()
     }
 }

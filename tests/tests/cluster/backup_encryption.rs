@@ -94,6 +94,7 @@ async fn an_encrypted_backup_is_incremental_and_its_restore_checks_both_keys() {
     assert_fails(&restore(&[]), "specify its key with --key-file");
     stdout(&restore(&["--key-file", &key]));
     cluster.wait_ready();
+    cluster.confirm_restore();
     let ann = cluster.device(1, "ann", "phone");
     assert_eq!(ann.get(&format!("/v1/messages/{message}")).await.expect(200)["content"], "a private message");
     assert_eq!(download(&ann, &file).await.expect("the file is restored"), "a private file");
@@ -107,6 +108,7 @@ async fn an_encrypted_backup_is_incremental_and_its_restore_checks_both_keys() {
     }
     stdout(&restore(&["--key-file", &key, "--ignore-missing-totp-keys"]));
     cluster.wait_ready();
+    cluster.confirm_restore();
     sign_in(&totp_code(&secret, 1)).await.expect_problem(403, "forbidden");
     let _ = sign_in(&recovery_codes(&added)[0]).await.expect(200);
 }

@@ -137,6 +137,8 @@ async fn a_restored_cluster_keeps_deleted_files_until_it_is_confirmed() {
     let id = upload(&cluster.device(1, "ann", "phone"), b"the only copy").await;
     let _backup = cluster.back_up(&place);
     assert_eq!(parsed(&run(&cluster, &["cluster", "confirm-restore", "--output", "json"]))["was_waiting"], false);
+    cluster.terminate(1);
+    cluster.wait_gone(1);
 
     let restored = Cluster::restored_with_media(SMALL, &place, &media.to_string_lossy());
     let _deleted = restored.device(1, "ann", "phone").delete(&format!("/v1/assets/{id}")).await.expect(204);
@@ -187,6 +189,7 @@ async fn a_restore_warns_of_revived_credentials_and_can_revoke_all_keys() {
     let result = parsed(&run(&restored, &["restore", place, "--revoke-api-keys", "--output", "json"]));
     assert_eq!(result["revoked_api_keys"], 2);
     restored.wait_ready();
+    restored.confirm_restore();
     for key in &keys {
         assert_eq!(key_status(&restored, key).await, 401);
     }

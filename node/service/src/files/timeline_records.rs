@@ -2,8 +2,7 @@
 //!
 //! Owns: the objects under `timelines/`.
 //! Must not know: when they are written, or what a node does about them.
-//! Invariants: the objects hold only ids, counters and times, so they are not encrypted. Clusters that do not descend from the same
-//! bootstrap use different folders, and never affect each other.
+//! Invariants: clusters that do not descend from the same bootstrap use different folders, and never affect each other.
 //!
 //! | Object | Contents |
 //! |---|---|
@@ -11,6 +10,8 @@
 //! | `timelines/LINEAGE/runs/CLUSTER/NODE/PERIOD` | How far a node's data directory has come; only that node writes it |
 
 use super::objects::read_if_exists;
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::ids::{ClusterId, Millis, NodeId, RunId};
 use messenger_proto::meta::{ClusterState, Run};
@@ -126,10 +127,23 @@ impl RunRecord {
     }
 }
 
+/// The encryption of a location's objects.
+pub(crate) trait Cipher: Send + Sync {
+    /// The object to store.
+    fn seal(&self, content: Bytes) -> BoxFuture<'_, Result<Bytes, String>>;
+    /// The content of an object, or `None` if it is damaged. A key that does not match the location is an error.
+    fn open<'a>(&'a self, place: &'a Place, object: Bytes) -> BoxFuture<'a, Result<Option<Bytes>, String>>;
+}
+
+fn failed(why: String) -> Error {
+    Error::Generic { store: TIMELINES, source: why.into() }
+}
+
 /// The records in one location.
 #[derive(Clone)]
 pub struct TimelineRecords {
     store: Arc<dyn ObjectStore>,
+    cipher: Option<Arc<dyn Cipher>>,
 }
 
 /// A restore keeps the cluster's secret, so its hash identifies a cluster and all that were restored from it.
@@ -143,8 +157,8 @@ fn runs_of(record: &ClusterState, node: NodeId) -> String {
 }
 
 impl TimelineRecords {
-    pub(crate) fn new(store: Arc<dyn ObjectStore>) -> Self {
-        Self { store }
+    pub(crate) fn new(store: Arc<dyn ObjectStore>, cipher: Option<Arc<dyn Cipher>>) -> Self {
+        Self { store, cipher }
     }
 
     /// The object that [`Self::owner`] reads.
@@ -154,14 +168,19 @@ impl TimelineRecords {
     }
 
     async fn read<T: DeserializeOwned>(&self, place: &Place) -> Result<Option<T>, Error> {
-        let Some(content) = read_if_exists(&*self.store, place).await? else { return Ok(None) };
+        let Some(mut content) = read_if_exists(&*self.store, place).await? else { return Ok(None) };
+        if let Some(cipher) = &self.cipher {
+            content = cipher.open(place, content).await.map_err(failed)?.unwrap_or_default();
+        }
         let parsed = serde_json::from_slice(&content);
         Ok(parsed.inspect_err(|error| tracing::warn!(%error, %place, "ignoring a damaged timeline record")).ok())
     }
 
     async fn write(&self, place: &Place, value: &impl Serialize) -> Result<(), Error> {
-        let content =
-            serde_json::to_vec(value).map_err(|error| Error::Generic { store: TIMELINES, source: error.into() })?;
+        let mut content = Bytes::from(serde_json::to_vec(value).map_err(|error| failed(error.to_string()))?);
+        if let Some(cipher) = &self.cipher {
+            content = cipher.seal(content).await.map_err(failed)?;
+        }
         self.store.put(place, content.into()).await.map(drop)
     }
 

@@ -1886,7 +1886,7 @@ export interface paths {
         };
         /**
          * Receive events as a stream or by long polling
-         * @description With `Accept: text/event-stream`, streams the frames of a realtime connection as server-sent events. Otherwise, waits for stored events and returns them as JSON. To continue on any node, pass the last event id that you processed: it acknowledges the events up to it and marks their messages as delivered. Without an id, delivery starts after the device's last acknowledgement. The request replaces the device's other connection, if it has one.
+         * @description With `Accept: text/event-stream`, streams the frames of a realtime connection as server-sent events. Otherwise, waits for stored events and returns them as JSON. To continue on any node, pass the last event id that you processed: it acknowledges the events up to it and marks their messages as delivered. Without an id, delivery starts after the device's last acknowledgement. An id from another history, such as one from before a restore, acknowledges nothing, and the events begin with `reload`. The request replaces the device's other connection, if it has one.
          */
         get: operations["listEvents"];
         put?: never;
@@ -6149,7 +6149,7 @@ export interface components {
         /** @description A sender-defined ciphertext type: a string of up to 32 bytes, or an integer. Opaque to the cluster, except for `control`: a message whose envelopes all have that type is intended only for devices and does not count as unread. Devices without an envelope also receive that type. */
         EnvelopeType: unknown;
         /** @enum {string} */
-        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired" | "history_changed";
+        ErrorCode: "invalid_request" | "invalid_cursor" | "unauthenticated" | "token_expired" | "missing_scope" | "forbidden" | "not_a_member" | "not_found" | "method_not_allowed" | "not_a_group" | "thread_full" | "duplicate_client_seq" | "idempotency_key_reused" | "idempotency_key_required" | "body_too_large" | "ciphertext_too_large" | "unsupported_media_type" | "upgrade_required" | "rate_limited" | "overloaded" | "unavailable" | "outcome_unknown" | "internal" | "headers_too_large" | "conflict" | "change_window_closed" | "message_deleted" | "too_many_reactions" | "too_many_pins" | "prekeys_exhausted" | "key_conflict" | "too_many_devices" | "stale_registration" | "too_many_prekeys" | "device_revoked" | "device_mismatch" | "history_changed" | "presence_hidden" | "too_many_blocks" | "suspended" | "username_taken" | "email_taken" | "wrong_credentials" | "registration_closed" | "invalid_invitation" | "invalid_refresh_token" | "invalid_code" | "not_a_pair" | "contact_refused" | "account_deleted" | "user_deleted" | "invalid_sign_in" | "provider_unavailable" | "identity_taken" | "last_sign_in" | "quota_exceeded" | "storage_full" | "storage_unavailable" | "range_not_satisfiable" | "asset_processing" | "checksum_mismatch" | "forbidden_file" | "precondition_failed" | "file_missing" | "metadata_not_removed" | "not_searchable" | "banned" | "last_admin" | "two_factor_required" | "invalid_challenge" | "channel_name_taken" | "poll_closed" | "slow_mode" | "user_group_exists" | "user_group_managed" | "user_group_limit" | "bot_unavailable" | "interaction_expired";
         /** @description A client frame failed. A `duplicate_client_seq` error includes the existing message. A `device_mismatch` error lists the differences, and the same `idempotency_key` and `client_seq` can then be reused with corrected envelopes. */
         ErrorFrame: {
             attachments?: components["schemas"]["Attachment"][];
@@ -6432,11 +6432,11 @@ export interface components {
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
-            /** @description The token of the cluster's history. */
+            /** @description The token of the server's history, from cluster version 12. Store it, unless `reload` is true, and pass it as `history` on your next connection. */
             history?: string;
             /** Format: int32 */
             ping_interval_s: number;
-            /** @description Present and true if a `reload` frame follows. */
+            /** @description True if the next frame is `reload`. */
             reload?: boolean;
             server_time: components["schemas"]["Time"];
             /** @enum {string} */
@@ -8438,18 +8438,21 @@ export interface components {
         RegistrationId: number;
         /** @description Who can create an account. */
         RegistrationPolicy: "open" | "invitation" | "closed";
-        /** @description A reminder of a message. */
+        /** @description Your position belongs to another history, for example because the cluster was restored. It acknowledged nothing. Compare your stored messages with the server's, and replace your group keys. The usual replay follows. */
         ReloadFrame: {
+            /** @description Changes before this time are not lost. Null if the time is unknown. */
             branched_at: components["schemas"]["Time"] | null;
             /**
              * Format: int64
              * @description The sequence number of the frame on this connection. It has no gaps.
              */
             frame_seq: number;
+            /** @description The new history token. Store it after you have recorded that you must reload. */
             history: string;
             /** @enum {string} */
             t: "reload";
         };
+        /** @description A reminder of a message. */
         Reminder: {
             /** @description When the reminder is due. */
             at: components["schemas"]["Time"];
@@ -8639,7 +8642,7 @@ export interface components {
             limits?: string;
             /** @description Your private data. */
             private_data: string;
-            /** @description Pass it on your next connection. If it differs from the one that you passed, the replay may be incomplete, for example because the cluster was restored or another client has used the device. Reload everything then. */
+            /** @description Pass it on your next connection. If it differs from the one that you passed, the replay may be incomplete, for example because the cluster was restarted or another client has used the device. Reload everything then. */
             resume_id: string;
         };
         /** @description A signing certificate of an identity provider. */
@@ -8890,7 +8893,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["ReloadFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["ReloadFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -14707,6 +14710,8 @@ export interface operations {
                 device_id?: components["schemas"]["DeviceId"];
                 /** @description The frame encoding. */
                 encoding?: "text";
+                /** @description The `history` of your last `hello` or `reload` frame, optionally followed by a dot and the greatest message id that you have seen. If the server has another history, a `reload` frame follows `hello`. */
+                history?: string;
                 /** @description The id of a message that the device has stored. In each thread, the replay starts at this message's position or at the device's last acknowledgement, whichever is earlier. A device that lost data can use it to rewind; it never skips events. If omitted, the replay starts at the last acknowledgement. */
                 last_seen_id?: components["schemas"]["MessageId"];
                 /** @description Requests `revisions` in the `caught_up` frame. Pass the `resume_id` of the last such frame, or `new` if you have none. */
@@ -15776,6 +15781,8 @@ export interface operations {
             header: {
                 /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
                 "Idempotency-Key": string;
+                /** @description Your history token, optionally followed by a dot and the greatest message id that you have seen, or `new`. If the server has another history, the request has no effect and returns 409 `history_changed`. The response has the current token in the same header. */
+                "Messenger-History"?: string;
             };
             path: {
                 /** @description The thread id. */

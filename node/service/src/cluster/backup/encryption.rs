@@ -9,7 +9,9 @@ use super::key::{BackupKey, is_encrypted};
 use super::log::LOG;
 use super::store::{BACKUPS, BackupStoreError, CHUNKS};
 use crate::files::objects::{bucket_of, create_marker, is_unreadable, read_if_exists};
+use crate::files::timeline_records::Cipher;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt};
 use messenger_raft::blocking;
 use object_store::ObjectStore;
@@ -31,6 +33,22 @@ pub(super) struct Encryption {
     key: Option<Arc<BackupKey>>,
     readable: OnceCell<()>,
     writable: OnceCell<()>,
+}
+
+impl Cipher for Encryption {
+    fn seal(&self, content: Bytes) -> BoxFuture<'_, Result<Bytes, String>> {
+        Box::pin(async { self.encode(content).await.map_err(|error| error.to_string()) })
+    }
+
+    fn open<'a>(&'a self, place: &'a Place, object: Bytes) -> BoxFuture<'a, Result<Option<Bytes>, String>> {
+        Box::pin(async move {
+            self.check().await.map_err(|error| error.to_string())?;
+            match self.decode(place, object).await {
+                Err(BackupStoreError::Damaged(_)) => Ok(None),
+                content => content.map(Some).map_err(|error| error.to_string()),
+            }
+        })
+    }
 }
 
 impl Encryption {

@@ -9,7 +9,7 @@
 //! | `backups/ID.json` | a backup; written last, so that all it names is there |
 //! | `chunks/SHARD/NAME` | rows of a shard, or the list of its chunks; shared by all backups that have them |
 //! | `files/SHARD/FILE.PART` | a part of a file; shared by all backups that include the file |
-//! | `encryption.age` | present if all objects except `timelines/` are encrypted: see [`super::encryption`] |
+//! | `encryption.age` | present if all objects are encrypted: see [`super::encryption`] |
 //! | `log/CLUSTER/…` | a continuous backup: see [`super::log`] |
 //! | `timelines/` | see [`crate::files::timeline_records`] |
 //! | `running/WHAT-ID` | a backup that is being made, or a pruning: see [`super::lease`] |
@@ -131,7 +131,7 @@ impl BackupStore {
     /// The records of the timeline that this location belongs to.
     #[must_use]
     pub fn timeline_records(&self) -> TimelineRecords {
-        TimelineRecords::new(Arc::clone(&self.store))
+        TimelineRecords::new(Arc::clone(&self.store), Some(Arc::clone(&self.encryption) as _))
     }
 
     /// The same location, with a limit on reads.

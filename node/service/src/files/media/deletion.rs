@@ -60,7 +60,7 @@ impl Media {
     /// The records of the timeline that this store belongs to.
     #[must_use]
     pub fn timeline_records(&self) -> TimelineRecords {
-        TimelineRecords::new(Arc::clone(&self.0.store))
+        TimelineRecords::new(Arc::clone(&self.0.store), None)
     }
 
     pub(super) async fn check_guard(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
