@@ -114,11 +114,12 @@ export async function startCluster({ nodes = 1, store = FOLDER } = {}) {
       ports.forEach((port, index) => (ports[index] = port + distance));
       await this.configure((text) => text.replace(/(?<=127\.0\.0\.1:)\d+/g, (port) => String(Number(port) + distance)));
     },
-    /** Deletes the cluster, and restores a backup into a new one at the same addresses. */
+    /** Deletes the cluster, restores a backup into a new one at the same addresses, and confirms it. */
     async restore(place, ...options) {
       await running.stop("SIGINT");
       await rm(data, { recursive: true });
       running = await runCluster(nodes, base, data, store, ["--restore", place, ...options]);
+      await this.tell("cluster", "confirm-restore");
     },
     stop: () => running.stop("SIGINT"),
   };
