@@ -7,13 +7,13 @@ import { brotliCompressSync, constants } from "node:zlib";
 const dist = fileURLToPath(new URL("dist", import.meta.url));
 const COMPRESSIBLE = /\.(?:html|js|css|svg|json|webmanifest|wasm)$/;
 /** Bytes from which it is worth a second file. */
-const SMALLEST = 1024;
+const SMALLEST = 512;
 const page = await readFile(join(dist, "index.html"), "utf8");
 /** What the sign-in form and the list need: the page, the files that it names (which include all static imports), and the encryption. */
 const isLoadedFirst = (name) =>
   name === "index.html" || (name.startsWith("assets/") && page.includes(name)) || /^assets\/(?:worker|messenger_bg)-/.test(name);
 /** Bytes of that, compressed. */
-const LOADED_FIRST_MAX = 436_000;
+const LOADED_FIRST_MAX = 430_000;
 
 let loadedFirst = 0;
 
@@ -21,7 +21,13 @@ for (const entry of await readdir(dist, { recursive: true, withFileTypes: true }
   const path = join(entry.parentPath, entry.name);
   if (!entry.isFile() || !COMPRESSIBLE.test(entry.name)) continue;
   const content = await readFile(path);
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_SIZE_HINT]: content.length };
+  const params = {
+    [constants.BROTLI_PARAM_QUALITY]: 11,
+    [constants.BROTLI_PARAM_LGBLOCK]: 16,
+    [constants.BROTLI_PARAM_SIZE_HINT]: content.length,
+  };
+  // The parameters for fonts also suit WebAssembly, and produce a smaller file than the generic ones.
+  if (entry.name.endsWith(".wasm")) params[constants.BROTLI_PARAM_MODE] = constants.BROTLI_MODE_FONT;
   const compressed = content.length < SMALLEST ? content : brotliCompressSync(content, { params });
   if (compressed !== content) await writeFile(`${path}.br`, compressed);
   if (isLoadedFirst(relative(dist, path).replaceAll(sep, "/"))) loadedFirst += compressed.length;

@@ -147,7 +147,7 @@ export class Core {
       reset: (reload) => {
         this.live?.reset();
         this.gaps.reset();
-        this.contents.plain.forgetAll();
+        options.cache.reset();
         return options.onReset(reload);
       },
       report: (reload) => {

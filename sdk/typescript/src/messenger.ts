@@ -16,6 +16,8 @@ import { Events, type EventName, type Handler } from "./events.js";
 import { capabilitiesOf, Kinds, mismatch, reportedKind, requirePlain } from "./messages/kinds.js";
 import type { LiveFrame, LiveState } from "./realtime/live.js";
 import { MarkedContent, storedNotes } from "./messages/marked.js";
+import { sendCiphertext } from "./messages/ciphertext.js";
+import { RecentMessages } from "./messages/recent.js";
 import { unmarked } from "./messages/marks.js";
 import { Members } from "./members.js";
 import { problemFrom } from "./problem.js";
@@ -115,6 +117,8 @@ export class Messenger {
     this.#core = new Core(access, {
       classes: { MarkedContent, Upkeep },
       storage,
+      cache: new RecentMessages(access.sending),
+      sendCiphertext,
       notes: storedNotes(storage),
       kinds: this.#kinds,
       members: this.#members,

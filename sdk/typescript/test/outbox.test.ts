@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { memoryStorage, Messenger, MessengerError, type Encryption, type KeptMessage } from "messenger-sdk";
 import type { Api } from "../src/api.js";
 import { Backoff } from "../src/backoff.js";
+import { sendCiphertext } from "../src/messages/ciphertext.js";
 import { ClearText, textOf } from "../src/messages/cleartext.js";
+import { RecentMessages } from "../src/messages/recent.js";
 import { Kinds } from "../src/messages/kinds.js";
 import { Outbox } from "../src/messages/outbox.js";
 import { Typing } from "../src/realtime/typing.js";
@@ -87,7 +89,7 @@ void test("a closed client has left its storage alone", async () => {
   const api = { post } as unknown as Api;
   const storage = memoryStorage();
   const kinds = new Kinds({ api, storage, encryption: undefined, allowReadable: false });
-  const content = new ClearText({ api, storage, kinds, isReadableOnly: false });
+  const content = new ClearText({ api, storage, kinds, isReadableOnly: false, cache: new RecentMessages(api), sendCiphertext });
   const delivered = content.deliver(await content.queue("one", "a"));
   await new Promise(setImmediate);
   await content.close();

@@ -7,12 +7,12 @@ import { isDeactivation } from "#sdk/chat/failure";
 import { Database, deleteDatabases } from "#sdk/chat/storage/database";
 import { listHandlers } from "#sdk/chat/tabs/list-handlers";
 import type { Running } from "#sdk/chat/tabs/link";
-import { Api, Servers, tokensOf } from "messenger-sdk";
+import { Api, Servers } from "messenger-sdk";
 import { CallError, Chat, type Change } from "messenger-sdk/chat";
 import { openEncryption } from "messenger-sdk/encryption";
 import { databases, keepInMemory } from "./databases";
 import { withDeferred } from "./deferred";
-import { identityOf, storageOf, TOKEN } from "./identity";
+import { identityOf } from "./identity";
 import { serversOf } from "./servers";
 
 const DELETED = "account_deleted";
@@ -143,13 +143,6 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
   const handlers = withDeferred({ ...listHandlers(engine), signOut }, async () => (await import("./deferred-handlers")).deferredHandlers(engine, deleting));
   engine.core.connect();
   return { handlers, stop };
-}
-
-/** Keeps a token that somebody pasted, after the cluster has accepted it. */
-export async function adoptToken(account: string, token: string): Promise<string> {
-  const user = await new Api({ servers: SERVERS, tokens: tokensOf(() => token) }).get("/v1/users/me");
-  await storageOf(account).set(TOKEN, token);
-  return user.display_name ?? user.username ?? user.user_id;
 }
 
 /** Deletes what this device keeps of an account. */

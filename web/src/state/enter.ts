@@ -1,9 +1,9 @@
 // The steps that all sign-in methods share: choosing the storage and the device id, and opening the account.
 
-import type { Session, SessionOptions } from "messenger-sdk";
-import { adoptToken, SERVERS } from "../account";
+import { Api, tokensOf, type Session, type SessionOptions } from "messenger-sdk";
+import { SERVERS } from "../account";
 import { failureOf } from "messenger-sdk/chat";
-import { storageOf } from "../account/identity";
+import { storageOf, TOKEN } from "../account/identity";
 import { databases, hasIndexedDb, isInMemory, keepInMemory } from "../account/databases";
 import { retainedDevices } from "../account/retained";
 import { openAccount } from "./accounts";
@@ -75,6 +75,13 @@ export async function reenter(begin: Begin, again: Begin = begin): Promise<void>
     session = await complete(again(options, own), options);
   }
   await show(id, session.username ?? session.userId);
+}
+
+/** Stores a pasted token, after the cluster has accepted it. */
+async function adoptToken(account: string, token: string): Promise<string> {
+  const user = await new Api({ servers: SERVERS, tokens: tokensOf(() => token) }).get("/v1/users/me");
+  await storageOf(account).set(TOKEN, token);
+  return user.display_name ?? user.username ?? user.user_id;
 }
 
 export async function enterByToken(token: string): Promise<void> {

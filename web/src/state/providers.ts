@@ -5,7 +5,8 @@ import { SERVERS } from "../account";
 import { CallError } from "messenger-sdk/chat";
 import { enter, keepLink, reenter, type Begin } from "./enter";
 import type { Attempt, Returned } from "./returned";
-import { ATTEMPT, device, redirectUri } from "./sign-in";
+import { device } from "./credentials";
+import { ATTEMPT, redirectUri } from "./sign-in";
 
 /** A provider that does not answer its server by then won't. */
 const PROVIDER_MS = 10_000;

@@ -1,10 +1,9 @@
 // Ways to sign in. Each ends with the account open in this tab.
 
 import { signal } from "@preact/signals";
-import { Api, Session, type Providers } from "messenger-sdk";
+import { Api, type Providers } from "messenger-sdk";
 import { SERVERS } from "../account";
 import { CallError, failureOf } from "messenger-sdk/chat";
-import { preference } from "./preferences";
 import { readReturn, withoutReturn, type Attempt, type Returned } from "./returned";
 
 /** Under what a tab keeps a sign-in at a provider. */
@@ -24,7 +23,7 @@ export const sendsMail = (): boolean => ways.value?.sends_mail !== false;
 /** A way back from a provider that is taken now, or that led nowhere. */
 export const returned = signal<{ attempt: Attempt | null; error: CallError | null } | null>(null);
 
-const api = new Api({ servers: SERVERS });
+export const api = new Api({ servers: SERVERS });
 
 /** The address to which a provider sends the browser back. */
 export const redirectUri = (): string => new URL(".", location.href).href;
@@ -49,59 +48,8 @@ export function askWays(): () => void {
   };
 }
 
-export function device(): { device_type: string; platform: string } {
-  const agent = navigator.userAgent;
-  const browser = ["Firefox", "Edg", "Chrome", "Safari"].find((name) => agent.includes(name)) ?? "Browser";
-  const system = ["Android", "iPhone", "iPad", "Mac", "Windows", "Linux"].find((name) => agent.includes(name)) ?? "";
-  return { device_type: browser === "Edg" ? "Edge" : browser, platform: system };
-}
-
-const steps = (): Promise<typeof import("./enter")> => import("./enter");
+export const credentialSteps = (): Promise<typeof import("./credentials")> => import("./credentials");
 export const providerSteps = (): Promise<typeof import("./providers")> => import("./providers");
-
-function named(login: string): { email: string } | { username: string } {
-  return login.includes("@") ? { email: login } : { username: login };
-}
-
-function keepDeviceToken(session: Session): Session {
-  preference.deviceToken.value = session.deviceToken ?? "";
-  return session;
-}
-
-export async function signIn(login: string, password: string): Promise<void> {
-  const token = preference.deviceToken.peek();
-  const credentials = { ...named(login), password, ...device(), ...(token === "" ? {} : { device_token: token }) };
-  await (await steps()).reenter((options, device_id) => Session.signIn(options, { ...credentials, device_id }).then(keepDeviceToken));
-}
-
-export interface Newcomer {
-  username: string;
-  password: string;
-  /** Those that are empty are left out. */
-  name: string;
-  email: string;
-  invitation: string;
-}
-
-export async function register({ username, password, name, email, invitation }: Newcomer): Promise<void> {
-  const given = { display_name: name, email, invitation };
-  const more = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== ""));
-  await (await steps()).enter((options) => Session.register(options, { username, password, ...more, ...device() }).then(keepDeviceToken), name);
-}
-
-/** By a token of another issuer. */
-export async function signInByToken(token: string): Promise<void> {
-  await (await steps()).enterByToken(token);
-}
-
-/** Has a code mailed, if there is such an account with an address. */
-export async function forgot(login: string): Promise<void> {
-  await api.post("/v1/auth/password/forgot", { body: named(login) });
-}
-
-export async function setPassword(login: string, code: string, password: string): Promise<void> {
-  await api.post("/v1/auth/password/reset", { body: { ...named(login), code, new_password: password } });
-}
 
 /** Whether a provider sent the browser here. What it said is good once, so the address and the tab lose it. */
 export function takeReturn(): Returned | null {

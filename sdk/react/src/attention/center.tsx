@@ -5,6 +5,7 @@ import { useEffect, useState, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { Icon, IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import type { MenuItem } from "../shared/overlays.js";
 import { preview } from "../text/preview.js";
 import { extensionsOf } from "./extensions.js";
@@ -22,7 +23,7 @@ function messageItems(ui: Ui, message: Message): MenuItem[] {
   const isSaved = later.saved.peek().data?.items.some((item) => item.message.id === message.id) === true;
   const toggle = (): void => report(ui, later.save(message.id, !isSaved), isSaved ? "" : words.savedNotice);
   return [
-    { icon: "bookmark", label: isSaved ? words.unsave : words.save, run: toggle },
+    { icon: moreIcons.bookmark, label: isSaved ? words.unsave : words.save, run: toggle },
     { icon: "timer", label: words.remind, run: () => askReminder(ui, message) },
   ];
 }

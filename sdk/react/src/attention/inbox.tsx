@@ -5,6 +5,7 @@ import { useEffect, useMemo, useState, type ReactElement } from "react";
 import { Emoji } from "../emoji/emoji.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
+import { moreIcons } from "../shared/more-icons.js";
 import type { ViewProps } from "./public.js";
 import { Content, destinationOf, Excerpt, Filters, Frame, Items, useChatNames } from "./view.js";
 import { wordsIn } from "./words.js";
@@ -45,7 +46,7 @@ export function InboxView({ onOpen, onBack }: ViewProps): ReactElement {
       }
       filters={<Filters labels={words.filters} value={filter} onChange={setFilter} />}
     >
-      <Items store={store} empty={["inbox", words.inboxEmpty, words.inboxEmptyHint]}>
+      <Items store={store} empty={[moreIcons.inbox, words.inboxEmpty, words.inboxEmptyHint]}>
         {({ id, kind, message, by, emoji, at, unread }) => (
           <li key={id} className={unread || marked.has(id) ? "fresh" : ""}>
             <Excerpt

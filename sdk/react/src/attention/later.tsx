@@ -5,6 +5,7 @@ import { useState, type ReactElement } from "react";
 import { MessageText } from "../message/rich-text.js";
 import { useUi } from "../shared/context.js";
 import { ask } from "../shared/dialog.js";
+import { moreIcons } from "../shared/more-icons.js";
 import type { ViewProps } from "./public.js";
 import { askReminder, ReminderButtons } from "./reminder.js";
 import { EditScheduled } from "./schedule.js";
@@ -28,7 +29,7 @@ function Saved({ onOpen }: Opens): ReactElement {
   const words = wordsIn(ui);
   const later = laterOf(ui.chat);
   return (
-    <Items store={later.saved} empty={["bookmark", words.savedEmpty, words.savedEmptyHint]}>
+    <Items store={later.saved} empty={[moreIcons.bookmark, words.savedEmpty, words.savedEmptyHint]}>
       {({ message }) => (
         <li key={message.id}>
           <MessageExcerpt message={message} onOpen={onOpen} />

@@ -5,6 +5,7 @@ import { useMemo, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { Icon, type IconName } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import type { ViewLinksProps, ViewName } from "./public.js";
 import { wordsIn } from "./words.js";
 
@@ -38,9 +39,9 @@ export function Links({ selected, onSelect }: ViewLinksProps): ReactElement {
   );
   return (
     <div className="view-links">
-      {!inbox.unsupported && entry("inbox", "inbox", inbox.data?.items.length ?? 0, words.unreadItems, Boolean(inbox.data?.cursor))}
+      {!inbox.unsupported && entry("inbox", moreIcons.inbox, inbox.data?.items.length ?? 0, words.unreadItems, Boolean(inbox.data?.cursor))}
       {!inbox.unsupported && entry("unread", "unread", unread, words.unreadChats)}
-      {!reminders.unsupported && entry("later", "bookmark", due + failed, words.dueItems)}
+      {!reminders.unsupported && entry("later", moreIcons.bookmark, due + failed, words.dueItems)}
     </div>
   );
 }

@@ -15,6 +15,7 @@ import { useUi } from "../shared/context.js";
 import { copy } from "../shared/copy.js";
 import { ask, Dialog } from "../shared/dialog.js";
 import { Icon, IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { saveFile } from "../shared/save-file.js";
 import { RestoreDialog } from "./restore.js";
 import { Checkbox, Choice, explainBackup, POLL_MS, Problem, Progress, useAction, wordsIn } from "./shared.js";
@@ -92,29 +93,29 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
         {key !== null && !isSetup && <UploadState info={state} />}
         <p className="quiet">{isLocked ? words.otherBackup : words.backupHint}</p>
         {isChoosing && supportsPasskeys && (
-          <Choice icon="key" label={words.usePasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
+          <Choice icon={moreIcons.key} label={words.usePasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
         )}
         {isChoosing && <Choice icon="lock" label={words.saveKey} hint={words.saveKeyHint} disabled={isBusy} onClick={saveKey} />}
         {key !== null && !isChoosing && (
           <>
             {passkeys.map((passkey) => (
               <div key={passkey.entry} className="row">
-                <Icon name="key" />
+                <Icon name={moreIcons.key} />
                 <span className="lines">
                   {words.passkeyFor(passkey.host)}
                   <span className="quiet small">{ui.moment(passkey.createdAt)}</span>
                 </span>
-                <IconButton icon="trash" label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
+                <IconButton icon={moreIcons.trash} label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
               </div>
             ))}
             {supportsPasskeys && (
-              <Choice icon="plus" label={words.addPasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
+              <Choice icon={moreIcons.plus} label={words.addPasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
             )}
             <Choice icon="lock" label={words.showKey} onClick={() => openDialog(<RecoveryKey value={key} />)} />
           </>
         )}
         {(isLocked || (key === null && !isSetup)) && (
-          <Choice icon="install" label={words.getMessages} onClick={() => openDialog(<RestoreDialog />)} />
+          <Choice icon={moreIcons.install} label={words.getMessages} onClick={() => openDialog(<RestoreDialog />)} />
         )}
         {exists && !isSetup && (
           <button type="button" className="button danger" disabled={isBusy} onClick={end}>
@@ -177,7 +178,7 @@ function RecoveryKey({ value, reason, onSaved }: { value: string; reason?: strin
             {words.copyKey}
           </button>
           <button type="button" className="button grow" onClick={download}>
-            <Icon name="install" size={18} />
+            <Icon name={moreIcons.install} size={18} />
             {ui.t.download}
           </button>
         </div>

@@ -6,6 +6,7 @@ import { useStore } from "../hooks/store.js";
 import { deviceName } from "../security/device-warning.js";
 import { useUi } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { perUser } from "../shared/local.js";
 import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
@@ -60,5 +61,5 @@ export const LinkNotice = /* @__PURE__ */ replaceable("LinkNotice", function Lin
 
 export function OpenBackup(): ReactElement {
   const ui = useUi();
-  return <IconButton icon="key" label={wordsIn(ui).backup} onClick={() => ui.openDialog(<BackupDialog />)} />;
+  return <IconButton icon={moreIcons.key} label={wordsIn(ui).backup} onClick={() => ui.openDialog(<BackupDialog />)} />;
 }

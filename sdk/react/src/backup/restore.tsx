@@ -4,6 +4,7 @@ import { listBackupPasskeys, restoreWithPasskey, supportsBackupPasskeys, type Ba
 import { useEffect, useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { RequestSteps, useLinkRequest } from "./request.js";
 import { Checkbox, Choice, Problem, Progress, Success, useAction, wordsIn } from "./shared.js";
 
@@ -77,14 +78,20 @@ function Choices({ onChoose, onRestored }: RestoreProps & { onChoose(view: View)
       {exist && usable.length === 0 && <p className="small">{words.passkeyElsewhere}</p>}
       {usable.length > 0 && (
         <Choice
-          icon="key"
+          icon={moreIcons.key}
           label={words.usePasskey}
           hint={isBusy ? words.restoring : words.passkeyHint}
           disabled={isBusy}
           onClick={unlock}
         />
       )}
-      <Choice icon="device" label={words.fromDevice} hint={words.openOther} disabled={isBusy} onClick={() => onChoose("fromDevice")} />
+      <Choice
+        icon={moreIcons.device}
+        label={words.fromDevice}
+        hint={words.openOther}
+        disabled={isBusy}
+        onClick={() => onChoose("fromDevice")}
+      />
       <Choice icon="lock" label={words.byKey} hint={words.byKeyHint} disabled={isBusy} onClick={() => onChoose("byKey")} />
       <Choice icon="alert" label={words.neither} hint={words.neitherHint} disabled={isBusy} onClick={() => onChoose("neither")} />
       <button type="button" className="button" onClick={ui.closeDialogs}>

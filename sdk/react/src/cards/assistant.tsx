@@ -12,6 +12,7 @@ import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { hasMouse } from "../shared/dom.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { perUser } from "../shared/local.js";
 import type { ThreadProps } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
@@ -139,7 +140,7 @@ export function NewAssistantThread({ thread, app, onRoot }: ThreadProps & { app:
     <div className="app-start">
       <ContextButton context={null} onChange={start} />
       <button type="button" className="chip" aria-disabled={isBusy} onClick={() => start(null)}>
-        <Icon name="plus" size={16} />
+        <Icon name={moreIcons.plus} size={16} />
         {stringsOf(t, cards).newThread}
       </button>
     </div>

@@ -10,6 +10,7 @@ import { useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
 import { Choices, isMultiple } from "./choices.js";
@@ -118,7 +119,7 @@ function Feedback(props: ControlProps<CardMenu>): ReactElement {
           {...stateOf(props)}
           onClick={() => choose([value])}
         >
-          <Icon name="thumb" size={18} filled={chosen.includes(value)} label={printable(label)} />
+          <Icon name={moreIcons.thumb} size={18} filled={chosen.includes(value)} label={printable(label)} />
         </button>
       ))}
     </div>

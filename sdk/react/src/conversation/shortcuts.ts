@@ -6,6 +6,7 @@ import { cardsChunk } from "../chunks.js";
 import type { Ui } from "../shared/context.js";
 import { withLazy } from "../shared/lazy.js";
 import type { MenuItem } from "../shared/overlays.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { allowsApps, appListOf } from "./apps.js";
 
 /** The shortcuts for a message, or else the global ones. Each label names the app that receives it. */
@@ -15,7 +16,7 @@ export function shortcutItems(ui: Ui, thread: Thread, message?: string): MenuIte
     shortcuts
       .filter(({ type }) => type === (message ? "message" : "global") && !ui.chat.blocks.peek().includes(bot))
       .map(({ name, callback_id: callback }): MenuItem => ({
-        icon: "apps",
+        icon: moreIcons.apps,
         label: printable(`${name} · ${app}`),
         run: () => withLazy(cardsChunk, ({ runShortcut }) => runShortcut(ui, { thread: thread.id, bot, callback, message }), ui.fail),
       })),

@@ -7,6 +7,7 @@ import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { focus } from "../shared/dom.js";
 import { Icon, IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import embeds from "../strings/generated/embeds.js";
 import { stringsOf } from "../strings/index.js";
 
@@ -108,7 +109,7 @@ export function NewPoll({ thread, root }: { thread: string; root: string | undef
         ))}
         {options.length < OPTIONS_MAX && (
           <button type="button" className="button" onClick={() => setOptions([...options, ""])}>
-            <Icon name="plus" size={18} />
+            <Icon name={moreIcons.plus} size={18} />
             {words.addOption}
           </button>
         )}

@@ -8,6 +8,7 @@ import type { Ui } from "../shared/context.js";
 import { withLazy } from "../shared/lazy.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
 import { pickFiles } from "../shared/pick-files.js";
+import { moreIcons } from "../shared/more-icons.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
 import { wordsOf } from "../strings/words.js";
@@ -37,14 +38,14 @@ export function openAttachMenu(ui: Ui, event: MenuEvent, { pane, thread, root, h
     else openDialog(<Camera onPhoto={(photo) => choose(ui, pane, [photo])} />);
   };
   const poll: MenuItem = {
-    icon: "poll",
+    icon: moreIcons.poll,
     label: stringsOf(t, links).poll,
     run: () => withLazy(embedsChunk, ({ NewPoll }) => openDialog(<NewPoll thread={thread.id} root={root} />), fail),
   };
   openMenu(event, [
     { icon: "photo", label: words.photoOrVideo, run: () => pick(ui, pane, "image/*,video/*") },
-    { icon: "camera", label: words.camera, run: camera },
-    { icon: "file", label: words.file, run: () => pick(ui, pane, "", true) },
+    { icon: moreIcons.camera, label: words.camera, run: camera },
+    { icon: moreIcons.file, label: words.file, run: () => pick(ui, pane, "", true) },
     ...(hasPolls ? [poll] : []),
     ...shortcutItems(ui, thread),
   ]);

@@ -6,6 +6,7 @@ import { focusWriting, paneOf } from "../conversation/pane.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { wordsOf } from "../strings/words.js";
 import { useFile } from "./blobs.js";
 import { clock, fileSize } from "./format.js";
@@ -124,12 +125,12 @@ function Picture({
       )}
       {isVideo && !isHidden && !failed && message.outgoing === null && (
         <span className="play">
-          <Icon name="play" filled size={24} />
+          <Icon name={moreIcons.play} filled size={24} />
         </span>
       )}
       {failed && (
         <span className="play">
-          <Icon name="install" size={22} />
+          <Icon name={moreIcons.install} size={22} />
         </span>
       )}
       {isVideo && file.duration !== null && <span className="length">{clock(file.duration)}</span>}
@@ -158,7 +159,13 @@ export function FileRow({ message, file, isSending }: { message: Message; file: 
       >
         {!isSending && (
           <span className="sheet" aria-hidden="true">
-            {busy ? <span className="spinner" /> : ending === undefined ? <Icon name="install" size={20} /> : ending.toUpperCase()}
+            {busy ? (
+              <span className="spinner" />
+            ) : ending === undefined ? (
+              <Icon name={moreIcons.install} size={20} />
+            ) : (
+              ending.toUpperCase()
+            )}
           </span>
         )}
         <span className="lines">

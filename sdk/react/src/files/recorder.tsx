@@ -7,6 +7,7 @@ import { focusWriting, type Pane } from "../conversation/pane.js";
 import { useUi } from "../shared/context.js";
 import { focus } from "../shared/dom.js";
 import { Icon, IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { wordsOf } from "../strings/words.js";
 import { clock } from "./format.js";
 import { levelOf, levelsOf, type Level } from "./levels.js";
@@ -126,7 +127,7 @@ function Listen({ file }: { file: FileToSend }): ReactElement {
   return (
     <>
       <IconButton
-        icon={isPlaying ? "pause" : "play"}
+        icon={isPlaying ? moreIcons.pause : moreIcons.play}
         label={isPlaying ? words.pause : words.play}
         filled={!isPlaying}
         onClick={() => void (isPlaying ? audio?.pause() : audio?.play())}
@@ -232,7 +233,7 @@ export function Recorder({ pane, onDone }: { pane: Pane; onDone(file: FileToSend
         discard();
       }}
     >
-      <IconButton icon="trash" label={words.discardRecording} onClick={discard} />
+      <IconButton icon={moreIcons.trash} label={words.discardRecording} onClick={discard} />
       {done === null ? (
         <>
           <span className="red" aria-hidden="true" />
@@ -244,7 +245,7 @@ export function Recorder({ pane, onDone }: { pane: Pane; onDone(file: FileToSend
           ) : (
             <Waveform levels={[...Array.from({ length: 48 - levels.length }, () => 0), ...levels]} share={0} />
           )}
-          {!isHeld && <IconButton icon="pause" label={words.stopRecording} onClick={() => void listen()} />}
+          {!isHeld && <IconButton icon={moreIcons.pause} label={words.stopRecording} onClick={() => void listen()} />}
         </>
       ) : (
         <Listen file={done} />

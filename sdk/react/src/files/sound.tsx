@@ -5,6 +5,7 @@ import { useEffect, useRef, useState, type ReactElement, type ReactNode } from "
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { wordsOf } from "../strings/words.js";
 import { kindOf } from "../text/files.js";
 import { useFile } from "./blobs.js";
@@ -93,7 +94,7 @@ export function Sound({ message, file, sending }: { message: Message; file: Atta
           {isWaiting ? (
             <span className="spinner" />
           ) : (
-            <Icon name={failed ? "install" : isPlaying ? "pause" : "play"} filled={!failed} size={20} />
+            <Icon name={failed ? moreIcons.install : isPlaying ? moreIcons.pause : moreIcons.play} filled={!failed} size={20} />
           )}
         </button>
       )}

@@ -11,6 +11,7 @@ import { useUi } from "../shared/context.js";
 import { useModal } from "../shared/dialog.js";
 import { focus } from "../shared/dom.js";
 import { IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
 import { useFile } from "./blobs.js";
@@ -203,9 +204,9 @@ export const Viewer = /* @__PURE__ */ replaceable("Viewer", function Viewer({ th
           <bdi className="clip name">{isWrittenBy(message, me) ? t.you : authorOf(message)}</bdi>
           <span className="small">{when(message.at)}</span>
         </span>
-        {isPhoto && <IconButton icon="minus" label={words.zoomOut} className="wide" onClick={() => zoom(1 / STEP)} />}
-        {isPhoto && <IconButton icon="plus" label={words.zoomIn} className="wide" onClick={() => zoom(STEP)} />}
-        <IconButton icon="install" label={t.download} onClick={() => void save(ui, message, file)} />
+        {isPhoto && <IconButton icon={moreIcons.minus} label={words.zoomOut} className="wide" onClick={() => zoom(1 / STEP)} />}
+        {isPhoto && <IconButton icon={moreIcons.plus} label={words.zoomIn} className="wide" onClick={() => zoom(STEP)} />}
+        <IconButton icon={moreIcons.install} label={t.download} onClick={() => void save(ui, message, file)} />
         <IconButton icon="close" label={t.close} onClick={onClose} />
       </header>
       <div ref={stage} className="stage" dir="ltr">

@@ -10,6 +10,7 @@ import { useUi, type Ui } from "../shared/context.js";
 import { ask, Dialog } from "../shared/dialog.js";
 import { focus } from "../shared/dom.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { KindMark } from "../shared/kind.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
 import strings from "../strings/generated/sections.js";
@@ -142,7 +143,7 @@ function SectionDialog({ section, threads = [] }: { section?: OwnSection; thread
 }
 
 function createItem({ t, openDialog }: Ui, threads: string[]): MenuItem {
-  return { icon: "plus", label: stringsOf(t, strings).create, run: () => openDialog(<SectionDialog threads={threads} />) };
+  return { icon: moreIcons.plus, label: stringsOf(t, strings).create, run: () => openDialog(<SectionDialog threads={threads} />) };
 }
 
 /** The menu of a section's heading. */
@@ -156,11 +157,11 @@ export function sectionItems(ui: Ui, { own }: Section): (MenuItem | null)[] {
   const remove = (): void => ask(ui, words.deleteAsk(own.name), words.deleteHint, words.delete, () => perform(ui, { t: "delete", id }));
   const items: (MenuItem | null | false)[] = [
     { icon: "edit", label: words.edit, run: () => openDialog(<SectionDialog section={own} />) },
-    index > 0 && { icon: "up", label: words.moveUp, run: () => perform(ui, { t: "position", id, index: index - 1 }) },
+    index > 0 && { icon: moreIcons.up, label: words.moveUp, run: () => perform(ui, { t: "position", id, index: index - 1 }) },
     index < all.length - 1 && { icon: "down", label: words.moveDown, run: () => perform(ui, { t: "position", id, index: index + 1 }) },
     createItem(ui, []),
     null,
-    { icon: "trash", label: words.delete, danger: true, run: remove },
+    { icon: moreIcons.trash, label: words.delete, danger: true, run: remove },
   ];
   return items.filter((item) => item !== false);
 }
@@ -187,5 +188,5 @@ export function sectionChoices(ui: Ui, thread: Thread): (MenuItem | null)[] {
 
 /** A menu entry that opens those choices at `event`. */
 export function moveItem(ui: Ui, event: MenuEvent, thread: Thread): MenuItem {
-  return { icon: "apps", label: stringsOf(ui.t, strings).moveTo, run: () => ui.openMenu(event, sectionChoices(ui, thread)) };
+  return { icon: moreIcons.apps, label: stringsOf(ui.t, strings).moveTo, run: () => ui.openMenu(event, sectionChoices(ui, thread)) };
 }

@@ -10,6 +10,7 @@ import type { Ui } from "../shared/context.js";
 import { copy } from "../shared/copy.js";
 import { ask } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { withLazy } from "../shared/lazy.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
 import actionStrings from "../strings/generated/actions.js";
@@ -47,29 +48,29 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     run: () => void copy(ui, channelsToTyped(toTyped(message.text))),
   };
   if (message.outgoing !== null) {
-    const discard: MenuItem = { icon: "trash", label: t.discard, danger: true, run: () => void attempt("discard", at) };
+    const discard: MenuItem = { icon: moreIcons.trash, label: t.discard, danger: true, run: () => void attempt("discard", at) };
     const retry: MenuItem = { icon: "send", label: t.retry, run: () => void attempt("resend", at) };
     return [message.outgoing === "failed" && retry, copied, discard].filter((item) => item !== false);
   }
   const info: MenuItem | false = actions.onShowDetails !== undefined && {
-    icon: "info",
+    icon: moreIcons.info,
     label: t.info,
     run: () => actions.onShowDetails?.(message),
   };
   const select: MenuItem | false = actions.onSelectMessage !== undefined && {
-    icon: "select",
+    icon: moreIcons.select,
     label: t.select,
     run: () => actions.onSelectMessage?.(message),
   };
   const hide: MenuItem | false = (message.lost === true || !thread.left) && {
-    icon: "trash",
+    icon: moreIcons.trash,
     label: t.deleteForMe,
     danger: true,
     run: () => askDeleteForMe(ui, thread.id, [message]),
   };
   if (message.lost) return [isSaid(message) && copied, hide].filter((item) => item !== false);
   const link: MenuItem | false = ui.linkBase !== undefined && {
-    icon: "link",
+    icon: moreIcons.link,
     label: stringsOf(t, links).copyLink,
     run: () => void copy(ui, linkTo(ui.linkBase ?? "", { thread: message.thread, message: message.id })),
   };
@@ -96,7 +97,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     copied,
     link,
     message.files.length > 0 && {
-      icon: "install",
+      icon: moreIcons.install,
       label: t.download,
       run: () => withLazy(filesChunk, ({ saveAll }) => void saveAll(ui, message), fail),
     },
@@ -113,9 +114,9 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     info,
     ...shortcutItems(ui, thread, message.id),
     (hide !== false || canDelete(ui, thread, message)) && null,
-    !thread.left && message.sender !== me && { icon: "flag", label: words.report, danger: true, run: report },
+    !thread.left && message.sender !== me && { icon: moreIcons.flag, label: words.report, danger: true, run: report },
     hide,
-    canDelete(ui, thread, message) && { icon: "trash", label: t.delete, danger: true, run: remove },
+    canDelete(ui, thread, message) && { icon: moreIcons.trash, label: t.delete, danger: true, run: remove },
   ];
   return items.filter((item) => item !== false);
 }
@@ -144,7 +145,7 @@ export function openMessageMenu(ui: Ui, event: MenuEvent, thread: Thread, messag
         title={t.moreEmoji}
         onClick={(event) => pickReaction(ui, event, message)}
       >
-        <Icon name="plus" />
+        <Icon name={moreIcons.plus} />
       </button>
     </div>
   );

@@ -8,6 +8,7 @@ import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { ask } from "../shared/dialog.js";
 import { Icon, IconButton } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { replaceable, type ThreadProps } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
 import { Verify } from "./verify.js";
@@ -48,7 +49,7 @@ export const KeyWarning = /* @__PURE__ */ replaceable("KeyWarning", function Key
   const sendAgain = (): void => void attempt("sendAgain", { user }).then((done) => done !== undefined && accept());
   return (
     <div className={holdsMessages ? "warning account" : "warning"} role="alert">
-      <Icon name="shield" />
+      <Icon name={moreIcons.shield} />
       <span className="grow small">
         {text} {holdsMessages && words.keysHold}
       </span>

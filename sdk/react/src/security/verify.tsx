@@ -5,6 +5,7 @@ import { useEffect, useState, type ReactElement } from "react";
 import { isClosed, useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { wordsOf } from "../strings/words.js";
 
 interface Props {
@@ -56,7 +57,7 @@ export function Verify({ user, children = (_, digits) => digits }: Props): React
         <div className="safety">
           {safety?.verified === true && (
             <p className="seal">
-              <Icon name="shield" size={18} />
+              <Icon name={moreIcons.shield} size={18} />
               {words.verified}
             </p>
           )}

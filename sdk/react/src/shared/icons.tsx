@@ -2,16 +2,14 @@
 
 import type * as React from "react";
 import type { ReactElement } from "react";
+import type { moreIcons } from "./more-icons.js";
 
 const PATHS = {
   back: "M15 5l-7 7 7 7",
   forward: "M9 5l7 7-7 7",
   down: "M12 5v14M6 13l6 6 6-6",
-  up: "M12 19V5M6 11l6-6 6 6",
   filter: "M4 7h16M7 12h10M10 17h4",
   close: "M6 6l12 12M18 6L6 18",
-  plus: "M12 5v14M5 12h14",
-  minus: "M5 12h14",
   search: "M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14zM16 16l4.5 4.5",
   compose: "M12 5H6a2 2 0 0 0-2 2v11a2 2 0 0 0 2 2h11a2 2 0 0 0 2-2v-6M17.5 3.9a1.8 1.8 0 0 1 2.6 2.6L12.5 14 9 15l1-3.5z",
   more: "M12 5.5v.01M12 12v.01M12 18.5v.01",
@@ -21,8 +19,6 @@ const PATHS = {
   edit: "M4 20l1-4.5L16.5 4a2.1 2.1 0 0 1 3 0l.5.5a2.1 2.1 0 0 1 0 3L8.5 19z",
   copy: "M9 9h9a2 2 0 0 1 2 2v7a2 2 0 0 1-2 2h-7a2 2 0 0 1-2-2zM5 15a1 1 0 0 1-1-1V6a2 2 0 0 1 2-2h8a1 1 0 0 1 1 1",
   pin: "M12 15.5V21M8 4h8l-1 6 3 3.5v2H6v-2L9 10z",
-  trash: "M4.5 7h15M9.5 7V4.5h5V7M6.5 7l.8 12.5h9.4L17.5 7M10.5 11v5M13.5 11v5",
-  info: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM12 11v5.5M12 7.6v.01",
   clock: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM12 7v5l3.5 2",
   timer: "M12 6a7.5 7.5 0 1 0 0 15 7.5 7.5 0 0 0 0-15zM12 10v3.5M9.5 3h5",
   check: "M5 12.5l4.5 4.5L19 7.5",
@@ -34,45 +30,25 @@ const PATHS = {
   star: "M12 4l2.5 5.2 5.7.8-4.1 4 1 5.7L12 17l-5.1 2.7 1-5.7-4.1-4 5.7-.8z",
   people: "M9 4.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM2.5 19.5a6.5 6.5 0 0 1 13 0M16 5a3.5 3.5 0 0 1 0 6.5M18 14.2a6.5 6.5 0 0 1 3.5 5.3",
   person: "M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM4.5 20a7.5 7.5 0 0 1 15 0",
-  shield: "M12 3l7.5 3v5.5c0 4.5-3 8-7.5 9.5-4.5-1.5-7.5-5-7.5-9.5V6zM8.8 12l2.4 2.4 4.2-4.6",
   lock: "M6 10.5h12V20H6zM8.5 10.5V8a3.5 3.5 0 0 1 7 0v2.5",
   leave: "M14 4.5H6a1 1 0 0 0-1 1v13a1 1 0 0 0 1 1h8M10.5 12H20M16.5 8.5L20 12l-3.5 3.5",
   block: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM5.7 5.7l12.6 12.6",
-  flag: "M5.5 21V4.5c4-2 7 2 13 0v9.5c-6 2-9-2-13 0",
   eye: "M2.5 12S6 5.5 12 5.5 21.5 12 21.5 12 18 18.5 12 18.5 2.5 12 2.5 12zM12 9.2a2.8 2.8 0 1 0 0 5.6 2.8 2.8 0 0 0 0-5.6z",
-  settings: "M4 7h9M17 7h3M4 17h3M11 17h9M15 4.8a2.2 2.2 0 1 0 0 4.4 2.2 2.2 0 0 0 0-4.4zM9 14.8a2.2 2.2 0 1 0 0 4.4 2.2 2.2 0 0 0 0-4.4z",
-  device: "M7 3.5h10a1 1 0 0 1 1 1v15a1 1 0 0 1-1 1H7a1 1 0 0 1-1-1v-15a1 1 0 0 1 1-1zM11 17.5h2",
-  mail: "M4 5.5h16a1 1 0 0 1 1 1v11a1 1 0 0 1-1 1H4a1 1 0 0 1-1-1v-11a1 1 0 0 1 1-1zM3.5 7l8.5 6.5L20.5 7",
-  apps: "M4.5 4.5h6v6h-6zM13.5 4.5h6v6h-6zM4.5 13.5h6v6h-6zM13.5 13.5h6v6h-6z",
   clip: "M19.5 11.5l-7.6 7.6a4.6 4.6 0 0 1-6.5-6.5l8-8a3.1 3.1 0 0 1 4.4 4.4l-7.9 7.9a1.5 1.5 0 0 1-2.2-2.2l7.1-7",
   microphone: "M12 3.5a3 3 0 0 0-3 3V12a3 3 0 0 0 6 0V6.5a3 3 0 0 0-3-3zM5.5 11.5a6.5 6.5 0 0 0 13 0M12 18v3",
-  play: "M8 5.5v13L19 12z",
-  pause: "M8.5 6v12M15.5 6v12",
   photo: "M5 4.5h14a1 1 0 0 1 1 1v13a1 1 0 0 1-1 1H5a1 1 0 0 1-1-1v-13a1 1 0 0 1 1-1zM4.5 16l4.5-4.5 4 4 2-2 4.5 4.5M15 8.7v.01",
-  camera:
-    "M8.5 6.5L10 4.5h4l1.5 2H19a1 1 0 0 1 1 1v11a1 1 0 0 1-1 1H5a1 1 0 0 1-1-1v-11a1 1 0 0 1 1-1zM12 9.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7z",
-  file: "M13.5 3.5H7a1 1 0 0 0-1 1v15a1 1 0 0 0 1 1h10a1 1 0 0 0 1-1V8zM13.5 3.5V8H18",
-  thumb: "M4 11v9M8 11l4-7q3 1 1.5 6H19q1.5 0 1 2l-2 8H8z",
-  poll: "M6 19v-7M12 19V5M18 19V9",
   hash: "M10 4L8 20M16 4l-2 16M4.5 9H20M4 15h15.5",
-  link: "M10 14a4 4 0 0 0 5.7 0l3.1-3.1a4 4 0 0 0-5.7-5.7L12 6.3M14 10a4 4 0 0 0-5.7 0l-3.1 3.1a4 4 0 0 0 5.7 5.7l1.1-1.1",
   at: "M12 8.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM15.5 8.5V13a2.5 2.5 0 0 0 5 0v-1a8.5 8.5 0 1 0-3.5 6.9",
   thread: "M5 5h14a1 1 0 0 1 1 1v9a1 1 0 0 1-1 1h-8l-4 4v-4H5a1 1 0 0 1-1-1V6a1 1 0 0 1 1-1zM8 9h8M8 12.5h5",
   share: "M14.5 6l5.5 5.5-5.5 5.5M20 11.5h-9a7 7 0 0 0-7 7",
-  bold: "M7 5v14h6.5a3.7 3.7 0 0 0 0-7.4H7h5.5a3.3 3.3 0 0 0 0-6.6z",
-  keyboard: "M4 6h16a1 1 0 0 1 1 1v10a1 1 0 0 1-1 1H4a1 1 0 0 1-1-1V7a1 1 0 0 1 1-1zM7 10v.01M12 10v.01M17 10v.01M8 14.5h8",
-  select: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM8 12.3l2.8 2.8L16 9.5",
   unread: "M12 5H5a1 1 0 0 0-1 1v14l4-3h11a1 1 0 0 0 1-1v-5M18 3.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z",
-  inbox: "M4 13l2.5-8h11l2.5 8v6H4zM4 13h5l1 2.5h4l1-2.5h5",
-  bookmark: "M6.5 4h11v16L12 16l-5.5 4z",
-  key: "M8 11a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM11 12l8.5-8M16 7.5l3 3",
-  install: "M12 4v10.5M7.5 10.5L12 15l4.5-4.5M4.5 19.5h15",
 } as const;
 
 /** These icons are mirrored in a right-to-left layout. */
 const DIRECTIONAL = /^(?:back|forward|send|reply|share|leave)$/;
 
-export type IconName = keyof typeof PATHS;
+/** The name of an icon above, or one of `moreIcons`. */
+export type IconName = keyof typeof PATHS | (typeof moreIcons)[keyof typeof moreIcons];
 
 export function Icon({
   name,
@@ -99,7 +75,7 @@ export function Icon({
       strokeLinejoin="round"
       {...hidden}
     >
-      <path d={PATHS[name]} strokeWidth={name === "more" ? 2.6 : 1.75} />
+      <path d={(PATHS as Partial<Record<IconName, string>>)[name] ?? name} strokeWidth={name === "more" ? 2.6 : 1.75} />
     </svg>
   );
 }

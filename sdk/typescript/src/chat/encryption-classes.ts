@@ -5,9 +5,10 @@
 import { MarkedContent } from "../messages/marked.js";
 import { Upkeep } from "../upkeep.js";
 import { KeyWarnings } from "./devices/key-warnings.js";
+import { takeNews } from "./devices/news.js";
 import { OwnDevices } from "./devices/own-devices.js";
 import { Pinning } from "./threads/pinning.js";
 
-export const encryptionClasses = { KeyWarnings, MarkedContent, OwnDevices, Pinning, Upkeep };
+export const encryptionClasses = { KeyWarnings, MarkedContent, OwnDevices, Pinning, Upkeep, takeNews };
 
 export type EngineEncryptionClasses = typeof encryptionClasses;

@@ -4,7 +4,7 @@
 // Must not know: tabs, and what a page looks like.
 
 import { Core, type Access } from "../core.js";
-import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type GapFrame, type KeptMessage, type LiveFrame, type LiveState, type Message as WireMessage, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
+import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type KeptMessage, type LiveFrame, type LiveState, type Taken, type ThreadFrame, type ThreadPage } from "../index.js";
 import type { CaughtUpFrame } from "../generated/schema.js";
 import { isGone, NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
@@ -19,7 +19,7 @@ import { isOver } from "./failure.js";
 import type { DeviceFiles } from "./files/index.js";
 import { LostMessages } from "./history/lost.js";
 import { HiddenMessages } from "./messages/hidden.js";
-import { between, END, streamed, UNKNOWN } from "./messages/holes.js";
+import { between, END, UNKNOWN } from "./messages/holes.js";
 import { takeImport } from "./messages/imported.js";
 import { messageOf } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
@@ -33,7 +33,7 @@ import { CallError } from "./tabs/calls.js";
 import { countReply, takeReplyThread } from "./threads/followed.js";
 import { ListedKinds, withKind } from "./threads/kinds.js";
 import { ListSync } from "./threads/list-sync.js";
-import { reconciled, withRecipient } from "./threads/members.js";
+import { reconciled } from "./threads/members.js";
 import type { Pinning } from "./threads/pinning.js";
 import { mayContinue, threadOf, withDoubt, withExpiry, withFrame, withHole, withMark, withMentioned, withMessage, withNotes, withPreview, withReadElsewhere, withSettings, withUnread } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
@@ -68,10 +68,10 @@ export class Engine {
   /** Set by `backupOf`, whose module is loaded once the device is connected. */
   backup: Backup | undefined;
   /** Set by {@link loadBots}. */
-  private bots: Bots | undefined;
+  #bots: Bots | undefined;
   /** Set by {@link loadReactions}. */
   reactions: Reactions | undefined;
-  private openingReactions: Promise<Reactions> | undefined;
+  #openingReactions: Promise<Reactions> | undefined;
   readonly pending = new Pending(this);
   readonly kinds = new ListedKinds(this);
   readonly hidden = new HiddenMessages(this);
@@ -80,50 +80,51 @@ export class Engine {
   readonly revisions = new RevisionTracker(this);
   /** The revision at which the published keys were last found to be current, and that of the check in progress. */
   checkedKeys: string | undefined;
-  private checkingKeys: string | undefined;
+  #checkingKeys: string | undefined;
   /** Whether this connection checks the keys after `caught_up`, and only if the account has changed. */
-  private defersKeyCheck = false;
+  #defersKeyCheck = false;
   blocks: string[] = [];
   /** Why the key store could not be opened. The engine then runs without encryption. */
   keyStoreError: string | null = null;
   sections: OwnSection[] | undefined;
-  private durability: Durability = "durable";
+  #durability: Durability = "durable";
   /** Exists if the chat is configured with encryption, even if the key store could not be opened. */
   readonly keys: KeyWarnings | undefined;
   hasFiles = false;
-  private opening: Promise<DeviceFiles> | undefined;
+  #opening: Promise<DeviceFiles> | undefined;
   /** The same, once they are open. */
-  private opened: DeviceFiles | undefined;
-  private openingPictures: Promise<Pictures> | undefined;
-  private readonly cache: ReadableCache;
-  private readonly pinning: Pinning | undefined;
+  #opened: DeviceFiles | undefined;
+  #openingPictures: Promise<Pictures> | undefined;
+  readonly #classes: EngineEncryptionClasses | undefined;
+  readonly #cache: ReadableCache;
+  readonly #pinning: Pinning | undefined;
   connection: Connection = "connecting";
-  private changes: Change[] = [];
-  private lastFlush = 0;
-  private flushing: ReturnType<typeof setTimeout> | undefined;
-  private saving: ReturnType<typeof setTimeout> | undefined;
+  #changes: Change[] = [];
+  #lastFlush = 0;
+  #flushing: ReturnType<typeof setTimeout> | undefined;
+  #saving: ReturnType<typeof setTimeout> | undefined;
   /** Threads that are known to be encrypted, whether or not they are listed yet. */
-  private readonly encrypted = new Set<string>();
+  readonly #encrypted = new Set<string>();
   /** The threads that had messages on this device when the connection was established. */
-  private held = new Set<string>();
+  held = new Set<string>();
   /** Frames of threads that could not be fetched. A list that was requested before them may still arrive. */
-  private readonly unapplied = new Map<string, ThreadFrame[]>();
+  readonly #unapplied = new Map<string, ThreadFrame[]>();
   /** Threads that were read here before the stream had caught up, so that their unread counts may lack its later messages. */
-  private readonly undercounted = new Set<string>();
-  private readonly unsaved = new Set<string>();
+  readonly #undercounted = new Set<string>();
+  readonly #unsaved = new Set<string>();
   /** The message to be sent that pages were told of as the last of a thread, and how it stands. */
-  private readonly lastToSend = new Map<string, string>();
+  readonly #lastToSend = new Map<string, string>();
   /** The `notify` of arriving messages, by id, until they are decrypted. The message stores do not keep it. */
-  private readonly notifies = new Map<string, Message["notify"]>();
+  readonly #notifies = new Map<string, Message["notify"]>();
   /** The cluster has the keys that this engine works with. */
-  private isPublished = false;
+  #isPublished = false;
   isClosed = false;
-  private readonly restoring = new Retry(async () => {
-    if (await (await this.loadBackup())?.connected()) await this.restored();
+  readonly #restoring = new Retry(async () => {
+    if (await (await this.#loadBackup())?.connected()) await this.restored();
   });
-  private readonly erasing = new Retry(() => this.hidden.sync());
-  readonly marking = new Retry(() => this.sendMarks());
-  private readonly continuing = new Retry(async () => {
+  readonly #erasing = new Retry(() => this.hidden.sync());
+  readonly marking = new Retry(() => this.#sendMarks());
+  readonly #continuing = new Retry(async () => {
     const isDue = this.encryption && [...this.threads.values()].some((thread) => thread.isContinuing || mayContinue(thread, this.threads));
     if (isDue) await (await import("./threads/continuation.js")).linkContinuations(this);
   });
@@ -137,6 +138,7 @@ export class Engine {
   ) {
     const { userId, api, encryption } = access;
     const push = this.push.bind(this);
+    this.#classes = classes;
     this.user = userId;
     this.device = access.deviceId;
     this.api = api;
@@ -145,12 +147,12 @@ export class Engine {
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
     this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
-    this.pinning = encryption && classes && new classes.Pinning(encryption);
-    this.cache = new ReadableCache(database, () => this.lost.generation);
+    this.#pinning = encryption && classes && new classes.Pinning(encryption);
+    this.#cache = new ReadableCache(database, () => this.lost.generation);
     this.core = new Core(access, {
       classes,
-      storage: storageIn(this.cache.tables),
-      cache: this.cache,
+      storage: storageIn(this.#cache.tables),
+      cache: this.#cache,
       kinds: this.kinds,
       notes: this.hidden.notes,
       members: { of: (thread) => this.recipients(thread) },
@@ -158,14 +160,14 @@ export class Engine {
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
       resumeId: () => this.revisions.resumeId ?? "new",
-      defersKeyCheck: () => (this.defersKeyCheck = this.isPublished && this.revisions.isSupported),
+      defersKeyCheck: () => (this.#defersKeyCheck = this.#isPublished && this.revisions.isSupported),
       onWake: () => {
-        this.runFiles();
+        this.#runFiles();
         this.reactions?.wake();
+        this.lost.expire();
       },
       onReset: (reload) => {
-        this.cache.reset();
-        this.unapplied.clear();
+        this.#unapplied.clear();
         return this.lost.reset(reload);
       },
       onReload: ({ branchedAt }) => {
@@ -178,11 +180,11 @@ export class Engine {
       onError: (error) => console.warn("Messenger could not maintain its encryption keys.", error),
       // Keys in memory are new at each start, and must replace the published ones.
       wasPublished: async () => encryption?.isPersistent === true && (await database.value(PUBLISHED)) === true,
-      onPublished: () => this.published(),
+      onPublished: () => this.#published(),
       onState: (state) => {
         this.lists.disconnected();
         this.revisions.disconnected();
-        if (state.state === "online") this.connected();
+        if (state.state === "online") this.#connected();
         else if (state.state === "ended" && (state.reason === "replaced" || state.reason === "refused")) this.setConnection(state.reason);
         else if (state.state !== "connecting") this.setConnection("offline");
         onState?.(state);
@@ -202,21 +204,21 @@ export class Engine {
     throw new CallError("encryption_unavailable", `end-to-end encrypted conversations require ${remedy}`);
   }
 
-  private async loadBackup(): Promise<Backup | undefined> {
+  async #loadBackup(): Promise<Backup | undefined> {
     return this.backup ?? (this.encryption && (await import("./devices/backup.js")).backupOf(this));
   }
 
   async loadBots(): Promise<Bots> {
-    if (this.bots) return this.bots;
+    if (this.#bots) return this.#bots;
     const { Bots } = await import("./bots/index.js");
-    return (this.bots ??= new Bots(this));
+    return (this.#bots ??= new Bots(this));
   }
 
   loadReactions(): Promise<Reactions> {
-    return (this.openingReactions ??= import("./messages/reactions.js")
+    return (this.#openingReactions ??= import("./messages/reactions.js")
       .then(async ({ Reactions }) => (this.reactions = new Reactions(this, await this.database.value(REACTIONS))))
       .catch((error: unknown) => {
-        this.openingReactions = undefined;
+        this.#openingReactions = undefined;
         throw error;
       }));
   }
@@ -235,7 +237,7 @@ export class Engine {
   /** Displays a message of this device that was committed. */
   async sent(kept: KeptMessage): Promise<void> {
     await this.took({ ...NOTHING, messages: [kept] });
-    this.retell(kept.threadId);
+    this.#retell(kept.threadId);
     if (kept.files !== undefined) this.files().then((files) => files.sent(kept)).catch(() => undefined);
   }
 
@@ -245,11 +247,11 @@ export class Engine {
   }
 
   /** Sets each thread's last message from the stores. A thread with encrypted messages stops being readable. */
-  private async loadPreviews(): Promise<void> {
+  async #loadPreviews(): Promise<void> {
     const { encrypted } = this.contents;
     const latest = encrypted ? await encrypted.displayed(await encrypted.module.latest()) : [];
     for (const { threadId } of latest) await this.kinds.confirm(threadId);
-    const plain = await this.cache.latest([...this.threads.keys()].filter(this.isReadable));
+    const plain = await this.#cache.latest([...this.threads.keys()].filter(this.isReadable));
     for (const kept of [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain]) {
       const thread = this.threads.get(kept.threadId);
       if (thread === undefined) continue;
@@ -268,8 +270,8 @@ export class Engine {
     [this.blocks = [], this.hasFiles = false] = await Promise.all([
       database.value<string[]>(BLOCKS),
       database.value<boolean>(HAS_FILES),
-      this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
-      Promise.all([this.hidden.load(), this.lost.load()]).then(() => this.loadPreviews()),
+      this.#cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
+      Promise.all([this.hidden.load(), this.lost.load()]).then(() => this.#loadPreviews()),
       this.ownDevices?.load(),
       this.keys?.load(),
       this.lists.load(),
@@ -277,42 +279,43 @@ export class Engine {
     ]);
     // The next connection tries again.
     if (await database.value(REACTIONS)) await this.loadReactions().catch(() => undefined);
-    this.runFiles();
+    this.#runFiles();
+    this.lost.expire();
   }
 
   /** The files of messages; what deals with them is loaded when it is first needed. */
   files(): Promise<DeviceFiles> {
-    this.opening ??= this.openFiles().catch((error: unknown) => {
-      this.opening = undefined;
+    this.#opening ??= this.#openFiles().catch((error: unknown) => {
+      this.#opening = undefined;
       throw error;
     });
-    return this.opening;
+    return this.#opening;
   }
 
   /** Pictures of people and groups; what keeps them is loaded with the first. */
   pictures(): Promise<Pictures> {
-    this.openingPictures ??= import("./users/pictures.js")
+    this.#openingPictures ??= import("./users/pictures.js")
       .then(({ openPictures }) => openPictures(this))
       .catch((error: unknown) => {
-        this.openingPictures = undefined;
+        this.#openingPictures = undefined;
         throw error;
       });
-    return this.openingPictures;
+    return this.#openingPictures;
   }
 
   /** Uploads what waits, if there may be any. */
-  private runFiles(): void {
+  #runFiles(): void {
     if (this.hasFiles) this.files().then((files) => files.run()).catch(() => undefined);
   }
 
-  private async openFiles(): Promise<DeviceFiles> {
+  async #openFiles(): Promise<DeviceFiles> {
     const { DeviceFiles } = await import("./files/index.js");
     await this.database.setValue(HAS_FILES, true);
     const files = await DeviceFiles.open(this);
-    this.opened = files;
+    this.#opened = files;
     this.hasFiles = true;
     if (this.isClosed) files.close();
-    for (const id of this.threads.keys()) this.retell(id);
+    for (const id of this.threads.keys()) this.#retell(id);
     return files;
   }
 
@@ -321,10 +324,10 @@ export class Engine {
       me: this.people.known.get(this.user) ?? unnamed(this.user),
       device: this.device,
       connection: this.connection,
-      durability: this.durability,
+      durability: this.#durability,
       keyStoreError: this.keyStoreError,
       blocks: this.blocks,
-      threads: [...this.threads.values()].map((thread) => this.told(thread)),
+      threads: [...this.threads.values()].map((thread) => this.#told(thread)),
       people: [...this.people.known.values()],
       presence: [...this.people.presence],
       offer: this.backup?.offer ?? null,
@@ -332,27 +335,27 @@ export class Engine {
       unverified: this.ownDevices?.unverified ?? [],
       keyNews: this.keyNews,
       sections: this.sections,
-      privateMessages: this.bots?.privateMessages ?? [],
-      assistants: this.bots?.assistants ?? [],
+      privateMessages: this.#bots?.privateMessages ?? [],
+      assistants: this.#bots?.assistants ?? [],
     };
   }
 
   push(change: Change): void {
     if (this.isClosed) return;
-    this.changes.push(change);
-    if (this.flushing !== undefined) return;
-    const wait = Math.max(0, this.lastFlush + BURST_MS - Date.now());
-    this.flushing = setTimeout(() => this.flush(), wait);
+    this.#changes.push(change);
+    if (this.#flushing !== undefined) return;
+    const wait = Math.max(0, this.#lastFlush + BURST_MS - Date.now());
+    this.#flushing = setTimeout(() => this.flush(), wait);
   }
 
   /** Publishes the waiting changes now. */
   flush(): void {
-    if (this.changes.length === 0) return;
-    clearTimeout(this.flushing);
-    this.flushing = undefined;
-    this.lastFlush = Date.now();
-    const changes = this.changes;
-    this.changes = [];
+    if (this.#changes.length === 0) return;
+    clearTimeout(this.#flushing);
+    this.#flushing = undefined;
+    this.#lastFlush = Date.now();
+    const changes = this.#changes;
+    this.#changes = [];
     // A thread is told of as it is now, however much happened to it: one of 250 members is large.
     const latest = new Map<string, Change>();
     for (const change of changes) if (change.t === "thread") latest.set(change.thread.id, change);
@@ -373,7 +376,7 @@ export class Engine {
   }
 
   setDurability(durability: Durability): void {
-    this.durability = durability;
+    this.#durability = durability;
     this.push({ t: "durability", durability });
   }
 
@@ -400,7 +403,7 @@ export class Engine {
     const message = messageOf(kept, thread?.expiring[kept.id]);
     if (this.lost.has(kept.id)) message.lost = true;
     if (message.lost && message.stream === "open") message.stream = "stopped";
-    if (message.stream === "open" && this.bots) message.text = this.bots.streams.textOf(kept);
+    if (message.stream === "open" && this.#bots) message.text = this.#bots.streams.textOf(kept);
     // The server cannot check the rule against an encrypted text.
     if (message.mentionAll && thread !== undefined && !thread.readable && !may(thread, message.sender, "mention_all")) message.mentionAll = false;
     if (message.groupMentions) message.groupMentions = message.groupMentions.map((group) => ({ ...group, own: this.groups.has(group) }));
@@ -411,36 +414,36 @@ export class Engine {
 
   /** What waits to be sent in a thread, oldest first. */
   toSend(id: string): Message[] {
-    return [...this.pending.of(id), ...(this.opened?.of(id) ?? [])].sort((a, b) => (a.id < b.id ? -1 : 1));
+    return [...this.pending.of(id), ...(this.#opened?.of(id) ?? [])].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
   /** A thread as lists show it: its last message may be one that waits to be sent. */
-  private told(thread: StoredThread): Thread {
+  #told(thread: StoredThread): Thread {
     const since = thread.last?.at ?? 0;
     const last = this.toSend(thread.id).reduce<Message | null>((last, message) => (message.rootId === undefined && message.at >= (last?.at ?? since) ? message : last), null);
-    this.lastToSend.set(thread.id, last === null ? "" : `${last.id} ${last.outgoing}`);
+    this.#lastToSend.set(thread.id, last === null ? "" : `${last.id} ${last.outgoing}`);
     return last === null ? thread : { ...thread, last, active: Math.max(thread.active, last.at) };
   }
 
   /** Tells of a thread again if its last message is another one by what waits to be sent. */
-  private retell(id: string): void {
+  #retell(id: string): void {
     const thread = this.threads.get(id);
     if (thread === undefined) return;
-    const before = this.lastToSend.get(id) ?? "";
-    const told = this.told(thread);
-    if (this.lastToSend.get(id) !== before) this.push({ t: "thread", thread: told });
+    const before = this.#lastToSend.get(id) ?? "";
+    const told = this.#told(thread);
+    if (this.#lastToSend.get(id) !== before) this.push({ t: "thread", thread: told });
   }
 
   /** A message waits to be sent, or waits in another way. */
   waits(message: Message): void {
     this.push({ t: "message", message });
-    this.retell(message.thread);
+    this.#retell(message.thread);
   }
 
   /** One that waited is no more. */
   gone(thread: string, id: string): void {
     this.push({ t: "message_gone", thread, id });
-    this.retell(thread);
+    this.#retell(thread);
   }
 
   thread(id: string): StoredThread {
@@ -453,24 +456,25 @@ export class Engine {
   set(changed: StoredThread): void {
     const before = this.threads.get(changed.id);
     if (before === changed) return;
-    const thread = withMentioned(reconciled(before, withKind(before, changed, this.encrypted.has(changed.id)), this.user));
+    const thread = withMentioned(reconciled(before, withKind(before, changed, this.#encrypted.has(changed.id)), this.user));
     // Pages must drop the unencrypted messages that they have loaded.
     if (before?.readable && !thread.readable) this.push({ t: "restored" });
     this.threads.set(thread.id, thread);
     if (thread.notes !== before?.notes) this.people.want(thread.notes.filter(({ by }) => by === "").map(({ who }) => who));
-    if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.erasing.start();
+    if ((thread.deletedForMe ?? 0) > (before?.deletedForMe ?? 0)) this.#erasing.start();
+    if (thread.maxAgeSeconds !== before?.maxAgeSeconds) this.lost.expire();
     if (!before) this.backup?.changed();
-    this.unsaved.add(thread.id);
-    this.push({ t: "thread", thread: this.told(thread) });
-    const later = this.unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
-    this.unapplied.delete(thread.id);
+    this.#unsaved.add(thread.id);
+    this.push({ t: "thread", thread: this.#told(thread) });
+    const later = this.#unapplied.get(thread.id)?.filter(({ seq }) => seq > thread.seq) ?? [];
+    this.#unapplied.delete(thread.id);
     for (const frame of later) this.set(withFrame(withNotes(this.thread(thread.id), frame), frame, this.user));
-    if (!before && thread.group) this.continuing.start();
+    if (!before && thread.group) this.#continuing.start();
   }
 
   /** The user created this thread as encrypted, or the device holds an encrypted message of it. The server cannot override that. */
   sawEncrypted(id: string): void {
-    this.encrypted.add(id);
+    this.#encrypted.add(id);
     if (this.threads.get(id)?.readable) this.dispute(id);
   }
 
@@ -484,13 +488,13 @@ export class Engine {
 
   /** Returns the displayed members of a thread, for a send or an edit. */
   async recipients(id: string): Promise<string[]> {
-    await this.pinning?.ensure(this.threads.get(id));
+    await this.#pinning?.ensure(this.threads.get(id));
     return this.threads.get(id)?.members.map((member) => member.id) ?? [];
   }
 
   /** Pins a thread before its messages are decrypted. If the store has other users for it, that pin applies, and frames must not stall. */
-  private async pin(id: string): Promise<void> {
-    await this.pinning?.ensure(this.threads.get(id)).catch((error: unknown) => {
+  async pin(id: string): Promise<void> {
+    await this.#pinning?.ensure(this.threads.get(id)).catch((error: unknown) => {
       if (!(error instanceof EncryptionError && error.code === "unexpected_recipient")) throw error;
     });
   }
@@ -503,15 +507,15 @@ export class Engine {
   }
 
   async save(): Promise<void> {
-    clearTimeout(this.saving);
-    this.saving = undefined;
-    const threads = [...this.unsaved].map((id) => this.threads.get(id)).filter((thread) => thread !== undefined);
-    this.unsaved.clear();
+    clearTimeout(this.#saving);
+    this.#saving = undefined;
+    const threads = [...this.#unsaved].map((id) => this.threads.get(id)).filter((thread) => thread !== undefined);
+    this.#unsaved.clear();
     // Texts are the keep's, which may seal them.
     await this.database.put("threads", threads.map((thread) => ({ ...thread, last: null })));
   }
 
-  private connected(): void {
+  #connected(): void {
     // A history that is marked as entirely outdated is fetched again when it is displayed, so a gap need not update it.
     const isOutdated = ({ holes }: StoredThread): boolean => holes.length === 1 && holes[0]?.after === "" && holes[0].before === END;
     this.held = new Set([...this.threads.values()].filter((thread) => thread.last !== null && !isOutdated(thread)).map(({ id }) => id));
@@ -519,54 +523,42 @@ export class Engine {
     // The module could not be fetched once the device is offline.
     this.loadReactions().catch(() => undefined);
     this.marking.start();
-    this.erasing.start();
-    this.continuing.start();
+    this.#erasing.start();
+    this.#continuing.start();
     this.core.upkeep?.recover();
   }
 
-  private async caughtUp(frame: CaughtUpFrame): Promise<void> {
+  async #caughtUp(frame: CaughtUpFrame): Promise<void> {
     await this.took(await this.contents.take(frame));
-    this.notifies.clear();
+    this.#notifies.clear();
     // Pages receive these changes together with the connection's state, and so reload once.
     for (const what of await this.revisions.take(frame.revisions)) this.push({ t: "changed", what });
     this.setConnection("online");
     this.lists.start();
-    if (this.defersKeyCheck) this.checkKeys();
-    await this.recount();
+    if (this.#defersKeyCheck) this.#checkKeys();
+    await this.#recount();
   }
 
-  private checkKeys(): void {
+  #checkKeys(): void {
     const revision = this.revisions.of("account");
-    if (revision && revision === this.checkedKeys) return this.restoring.start();
-    [this.checkedKeys, this.checkingKeys] = [undefined, revision];
+    if (revision && revision === this.checkedKeys) return this.#restoring.start();
+    [this.checkedKeys, this.#checkingKeys] = [undefined, revision];
     this.core.upkeep?.connected();
   }
 
-  private async published(): Promise<void> {
-    this.isPublished = true;
-    [this.checkedKeys, this.checkingKeys] = [this.checkingKeys, undefined];
+  async #published(): Promise<void> {
+    this.#isPublished = true;
+    [this.checkedKeys, this.#checkingKeys] = [this.#checkingKeys, undefined];
     this.ownDevices?.check();
-    if ((await this.database.value(PUBLISHED)) === undefined) await (await this.loadBackup())?.arrived();
+    if ((await this.database.value(PUBLISHED)) === undefined) await (await this.#loadBackup())?.arrived();
     await this.database.setValue(PUBLISHED, this.encryption?.isPersistent);
     this.pending.run();
-    this.restoring.start();
+    this.#restoring.start();
   }
 
   /** Handles a change of devices, keys or recipients. */
   heard(news: DeviceNews): void {
-    if ("threadId" in news) {
-      const thread = this.threads.get(news.threadId);
-      const changed = thread && withRecipient(thread, news.userId, news.type !== "recipient_removed");
-      // Reports are not ordered relative to frames, so this one may undo a later change.
-      if (changed !== undefined && changed !== thread) this.lists.setAndCheck(changed, news.type === "member_unverified" ? news.userId : undefined);
-      this.save().catch(() => undefined);
-      return;
-    }
-    // `recipient_added` reports the same change together with its thread.
-    if (news.type === "joined") return;
-    if (news.type === "device_signed") this.core.release();
-    if (news.userId === this.user) this.ownDevices?.heard(news);
-    else this.keys?.heard(news);
+    this.#classes?.takeNews(this, news);
   }
 
   get keyNews(): KeyNews[] {
@@ -580,7 +572,7 @@ export class Engine {
   /** Retries the work that waits for a contact's keys to be accepted, or for a member to be approved. */
   trustChanged(): void {
     this.core.release();
-    this.continuing.start();
+    this.#continuing.start();
   }
 
   /** Stores the last message of each readable thread, so that a new device has previews at once. */
@@ -617,12 +609,13 @@ export class Engine {
         // A message from another of the user's devices accepts a request.
         if (frame.sender_id === this.user && this.thread(frame.thread_id).state !== "accepted") await this.lists.doubt(frame.thread_id);
         await countReply(this, frame);
-        await this.lost.set([frame], false);
-        if (frame.notify) this.notifies.set(frame.id, frame.notify);
+        await this.lost.found([frame]);
+        if (frame.notify) this.#notifies.set(frame.id, frame.notify);
         return this.took(await this.contents.take(frame), true);
       case "gap":
         this.lists.outdate(frame.thread_id);
-        return this.readGap(frame);
+        // If the module cannot be loaded, the frame is not acknowledged, as when one of its pages cannot be fetched.
+        return (await import("./messages/gap.js")).readGap(this, frame);
       case "edit":
       case "del":
       case "reaction":
@@ -646,15 +639,15 @@ export class Engine {
         // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
         return this.loadBots().then((bots) => bots.take(frame), () => undefined);
       case "device":
-        if (frame.user_id === this.user) this.loadBackup().then((backup) => backup?.devicesChanged(), () => undefined);
+        if (frame.user_id === this.user) this.#loadBackup().then((backup) => backup?.devicesChanged(), () => undefined);
         await this.took(await this.contents.take(frame));
-        if (frame.user_id === this.user && this.isPublished) this.ownDevices?.check();
+        if (frame.user_id === this.user && this.#isPublished) this.ownDevices?.check();
         return;
       case "caught_up":
-        return this.caughtUp(frame);
+        return this.#caughtUp(frame);
       case "thread": {
         if (!frame.op.startsWith("participant") || frame.participant?.user_id === this.user) this.lists.outdate(frame.thread_id);
-        await this.threadChanged(frame);
+        await this.#threadChanged(frame);
         // Messages that wait for slow mode may be allowed now.
         if (frame.op === "updated") this.core.outbox.wake();
         if (frame.imported) {
@@ -671,7 +664,7 @@ export class Engine {
       }
       case "delivered":
       case "read":
-        return this.marked(frame.thread_id, frame.by, frame.t, frame.t === "read" ? frame.up_to : frame.id);
+        return this.#marked(frame.thread_id, frame.by, frame.t, frame.t === "read" ? frame.up_to : frame.id);
       case "typing":
         this.push({ t: "typing", thread: frame.thread_id, user: frame.user_id, until: frame.ttl_s === 0 ? 0 : Date.now() + frame.ttl_s * 1000 });
         return;
@@ -710,24 +703,24 @@ export class Engine {
   }
 
   /** Like {@link meet}, but leaves the thread to the next list if the request fails. */
-  private tryMeet(id: string): Promise<void> {
+  #tryMeet(id: string): Promise<void> {
     return this.meet(id).catch((error: unknown) => (isOver(error) ? undefined : this.lists.doubtAll()));
   }
 
-  private keepUnapplied(frame: ThreadFrame): void {
-    this.unapplied.set(frame.thread_id, [...(this.unapplied.get(frame.thread_id) ?? []), frame].slice(-UNAPPLIED_MAX));
-    const [oldest] = this.unapplied.keys();
-    if (oldest !== undefined && this.unapplied.size > UNAPPLIED_MAX) this.unapplied.delete(oldest);
+  #keepUnapplied(frame: ThreadFrame): void {
+    this.#unapplied.set(frame.thread_id, [...(this.#unapplied.get(frame.thread_id) ?? []), frame].slice(-UNAPPLIED_MAX));
+    const [oldest] = this.#unapplied.keys();
+    if (oldest !== undefined && this.#unapplied.size > UNAPPLIED_MAX) this.#unapplied.delete(oldest);
   }
 
-  private async threadChanged(frame: ThreadFrame): Promise<void> {
+  async #threadChanged(frame: ThreadFrame): Promise<void> {
     const before = this.threads.get(frame.thread_id);
     const isReturn = frame.op === "participant_added" && frame.participant?.user_id === this.user;
     if (before === undefined || isReturn) {
       // The thread may be unreadable by now, if this is a replay or the user was removed.
-      await this.tryMeet(frame.thread_id);
+      await this.#tryMeet(frame.thread_id);
       const met = this.threads.get(frame.thread_id);
-      if (met === undefined) this.keepUnapplied(frame);
+      if (met === undefined) this.#keepUnapplied(frame);
       else this.set(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, this.user) : withNotes(met, frame));
       return this.save();
     }
@@ -739,41 +732,15 @@ export class Engine {
     this.set(isKnown ? noted : { ...withFrame(noted, frame, this.user), active });
     if (before.channel === undefined || noted !== before) this.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((user) => user !== undefined));
     // A channel's member who becomes an admin may not be listed yet.
-    if (before.channel !== undefined && frame.promoted != null) await this.tryMeet(before.id);
+    if (before.channel !== undefined && frame.promoted != null) await this.#tryMeet(before.id);
     await this.save();
   }
 
   /** Without encryption, an encrypted thread's messages are skipped. They are marked as missing, for a later start with encryption. */
-  private async skips(id: string): Promise<boolean> {
+  async skips(id: string): Promise<boolean> {
     if (this.encryption || this.isReadable(id)) return false;
     await this.commit(withDoubt({ ...this.thread(id), holes: [...UNKNOWN] }));
     return true;
-  }
-
-  /** What a stream left out, because it was too much. */
-  private async readGap(frame: GapFrame): Promise<void> {
-    const id = frame.thread_id;
-    try {
-      if (!this.threads.has(id)) await this.meet(id);
-      if (await this.skips(id)) return;
-      await this.pin(id);
-      // If no stored message can be outdated, a readable history is fetched only as far as it is displayed.
-      if (this.isReadable(id) && !this.held.has(id)) {
-        this.set({ ...this.thread(id), holes: [...this.thread(id).holes, { after: "", before: frame.before_id }] });
-        this.push({ t: "imported", thread: id });
-      } else {
-        for await (const messages of this.core.gaps.pages(frame)) {
-          await this.lost.set(messages, false);
-          await this.took(await this.contents.takeMessages(messages));
-        }
-      }
-    } catch (error) {
-      if (isOver(error)) return;
-      throw error;
-    }
-    const thread = this.threads.get(frame.thread_id);
-    if (thread !== undefined) this.set(withDoubt({ ...thread, holes: streamed(thread.holes, frame.before_id) }));
-    await this.save();
   }
 
   /** Shows what the keep took in; `isStreamed` if it came in the thread's order. */
@@ -784,75 +751,58 @@ export class Engine {
         await this.lists.doubt(kept.threadId);
         continue;
       }
-      this.bots?.streams.stored(kept);
+      this.#bots?.streams.stored(kept);
       const message = this.shown(kept);
       const thread = this.threads.get(message.thread);
       if (thread !== undefined) this.set(isStreamed ? withMessage(thread, message, this.user) : withPreview(thread, message));
-      const notify = this.notifies.get(message.id);
-      this.notifies.delete(message.id);
+      const notify = this.#notifies.get(message.id);
+      this.#notifies.delete(message.id);
       this.push({ t: "message", message: notify ? { ...message, notify } : message });
       this.push({ t: "typing", thread: message.thread, user: message.sender, until: 0 });
       this.people.want([message.sender]);
       if (message.hidden && thread !== undefined) await this.hidden.replacePreview(thread.id);
     }
     if (messages.length > 0) this.backup?.changed();
-    for (const id of new Set(messages.map(({ threadId }) => threadId))) await this.noteRecovered(id);
+    for (const id of new Set(messages.map(({ threadId }) => threadId))) await this.#noteRecovered(id);
     const gone = [...removed, ...messages.filter(isGone).map(({ id }) => id)];
     // What is left after a crash goes with the next start.
-    if (gone.length > 0) this.opened?.forget(gone).catch(() => undefined);
+    if (gone.length > 0) this.#opened?.forget(gone).catch(() => undefined);
     for (const id of removed) for (const thread of this.threads.keys()) this.push({ t: "message_gone", thread, id });
     if (recover) this.core.upkeep?.recover();
     // What messages change of a thread is in the cluster's list too, so that many of them are one write.
-    if (isStreamed) this.saving ??= setTimeout(() => void this.save().catch(() => undefined), SAVE_MS);
+    if (isStreamed) this.#saving ??= setTimeout(() => void this.save().catch(() => undefined), SAVE_MS);
     else await this.save();
-  }
-
-  /** Stores and returns messages that a page requested. A group key among them can make other stored messages readable. */
-  async takeFetched(thread: string, given: readonly WireMessage[]): Promise<KeptMessage[]> {
-    // A message of a readable thread must not be displayed as part of an encrypted one.
-    const fetched = given.filter(({ thread_id }) => thread_id === thread);
-    for (const { id, expires_at: at } of fetched) if (at && this.threads.get(thread)?.readable) this.set(withExpiry(this.thread(thread), id, Date.parse(at)));
-    await this.pin(thread);
-    await this.lost.set(fetched, false);
-    const { messages, removed, recover } = await this.contents.takeMessages(fetched);
-    await this.groups.prepare(messages);
-    const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
-    // A page can reveal an edit or a deletion of the last message whose frame this device has not received.
-    const last = messages.find(({ id }) => id === this.threads.get(thread)?.last?.id);
-    if (last) this.set(withPreview(this.thread(thread), this.shown(last)));
-    await this.took({ messages: messages.filter((message) => !isFetched(message)), removed, recover });
-    return messages.filter(isFetched);
   }
 
   /** Earlier messages are on this device now, and so may be the account key. */
   async restored(): Promise<void> {
     this.ownDevices?.check();
     this.keys?.refresh();
-    this.continuing.start();
+    this.#continuing.start();
     // The device can now sign what it could not while it was unlinked.
     for (const { id, members } of this.threads.values()) if (members.some((it) => it.admin && it.id === this.user)) this.core.upkeep?.checkGroup(id);
-    await this.loadPreviews();
+    await this.#loadPreviews();
     this.flush();
     await this.save();
     this.push({ t: "restored" });
   }
 
-  private async marked(id: string, by: string, kind: "delivered" | "read", upTo: string): Promise<void> {
+  async #marked(id: string, by: string, kind: "delivered" | "read", upTo: string): Promise<void> {
     const thread = this.threads.get(id);
     if (thread === undefined) return;
     if (by !== this.user) this.set(withMark(thread, by, kind, upTo));
     else if (kind === "read") {
       this.set(withReadElsewhere(thread, upTo));
-      await this.readHere(id, upTo);
+      await this.#readHere(id, upTo);
     }
     await this.save();
   }
 
   /** This user has read up to a message, here or on another device. `shownTo` is the newest message that was displayed here. */
-  private async readHere(id: string, upTo: string, shownTo = ""): Promise<void> {
+  async #readHere(id: string, upTo: string, shownTo = ""): Promise<void> {
     const before = this.thread(id);
     if (upTo <= before.read && shownTo <= (before.seen ?? "")) return;
-    const recent = upTo >= before.newest ? [] : await this.latestAfter(id, upTo);
+    const recent = upTo >= before.newest ? [] : await this.#latestAfter(id, upTo);
     const thread = this.thread(id);
     const read = upTo > thread.read ? upTo : thread.read;
     const seen = shownTo > (thread.seen ?? "") ? shownTo : (thread.seen ?? "");
@@ -863,22 +813,22 @@ export class Engine {
   }
 
   /** Returns the messages among which those after `read` are counted. Replies do not count, so one page may not be enough. */
-  private async latestAfter(id: string, read: string): Promise<KeptMessage[]> {
+  async #latestAfter(id: string, read: string): Promise<KeptMessage[]> {
     const page = await this.contents.history(id, PAGE);
     return this.lost.without((page[0]?.id ?? "") > read && page.some(({ rootId }) => rootId) ? await this.contents.history(id, COUNTED_MAX) : page);
   }
 
-  private async recount(): Promise<void> {
-    for (const id of this.undercounted) {
-      this.undercounted.delete(id);
-      const recent = await this.latestAfter(id, this.thread(id).read);
+  async #recount(): Promise<void> {
+    for (const id of this.#undercounted) {
+      this.#undercounted.delete(id);
+      const recent = await this.#latestAfter(id, this.thread(id).read);
       const counted = withUnread(this.thread(id), recent, this.user);
       if (counted.unread > this.thread(id).unread) await this.commit(counted);
     }
   }
 
   /** A recovered message has not been displayed yet, so the messages behind the read marker count as unread again. */
-  private async noteRecovered(id: string): Promise<void> {
+  async #noteRecovered(id: string): Promise<void> {
     const { read = "", seen = "" } = this.threads.get(id) ?? {};
     if (seen <= read || ((await this.contents.readUpTo(id, seen)) ?? "") <= read) return;
     const recent = this.lost.without(await this.contents.history(id, PAGE));
@@ -888,14 +838,14 @@ export class Engine {
   /** This user reads here. The read marker `upTo` is sent to the cluster as soon as it is reachable. */
   async read(id: string, upTo: string, shownTo = upTo): Promise<void> {
     const isFurther = upTo > this.thread(id).read;
-    if (this.connection !== "online") this.undercounted.add(id);
-    await this.readHere(id, upTo, shownTo);
+    if (this.connection !== "online") this.#undercounted.add(id);
+    await this.#readHere(id, upTo, shownTo);
     if (isFurther) this.set({ ...this.thread(id), isReadUntold: true });
     await this.save();
     if (isFurther) this.marking.start();
   }
 
-  private async sendMarks(): Promise<void> {
+  async #sendMarks(): Promise<void> {
     for (const id of [...this.threads.keys()]) {
       const { read, isReadUntold, unchecked } = this.thread(id);
       // The marker of an unchecked thread may name a lost message. It is sent after the comparison.
@@ -921,12 +871,12 @@ export class Engine {
   /** Closes everything except `database`, which another engine can then use. */
   async stop(): Promise<void> {
     this.isClosed = true;
-    this.opened?.close();
-    this.openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
-    for (const work of [this.restoring, this.lists, this.lost, this.marking, this.erasing, this.continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
-    clearTimeout(this.flushing);
+    this.#opened?.close();
+    this.#openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
+    for (const work of [this.#restoring, this.lists, this.lost, this.marking, this.#erasing, this.#continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
+    clearTimeout(this.#flushing);
     await this.core.close();
     await this.save().catch(() => undefined);
-    this.cache.tables.close();
+    this.#cache.tables.close();
   }
 }

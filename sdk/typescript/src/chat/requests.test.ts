@@ -10,7 +10,7 @@ import { createChat } from "./create.js";
 import { inboxStore } from "./lists/inbox.js";
 import { laterOf } from "./lists/later.js";
 import { preferencesStore } from "./notifications/preferences.js";
-import { keepLoaded } from "./stores/collection.js";
+import { keepLoaded } from "./stores/changes.js";
 
 const BLOCKS = "GET /v1/users/me/blocks";
 const PROFILES = "GET /v1/users?ids=ann,ben";

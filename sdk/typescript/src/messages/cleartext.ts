@@ -4,11 +4,12 @@
  */
 import { freshKey, type Api } from "../api.js";
 import type { KeptMessage, MessageExtras, QueuedMessage, QueueOptions, Taken } from "../encryption/types.js";
-import { isInaccessible, MessengerError } from "../errors.js";
+import { MessengerError } from "../errors.js";
 import { attachmentOf, filesOf } from "../files/attachments.js";
 import type { Message, Poll, PollFrame } from "../generated/schema.js";
 import { hasContent, mismatch, requirePlain, type KindRules } from "./kinds.js";
 import type { LiveFrame } from "../realtime/live.js";
+import type { sendCiphertext } from "./ciphertext.js";
 import { fieldsOf } from "./fields.js";
 import type { Storage } from "../storage/types.js";
 
@@ -16,12 +17,18 @@ export type ChangeFrame = Extract<LiveFrame, { t: "edit" | "del" | "reaction" | 
 /** A `poll` frame, or the part of a response that is newer than the frames. */
 type PollChange = Pick<PollFrame, "t" | "id" | "thread_id"> & { poll: Partial<Poll> };
 
-/** A persistent copy of readable messages. */
+/** The device's copies of plain-text messages. */
 export interface PlainCache {
   /** Returns the messages as they are stored, which can be newer. `isResponse` is set for the response to a send or an edit. */
   store(messages: readonly KeptMessage[], isResponse?: boolean): Promise<KeptMessage[]>;
-  change(frame: ChangeFrame): Promise<KeptMessage | undefined>;
-  history(threadId: string, count: number, beforeId?: string): Promise<KeptMessage[]>;
+  /** Returns the message after the change. A cache that fetches an unknown message passes it to `plain`. */
+  change(frame: ChangeFrame, plain: ClearText): Promise<KeptMessage | undefined>;
+  /** Only a persistent cache has this method. Without it, history is fetched. */
+  history?(threadId: string, count: number, beforeId?: string): Promise<KeptMessage[]>;
+  /** Drops the copies of messages that the user deleted for themselves. */
+  forget?(messageIds: readonly string[]): void;
+  /** Drops what is held in memory, because the server may have lost changes. */
+  reset(): void;
 }
 
 /** The lowest `clientSeq` of a readable message of a client with encryption. The encryption module numbers its own queue below it. */
@@ -32,9 +39,7 @@ const LAST_NUMBER = "client_seq";
 /** Separates the keys of a client with encryption, which must not send what an earlier run without encryption left in the storage. */
 const READABLE_PREFIX = "readable_";
 /** The text of a message that has only files: the cluster takes none without a text. */
-const UNSAID = " ";
-/** Messages remembered, so that a reaction or an edit need not ask for the message. */
-const RECENT_MAX = 4_096;
+export const UNSAID = " ";
 
 export interface Queued extends QueuedMessage {
   /** The `Idempotency-Key`, the same at every try. */
@@ -50,8 +55,9 @@ export interface ClearTextOptions {
   readonly kinds: KindRules;
   /** Set if the encryption module handles the encrypted threads. */
   readonly isReadableOnly: boolean;
-  /** Without it, only recent messages are remembered, and history is fetched. */
-  readonly cache?: PlainCache | undefined;
+  readonly cache: PlainCache;
+  /** Required for sending to an encrypted thread without encryption. */
+  readonly sendCiphertext?: typeof sendCiphertext | undefined;
 }
 
 export const NOTHING: Taken = { messages: [], removed: [], recover: false };
@@ -63,13 +69,14 @@ export class ClearText {
   readonly #kinds: KindRules;
   readonly #isReadableOnly: boolean;
   readonly #prefix: string;
-  readonly #cache: PlainCache | undefined;
-  readonly #recent = new Map<string, KeptMessage>();
+  readonly #cache: PlainCache;
+  readonly #sendCiphertext: typeof sendCiphertext | undefined;
   readonly #delivering = new Set<Promise<unknown>>();
   #queueing: Promise<unknown> = Promise.resolve();
   #closing = new AbortController();
 
-  constructor({ api, storage, kinds, isReadableOnly, cache }: ClearTextOptions) {
+  constructor({ api, storage, kinds, isReadableOnly, cache, sendCiphertext }: ClearTextOptions) {
+    this.#sendCiphertext = sendCiphertext;
     this.#cache = cache;
     this.#api = api;
     this.#storage = storage;
@@ -87,24 +94,12 @@ export class ClearText {
 
   async take(frame: ChangeFrame | Extract<LiveFrame, { t: "msg" }>): Promise<Taken> {
     if (frame.t === "msg") return this.takeMessages([frame]);
-    const message = await (this.#cache?.change(frame) ?? this.#changed(frame));
+    const message = await this.#cache.change(frame, this);
     return message ? { ...NOTHING, messages: [message] } : NOTHING;
   }
 
   async takeMessages(messages: readonly Message[]): Promise<Taken> {
-    const kept = await this.displayed(messages);
-    if (this.#cache) return { ...NOTHING, messages: await this.#cache.store(kept) };
-    return { ...NOTHING, messages: kept.map((message) => this.#remember(message)) };
-  }
-
-  /** Drops the cached copies of messages. */
-  forget(messageIds: readonly string[]): void {
-    for (const id of messageIds) this.#recent.delete(id);
-  }
-
-  /** Drops all cached copies, because the server may have lost changes to them. */
-  forgetAll(): void {
-    this.#recent.clear();
+    return { ...NOTHING, messages: await this.#cache.store(await this.displayed(messages)) };
   }
 
   /** Converts the messages that may be displayed. Each is checked by its own thread id, which a dishonest server can choose freely. */
@@ -161,7 +156,7 @@ export class ClearText {
 
   async #keep(response: Message): Promise<KeptMessage> {
     const message = textOf(response);
-    return (await this.#cache?.store([message], true))?.[0] ?? this.#remember(message);
+    return (await this.#cache.store([message], true))[0] ?? message;
   }
 
   async #send(queued: Queued, signal: AbortSignal): Promise<Message> {
@@ -191,39 +186,20 @@ export class ClearText {
     });
   }
 
-  /**
-   * Sends text in the form that the thread requires. A client without encryption requests the kind of a thread only after the server
-   * has rejected `ciphertext`, so a send to an encrypted thread takes one request and no read scope.
-   */
+  /** Sends text in the form that the thread requires. */
   async #write(
     threadId: string,
     text: string,
     signal: AbortSignal | undefined,
     request: (body: { content: string } | { ciphertext: string }) => Promise<Message>,
   ): Promise<Message> {
-    if (!this.#isReadableOnly && (await this.#kinds.known(threadId)) !== "server") {
-      try {
-        return await request({ ciphertext: encode(text || UNSAID) });
-      } catch (error) {
-        const isWrongForm = error instanceof MessengerError && [400, 413].includes(error.status) && (await this.#mayBeReadable(threadId, signal));
-        if (!isWrongForm) throw error;
-      }
-    }
+    const sent = !this.#isReadableOnly && (await this.#sendCiphertext?.(this.#kinds, threadId, text, signal, request));
+    if (sent) return sent;
     await requirePlain(this.#kinds, threadId);
     const message = await request({ content: text });
     if (!(await this.#kinds.admitsPlain(message.thread_id))) throw mismatch("the server returned a message of an encrypted thread");
     await this.#kinds.record(threadId, "server");
     return message;
-  }
-
-  async #mayBeReadable(threadId: string, signal: AbortSignal | undefined): Promise<boolean> {
-    try {
-      return (await this.#kinds.of(threadId, signal)) === "server";
-    } catch (error) {
-      if (!(error instanceof MessengerError) || error.retryable) throw error;
-      // A token with only `chat.write` can find out only by sending.
-      return error.code === "missing_scope";
-    }
   }
 
   giveUp(clientSeq: number): Promise<void> {
@@ -239,7 +215,7 @@ export class ClearText {
   }
 
   async history(threadId: string, count: number, beforeId?: string, filter?: HistoryFilter): Promise<KeptMessage[]> {
-    if (this.#cache && !filter) return this.#cache.history(threadId, count, beforeId);
+    if (this.#cache.history && !filter) return this.#cache.history(threadId, count, beforeId);
     const found: KeptMessage[] = [];
     let query: { page_size: number; before?: string; cursor?: string } = { page_size: 100, ...filter, ...(beforeId === undefined ? {} : { before: beforeId }) };
     for (;;) {
@@ -247,20 +223,6 @@ export class ClearText {
       found.push(...(await this.displayed(page.messages)));
       if (found.length >= count || page.next_cursor === null) return found.slice(0, count).reverse();
       query = { page_size: 100, cursor: page.next_cursor };
-    }
-  }
-
-  /** A message as it is after a change. */
-  async #changed(frame: ChangeFrame): Promise<KeptMessage | undefined> {
-    const known = this.#recent.get(frame.id);
-    if (known) return known.threadId === frame.thread_id ? this.#remember(apply(known, frame)) : undefined;
-    try {
-      const { messages } = await this.takeMessages([await this.#api.get("/v1/messages/{message_id}", { path: { message_id: frame.id } })]);
-      return messages[0];
-    } catch (error) {
-      // It is not, or no longer, this user's to see.
-      if (isInaccessible(error)) return undefined;
-      throw error;
     }
   }
 
@@ -273,17 +235,6 @@ export class ClearText {
 
   #placeOf(clientSeq: number): string {
     return this.#prefix + QUEUE + String(clientSeq).padStart(16, "0");
-  }
-
-  #remember(message: KeptMessage): KeptMessage {
-    // A new or deleted reply outdates its root's count, so the root is fetched again when it next changes.
-    const root = this.#recent.get(message.rootId ?? "");
-    if (root && (isGone(message) || message.id > (root.replies?.lastReplyId ?? ""))) this.#recent.delete(root.id);
-    this.#recent.delete(message.id);
-    this.#recent.set(message.id, message);
-    const [oldest] = this.#recent.size > RECENT_MAX ? this.#recent.keys() : [];
-    if (oldest !== undefined) this.#recent.delete(oldest);
-    return message;
   }
 }
 

@@ -5,7 +5,7 @@
  * set `allowReadable`.
  */
 import type { Api } from "../api.js";
-import { ClearText, NOTHING, READABLE_FIRST, type HistoryFilter, type PlainCache } from "./cleartext.js";
+import { ClearText, NOTHING, READABLE_FIRST, type ClearTextOptions, type HistoryFilter, type PlainCache } from "./cleartext.js";
 import type { KeptMessage, QueuedMessage, Taken } from "../encryption/types.js";
 import type { Message } from "../generated/schema.js";
 import { hasContent, type KindRules } from "./kinds.js";
@@ -16,15 +16,15 @@ import type { Members } from "../members.js";
 import type { Storage } from "../storage/types.js";
 import { successorOf } from "./ids.js";
 
-export interface ContentsOptions {
+export interface ContentsOptions extends Pick<ClearTextOptions, "sendCiphertext"> {
   readonly api: Api;
   readonly storage: Storage;
   readonly encrypted: MarkedContent | undefined;
   readonly kinds: KindRules;
   readonly members: Pick<Members, "of">;
   readonly position: HistoryPosition;
-  /** With a cache, plain text is used only in readable threads, even without encryption. */
-  readonly cache?: PlainCache;
+  /** With a persistent cache, plain text is used only in readable threads, even without encryption. */
+  readonly cache: PlainCache;
 }
 
 function merged(first: Taken, second: Taken): Taken {
@@ -35,12 +35,14 @@ export class Contents {
   /** Handles all threads of a client without encryption, and otherwise the readable ones. */
   readonly plain: ClearText;
   readonly encrypted: MarkedContent | undefined;
+  readonly #cache: PlainCache;
   readonly #kinds: KindRules;
   readonly #members: Pick<Members, "of">;
   readonly #position: HistoryPosition;
 
-  constructor({ api, storage, encrypted, kinds, members, position, cache }: ContentsOptions) {
-    this.plain = new ClearText({ api, storage, kinds, cache, isReadableOnly: (encrypted ?? cache) !== undefined });
+  constructor({ api, storage, encrypted, kinds, members, position, cache, sendCiphertext }: ContentsOptions) {
+    this.plain = new ClearText({ api, storage, kinds, cache, sendCiphertext, isReadableOnly: encrypted !== undefined || "history" in cache });
+    this.#cache = cache;
     this.encrypted = encrypted;
     this.#kinds = kinds;
     this.#members = members;
@@ -113,12 +115,6 @@ export class Contents {
     return this.encrypted ? this.encrypted.converted(taken) : taken;
   }
 
-  /** Returns an API message as this device displays it. An encrypted one comes from the store, so nothing is decrypted out of order. */
-  async displayed(message: Message): Promise<KeptMessage | undefined> {
-    if (this.encrypted && !hasContent(message)) return this.encrypted.stored(message.thread_id, message.id);
-    return (await this.plain.displayed([message]))[0];
-  }
-
   /** Returns the last `count` messages that match a filter, oldest first. */
   async history(threadId: string, count: number, beforeId?: string, filter?: HistoryFilter): Promise<KeptMessage[]> {
     const encryption = await this.encryptionOf(threadId);
@@ -130,7 +126,7 @@ export class Contents {
 
   /** Erases this device's copies of messages that the user deleted for themselves. */
   async erase(threadId: string, messageIds: readonly string[]): Promise<void> {
-    this.plain.forget(messageIds);
+    this.#cache.forget?.(messageIds);
     if ((await this.#kinds.known(threadId)) !== "server") await this.encrypted?.erase(threadId, messageIds);
   }
 
@@ -166,4 +162,10 @@ export class Contents {
     const isMessage = frame.t === "msg" || frame.t === "edit" || frame.t === "del" || frame.t === "reaction" || frame.t === "poll" || frame.t === "link_previews" || frame.t === "metadata";
     return isMessage && (await this.#kinds.admitsPlain(frame.thread_id)) ? this.plain.take(frame) : NOTHING;
   }
+}
+
+/** Returns an API message as this device displays it. An encrypted one comes from the store, so nothing is decrypted out of order. */
+export async function displayed({ encrypted, plain }: Contents, message: Message): Promise<KeptMessage | undefined> {
+  if (encrypted && !hasContent(message)) return encrypted.stored(message.thread_id, message.id);
+  return (await plain.displayed([message]))[0];
 }

@@ -2,7 +2,7 @@
  * Owns: converting reply threads, so that their root messages are decrypted or checked like any other message.
  * Must not know: who follows a reply thread.
  */
-import type { Contents } from "./contents.js";
+import { displayed, type Contents } from "./contents.js";
 import type { KeptMessage } from "../encryption/types.js";
 import type { ReplyThread } from "../generated/schema.js";
 
@@ -42,7 +42,7 @@ export function queryOf({ before, limit }: ReplyThreadListOptions): { before?: s
 }
 
 export async function stateOf(contents: Contents, state: ReplyThread): Promise<ReplyThreadState> {
-  const root = state.root && (await contents.displayed(state.root));
+  const root = state.root && (await displayed(contents, state.root));
   return {
     threadId: state.thread_id,
     rootId: state.root_id,

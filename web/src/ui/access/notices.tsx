@@ -5,6 +5,7 @@
 import type { AccountAccess } from "messenger-sdk";
 import type { JSX } from "preact";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { td } from "../../i18n/dialogs";
 import { preference } from "../../state/preferences";
 import { openDialog } from "../shared/dialog";
@@ -17,7 +18,7 @@ function ReviewNotice(): JSX.Element | null {
   if (!usePending(1).value?.length) return null;
   return (
     <div class="offer" role="note">
-      <Icon name="shield" />
+      <Icon name={moreIcons.shield} />
       <span class="lines">
         <span class="small">{words().reviewNotice}</span>
         <button type="button" class="link" onClick={() => openDialog(<Review />)}>
@@ -36,7 +37,7 @@ export function AccessNotices({ access }: { access: AccountAccess }): JSX.Elemen
     <>
       {latest && !preference.dismissed.value.includes(id) && (
         <div class="offer" role="note">
-          <Icon name="key" />
+          <Icon name={moreIcons.key} />
           <span class="lines">
             <span class="small">{words().ownNotice}</span>
             <bdi class="quiet small">{origin(latest)}</bdi>

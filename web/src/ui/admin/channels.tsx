@@ -12,6 +12,7 @@ import { Face } from "#react/shared/avatar";
 import { ask, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { ListEnd, usePaged, useSettled } from "../team/loading";
 import { ChannelRetention } from "./channel-retention";
 import { act, admin, SearchField } from "./parts";
@@ -50,7 +51,7 @@ function menuOf(channel: ManagedChannel, reload: () => void): (MenuItem | null)[
   const join = (): void => ask(ta().joinAsk(title), ta().joinHint, ta().join, () => act(admin.joinChannel(id).then(open)));
   const items: (MenuItem | null | false)[] = [
     channel.joined && { icon: "hash", label: ta().openChannel, run: () => act(open()) },
-    !channel.archived && { icon: "shield", label: ta().joinAsAdmin, run: join },
+    !channel.archived && { icon: moreIcons.shield, label: ta().joinAsAdmin, run: join },
     null,
     !channel.archived && { icon: "people", label: channel.default ? ta().removeDefault : ta().addDefault, run: change({ default: !channel.default }) },
     channel.visibility === "public"

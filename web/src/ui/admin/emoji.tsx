@@ -12,6 +12,7 @@ import { CustomEmoji } from "#react/emoji/custom-emoji";
 import { ask } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { Progress, useValue } from "../team/loading";
 import { act } from "./parts";
 
@@ -103,7 +104,7 @@ export function Emoji(): JSX.Element {
           <li key={name} class="person">
             <span class="picture" aria-hidden="true"><CustomEmoji text={`:${name}:`} /></span>
             <span class="grow clip">:{name}:</span>
-            <IconButton icon="trash" label={`${ta().delete}: ${name}`} onClick={() => ask(ta().deleteEmojiAsk(`:${name}:`), ta().deleteEmojiHint, ta().delete, () => act(emoji.delete(name), list.reload))} />
+            <IconButton icon={moreIcons.trash} label={`${ta().delete}: ${name}`} onClick={() => ask(ta().deleteEmojiAsk(`:${name}:`), ta().deleteEmojiHint, ta().delete, () => act(emoji.delete(name), list.reload))} />
           </li>
         ))}
       </ul>

@@ -6,6 +6,7 @@ import { rest } from "../../state/api";
 import { go } from "../../state/route";
 import { closeDialogs } from "../shared/dialog";
 import { Entry } from "../shared/entries";
+import { moreIcons } from "#react/shared/more-icons";
 import { useValue } from "../team/loading";
 
 export function AdminEntry(): JSX.Element | null {
@@ -14,5 +15,5 @@ export function AdminEntry(): JSX.Element | null {
     closeDialogs();
     go({ page: "admin", section: "" });
   };
-  return value === undefined ? null : <Entry icon="shield" label={td().administration} open={open} />;
+  return value === undefined ? null : <Entry icon={moreIcons.shield} label={td().administration} open={open} />;
 }

@@ -12,6 +12,7 @@ import { nameOf, say } from "../../state/store";
 import { ask } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { ListEnd, usePaged } from "../team/loading";
 import { ChannelsField, type Chosen } from "./organization/choosers";
 import { expiryOf, LastDay } from "./organization/parts";
@@ -114,7 +115,7 @@ export function Invites({ overview }: { overview: AdminOverview }): JSX.Element 
                 {invite.guest && <span class="badge">{to().guest}</span>}
                 {!invite.active && <span class="badge">{ta().inactive}</span>}
               </span>
-              <IconButton icon="trash" label={`${ta().revoke}: ${invite.email ?? origin}`} onClick={() => ask(ta().revokeInviteAsk, ta().revokeInviteHint, ta().revoke, () => act(revoke(invite), list.reload))} />
+              <IconButton icon={moreIcons.trash} label={`${ta().revoke}: ${invite.email ?? origin}`} onClick={() => ask(ta().revokeInviteAsk, ta().revokeInviteHint, ta().revoke, () => act(revoke(invite), list.reload))} />
             </li>
           );
         })}

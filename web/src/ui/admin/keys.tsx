@@ -11,6 +11,7 @@ import { me, nameOf } from "../../state/store";
 import { ask } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { ListEnd, usePaged } from "../team/loading";
 import { act, admin, dateOf, DAY, loadNames, Secret, Select } from "./parts";
 
@@ -98,7 +99,7 @@ export function Keys(): JSX.Element {
                 <span class="quiet small"><bdi>{nameOf(key.user_id)}</bdi> · {key.scopes.map((scope) => ta().scopes[scope] ?? scope).join(", ")}</span>
                 <span class="quiet small">{dates.filter(Boolean).join(" · ")}</span>
               </span>
-              <IconButton icon="trash" label={`${ta().revoke}: ${name}`} onClick={() => ask(ta().revokeKeyAsk, ta().revokeKeyHint, ta().revoke, () => act(revoke(key), list.reload))} />
+              <IconButton icon={moreIcons.trash} label={`${ta().revoke}: ${name}`} onClick={() => ask(ta().revokeKeyAsk, ta().revokeKeyHint, ta().revoke, () => act(revoke(key), list.reload))} />
             </li>
           );
         })}

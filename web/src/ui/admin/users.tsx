@@ -14,6 +14,7 @@ import { refreshReviews } from "../access/review";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { useForm, Wrong } from "../shared/form";
+import { moreIcons } from "#react/shared/more-icons";
 import { ListEnd, Progress, usePaged, useSettled, useValue } from "../team/loading";
 import { Deactivation, GuestAccess } from "./organization/account";
 import { accountName, act, admin, Chips, dateOf, Facts, hasOrganization, roleOptions, SearchField, Secret, Select, size } from "./parts";
@@ -111,11 +112,11 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
       {isAdmin && !account.is_guest && <Select label={ta().role} value={account.role} options={roleOptions()} onChange={chooseRole} />}
       {resetLink !== null && <Secret label={ta().resetLink} value={resetLink} hint={ta().resetHint} />}
       <ul class="entries">
-        {isAdmin && login !== null && !account.deactivated_at && !account.directories?.includes("ldap") && <Entry icon="key" label={ta().resetPassword} open={() => act(resetPassword())} />}
+        {isAdmin && login !== null && !account.deactivated_at && !account.directories?.includes("ldap") && <Entry icon={moreIcons.key} label={ta().resetPassword} open={() => act(resetPassword())} />}
         {isAdmin && account.sign_in_methods.includes("two_factor") && (
-          <Entry icon="shield" label={ta().resetTwoFactor} open={() => ask(ta().twoFactorAsk(name), ta().twoFactorHint, ta().reset, () => act(admin.resetTwoFactor(id), onChange))} />
+          <Entry icon={moreIcons.shield} label={ta().resetTwoFactor} open={() => ask(ta().twoFactorAsk(name), ta().twoFactorHint, ta().reset, () => act(admin.resetTwoFactor(id), onChange))} />
         )}
-        {isAdmin && hasOrganization.value && <Entry icon="link" label={words().title} open={() => openDialog(<UserLinks user={id} />)} />}
+        {isAdmin && hasOrganization.value && <Entry icon={moreIcons.link} label={words().title} open={() => openDialog(<UserLinks user={id} />)} />}
         {isAdmin && hasOrganization.value && account.role === "user" && <GuestAccess account={account} onChange={onChange} />}
         {isAdmin && account.is_service === false && !account.is_guest && (
           <Entry icon="bell" label={ta().makeService} open={() => ask(ta().serviceAsk(name), ta().serviceHint, ta().makeService, setService(true))} />
@@ -124,7 +125,7 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
         {outranks && account.suspended && <Entry icon="check" label={ta().unsuspend} open={suspend(false)} />}
         {outranks && !account.suspended && <Entry icon="block" danger label={ta().suspend} open={() => ask(ta().suspendAsk(name), ta().suspendHint, ta().suspend, suspend(true))} />}
         {isAdmin && hasOrganization.value && <Deactivation account={account} onChange={onChange} />}
-        {isAdmin && outranks && <Entry icon="trash" danger label={ta().deleteAccount} open={() => openDialog(<Deletion account={account} onDeleted={onDeleted} />)} />}
+        {isAdmin && outranks && <Entry icon={moreIcons.trash} danger label={ta().deleteAccount} open={() => openDialog(<Deletion account={account} onDeleted={onDeleted} />)} />}
       </ul>
       {isAdmin && !outranks && <p class="quiet small">{ta().demoteFirst}</p>}
     </>

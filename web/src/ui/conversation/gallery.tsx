@@ -11,6 +11,7 @@ import { mediaStore, type Attachment, type Message } from "messenger-sdk/chat";
 import { authorOf, chat, explain } from "../../state/store";
 import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { useFile } from "#react/files/blobs";
 import { FileRow, useIsRequest, LOADED_MAX } from "#react/files/files";
 import { useShownAs } from "#react/files/shown-as";
@@ -33,7 +34,7 @@ function Tile({ message, file, open }: { message: Message; file: Attachment; ope
       {(url ?? file.preview) !== null && <img class={url === null ? "blurred" : ""} src={url ?? file.preview ?? ""} alt="" />}
       {isVideo && (
         <span class="play">
-          <Icon name="play" filled size={24} />
+          <Icon name={moreIcons.play} filled size={24} />
         </span>
       )}
       {isVideo && file.duration !== null && <span class="length">{clock(file.duration)}</span>}

@@ -3,6 +3,7 @@
 import "#react/styles/chat.css";
 import { extensionsOf } from "#react/attention/extensions";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { signal } from "@preact/signals";
 import { Conversation, type Components } from "messenger-react";
 import type { Message } from "messenger-sdk/chat";
@@ -46,9 +47,9 @@ function chatActions(id: string, select: () => void): MenuItem[] {
   const items: (MenuItem | false)[] = [
     { icon: "photo", label: t().media, run: () => openGallery(id) },
     ...((thread && extensionsOf(chat.peek()).peek().threadItems?.(ui.peek(), thread)) ?? []),
-    { icon: "select", label: t().selectMessages, run: select },
+    { icon: moreIcons.select, label: t().selectMessages, run: select },
     !thread?.left && { icon: "unread", label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
-    { icon: "keyboard", label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
+    { icon: moreIcons.keyboard, label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
   ];
   return items.filter((item) => item !== false);
 }
@@ -98,7 +99,7 @@ function Joined({ id }: { id: string }): JSX.Element {
             className="search-chat"
             onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={lastSearch} />)}
           />
-          <IconButton icon="info" label={t().details} onClick={showDetails} />
+          <IconButton icon={moreIcons.info} label={t().details} onClick={showDetails} />
           <IconButton
             icon="more"
             label={t().chatActions}

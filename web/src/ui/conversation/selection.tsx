@@ -11,6 +11,7 @@ import { attempt, authorOf, chat, threads, ui } from "../../state/store";
 import { toTyped } from "messenger-sdk/text";
 import { ask, openMenu, type MenuItem } from "../shared/dialog";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { openForward } from "./forward";
 import { askDeleteForMe, canDelete } from "#react/message/menu";
 import { copy } from "#react/shared/copy";
@@ -47,8 +48,8 @@ export function SelectionBar({ id, selection, onEnd }: SelectionProps): JSX.Elem
   const messages = chat.value.timeline(id).value.messages.filter((message) => selection.has(message.id) && !message.hidden);
   const said = messages.filter(isSaid);
   const remove = (event: MouseEvent): void => {
-    const items: MenuItem[] = [{ icon: "trash", label: t().deleteForMe, danger: true, run: () => askDeleteForMe(ui.value, thread.id, messages, onEnd) }];
-    if (messages.every((message) => isSaid(message) && canDelete(ui.value, thread, message))) items.push({ icon: "trash", label: tm().deleteForAll, danger: true, run: () => askDeleteForAll(thread.id, messages, onEnd) });
+    const items: MenuItem[] = [{ icon: moreIcons.trash, label: t().deleteForMe, danger: true, run: () => askDeleteForMe(ui.value, thread.id, messages, onEnd) }];
+    if (messages.every((message) => isSaid(message) && canDelete(ui.value, thread, message))) items.push({ icon: moreIcons.trash, label: tm().deleteForAll, danger: true, run: () => askDeleteForAll(thread.id, messages, onEnd) });
     openMenu(event, items);
   };
   return (
@@ -57,7 +58,7 @@ export function SelectionBar({ id, selection, onEnd }: SelectionProps): JSX.Elem
       <span class="grow name" role="status">{tm().selected(messages.length)}</span>
       <IconButton icon="copy" label={t().copy} disabled={said.length === 0} onClick={() => void copy(ui.value, transcript(said)).then(onEnd)} />
       <IconButton icon="share" label={t().forward} disabled={said.length === 0} onClick={() => openForward(said, onEnd)} />
-      <IconButton icon="trash" label={t().delete} disabled={messages.length === 0 || thread.left} onClick={remove} />
+      <IconButton icon={moreIcons.trash} label={t().delete} disabled={messages.length === 0 || thread.left} onClick={remove} />
     </div>
   );
 }

@@ -13,6 +13,7 @@ import { initials, ThreadAvatar } from "#react/shared/avatar";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog, openMenu } from "../shared/dialog";
 import { Choices } from "../shared/entries";
 import { Icon, type IconName } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
 import { muteItems } from "#react/list/actions";
 import { sectionChoices } from "#react/list/sections";
@@ -123,13 +124,13 @@ export function Details({ id }: { id: string }): JSX.Element | null {
         <Action icon="photo" label={t().media} run={() => openGallery(id)} />
         {!thread.left && <Action icon={isMuted(thread) ? "muted" : "bell"} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
         <Action icon="star" label={thread.favourite ? t().unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
-        {chat.value.sections.value && <Action icon="apps" label={stringsOf(t(), sections).moveTo} run={(event) => openMenu(event, sectionChoices(ui.value, thread))} />}
+        {chat.value.sections.value && <Action icon={moreIcons.apps} label={stringsOf(t(), sections).moveTo} run={(event) => openMenu(event, sectionChoices(ui.value, thread))} />}
         <Action icon="archive" label={thread.archived ? t().unarchive : t().archive} run={change({ archived: !thread.archived })} />
         {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? t().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}
         {!thread.left && thread.state === "accepted" && <RetentionEntry thread={thread} />}
-        {other !== null && !thread.readable && <Action icon="shield" label={td().verify} run={() => openDialog(<Verify user={other} />)} />}
-        {thread.readable && thread.state === "accepted" && !thread.left && !isGuest.value && <Action icon="install" label={td().exportChat} run={() => openDialog(<ExportChat thread={thread} />)} />}
-        {thread.readable && isAdmin && <Action icon="apps" label={td().webhooks} run={() => openDialog(<Webhooks thread={id} />)} />}
+        {other !== null && !thread.readable && <Action icon={moreIcons.shield} label={td().verify} run={() => openDialog(<Verify user={other} />)} />}
+        {thread.readable && thread.state === "accepted" && !thread.left && !isGuest.value && <Action icon={moreIcons.install} label={td().exportChat} run={() => openDialog(<ExportChat thread={thread} />)} />}
+        {thread.readable && isAdmin && <Action icon={moreIcons.apps} label={td().webhooks} run={() => openDialog(<Webhooks thread={id} />)} />}
       </ul>
       {isAdmin && <Manage thread={thread} />}
       {thread.group && !channel && <Members thread={thread} />}
@@ -137,9 +138,9 @@ export function Details({ id }: { id: string }): JSX.Element | null {
       <ul class="entries">
         {other !== null && isBlocked(thread) && <Action icon="block" label={t().unblock} run={() => void attempt("block", { user: other, on: false })} />}
         {other !== null && !isBlocked(thread) && <Action icon="block" label={t().block} danger run={() => ask(td().blockAsk(title), td().blockHint, t().block, () => void attempt("block", { user: other, on: true }))} />}
-        <Action icon="flag" label={stringsOf(t(), actions).report} danger run={() => openReport(ui.value, other === null ? { thread: id } : { user: other })} />
+        <Action icon={moreIcons.flag} label={stringsOf(t(), actions).report} danger run={() => openReport(ui.value, other === null ? { thread: id } : { user: other })} />
         {thread.group && !thread.left && <Action icon="leave" label={leaving.label} danger run={() => ask(leaving.question, leaving.hint, leaving.label, leave(() => attempt("leave", { thread: id })))} />}
-        {!thread.group && <Action icon="trash" label={td().clear} danger run={() => ask(td().clearAsk, td().clearHint, td().clear, leave(() => attempt("settings", { thread: id, change: { hidden: true } })))} />}
+        {!thread.group && <Action icon={moreIcons.trash} label={td().clear} danger run={() => ask(td().clearAsk, td().clearHint, td().clear, leave(() => attempt("settings", { thread: id, change: { hidden: true } })))} />}
       </ul>
       {/* Last, because the list can grow to thousands. */}
       {channel && !thread.left && <Members thread={thread} />}

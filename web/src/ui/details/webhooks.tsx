@@ -12,6 +12,7 @@ import { copy } from "#react/shared/copy";
 import { ask, Dialog } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 
 /** The server allows 128 bytes, and a UTF-16 code unit takes up to three. */
 const NAME_MAX = 42;
@@ -74,7 +75,7 @@ export function Webhooks({ thread }: { thread: string }): JSX.Element {
               <bdi class="clip name">{webhook.name}</bdi>
               <span class="clip quiet small">{webhook.ended_by_password_change || webhook.active === false ? td().webhookEnded : td().webhookCreator(nameOf(webhook.sender_id))} · {when(Date.parse(webhook.created_at))}</span>
             </span>
-            <IconButton icon="trash" label={`${td().revoke}: ${webhook.name}`} onClick={() => ask(td().revokeAsk(webhook.name), td().revokeHint, td().revoke, () => void revoke(webhook))} />
+            <IconButton icon={moreIcons.trash} label={`${td().revoke}: ${webhook.name}`} onClick={() => ask(td().revokeAsk(webhook.name), td().revokeHint, td().revoke, () => void revoke(webhook))} />
           </li>
         ))}
       </ul>

@@ -4,6 +4,7 @@
 
 import { Avatar } from "#react/shared/avatar";
 import { Icon } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import type { Person } from "messenger-sdk/chat";
 import { fit } from "messenger-sdk/text";
 import type { JSX } from "preact";
@@ -143,7 +144,7 @@ export function SearchFilters({ choices, onChange, within }: Props): JSX.Element
     <div class="search-filters">
       <div class="row">
         <button type="button" class="chip" aria-expanded={isOpen} onClick={() => change({ isOpen: !isOpen })}>
-          <Icon name="settings" size={16} />
+          <Icon name={moreIcons.settings} size={16} />
           {count > 0 ? ts().activeFilters(count) : ts().filters}
         </button>
         {count > 0 && (

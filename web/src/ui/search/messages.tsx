@@ -12,7 +12,8 @@ import { authorOf, call, chat, connection, me, threads, titleOf, ui } from "../.
 import { excerptOf, highlightsOf, termsOf } from "messenger-sdk/text";
 import { Avatar } from "#react/shared/avatar";
 import { closeDialogs } from "../shared/dialog";
-import { Icon } from "#react/shared/icons";
+import { Icon, type IconName } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { KindMark } from "#react/shared/kind";
 import { ts } from "./filters";
 
@@ -70,12 +71,12 @@ function marked(source: string, highlights: readonly Highlight[]): ComponentChil
 
 /** The options of a poll and the names of files, in which a match can also be. */
 function Parts({ message: { poll, files }, text }: { message: Message; text: string }): JSX.Element {
-  const part = (icon: "poll" | "clip", label: string, index: number): JSX.Element => (
+  const part = (icon: IconName, label: string, index: number): JSX.Element => (
     <span key={index}><Icon name={icon} size={14} /><bdi>{marked(label, highlightsOf(label, termsOf(text)))}</bdi></span>
   );
   return (
     <span class="parts quiet small">
-      {poll?.options.map((option, index) => part("poll", option.text, index))}
+      {poll?.options.map((option, index) => part(moreIcons.poll, option.text, index))}
       {files.map(({ name }, index) => name && part("clip", name, index))}
     </span>
   );

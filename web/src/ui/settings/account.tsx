@@ -15,6 +15,7 @@ import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/di
 import { Choices, Entry } from "../shared/entries";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { saveFile } from "#react/shared/save-file";
 import { isServerAdmin } from "../team/requests";
 import { openTwoFactor } from "../two-factor/settings";
@@ -71,14 +72,14 @@ export function AccountPage(): JSX.Element {
             {info.isOwn && (
               <>
                 {!info.isPasswordManaged && <Entry icon="lock" label={td().changePassword} open={page(<Password isSure={isSure} />)} />}
-                <Entry icon="key" label={t2().title} open={openTwoFactor} />
-                {!info.isProvisioned && <Entry icon="mail" label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />}
-                <Entry icon="link" label={words().title} open={page(<OwnLinks />)} />
-                <Entry icon="apps" label={td().apps} open={page(<Apps />)} />
+                <Entry icon={moreIcons.key} label={t2().title} open={openTwoFactor} />
+                {!info.isProvisioned && <Entry icon={moreIcons.mail} label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />}
+                <Entry icon={moreIcons.link} label={words().title} open={page(<OwnLinks />)} />
+                <Entry icon={moreIcons.apps} label={td().apps} open={page(<Apps />)} />
               </>
             )}
-            <Entry icon="install" label={td().export} open={page(<Export />)} />
-            {!info.isProvisioned && <Entry icon="trash" label={td().deleteAccount} danger open={page(<Deletion hasPassword={info.isOwn} isSure={isSure} />)} />}
+            <Entry icon={moreIcons.install} label={td().export} open={page(<Export />)} />
+            {!info.isProvisioned && <Entry icon={moreIcons.trash} label={td().deleteAccount} danger open={page(<Deletion hasPassword={info.isOwn} isSure={isSure} />)} />}
           </ul>
         </>
       )}
@@ -172,7 +173,7 @@ function Apps(): JSX.Element {
       <ul class="entries">
         {apps?.map((app) => (
           <li key={app.client_id} class="entry">
-            <Icon name="apps" />
+            <Icon name={moreIcons.apps} />
             <span class="lines">
               <bdi class="clip">{app.name ?? app.client_id}</bdi>
               <span class="quiet small">{app.scopes.includes("chat.write") ? td().appWrites : td().appReads} · {td().lastUsed(when(Date.parse(app.last_used_at)))}</span>

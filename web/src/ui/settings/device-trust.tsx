@@ -9,6 +9,7 @@ import { RestoreDialog } from "#react/backup/restore";
 import { openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { Icon } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 
 /** Shows whether this device has the account key, and offers to link the device or to reset the key. */
 export function AccountKey(): JSX.Element {
@@ -27,10 +28,10 @@ export function AccountKey(): JSX.Element {
       {wrong !== "" && <p class="wrong" role="alert">{wrong}</p>}
       {isLinked !== null && (
         <>
-          <p class={isLinked ? "seal good" : "seal"}><Icon name={isLinked ? "shield" : "alert"} size={18} />{isLinked ? td().linked : td().notLinked}</p>
+          <p class={isLinked ? "seal good" : "seal"}><Icon name={isLinked ? moreIcons.shield : "alert"} size={18} />{isLinked ? td().linked : td().notLinked}</p>
           <p class="quiet small">{isLinked ? td().linkedHint : td().notLinkedHint}</p>
           <ul class="entries">
-            {!isLinked && <Entry icon="device" label={td().linkDevice} open={() => openDialog(<RestoreDialog />)} />}
+            {!isLinked && <Entry icon={moreIcons.device} label={td().linkDevice} open={() => openDialog(<RestoreDialog />)} />}
             <Entry icon="lock" label={td().resetAccountKey} danger open={() => openDialog(<Confirm title={td().resetAccountKeyAsk} hints={td().resetAccountKeyHints} action={td().resetAccountKey} run={reset} />)} />
           </ul>
         </>

@@ -21,6 +21,7 @@ import { AccountKey } from "./device-trust";
 import { LinkDialog } from "#react/backup/link";
 import { isWebKit } from "../restore/offers";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { Notifications } from "./notifications";
 import { SignOut } from "./sign-out";
 import { deviceName } from "#react/security/device-warning";
@@ -60,10 +61,10 @@ export function Settings(): JSX.Element {
         <Entry icon="eye" label={td().appearance} open={page(<Appearance />)} />
         <Entry icon="bell" label={td().notifications} open={page(<Notifications />)} />
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
-        <Entry icon="device" label={td().sessions} open={page(<Sessions />)} />
+        <Entry icon={moreIcons.device} label={td().sessions} open={page(<Sessions />)} />
         <Entry icon="archive" label={td().backup} open={page(<BackupDialog />)} />
         {!isGuest.value && <AdminEntry />}
-        {install !== null && <Entry icon="install" label={td().install} open={() => void install?.prompt()} />}
+        {install !== null && <Entry icon={moreIcons.install} label={td().install} open={() => void install?.prompt()} />}
       </ul>
       <h3 class="part">{td().accounts}</h3>
       <ul class="entries">
@@ -84,7 +85,7 @@ export function Settings(): JSX.Element {
           </li>
         ))}
         <Entry
-          icon="plus"
+          icon={moreIcons.plus}
           label={td().addAccount}
           open={() => {
             closeDialogs();
@@ -232,7 +233,7 @@ function Sessions(): JSX.Element {
       <ul class="entries">
         {sessions.map((session) => (
           <li key={session.device_id} class="entry">
-            <Icon name={session.kind === "app" || session.kind === "api_key" ? "apps" : "device"} />
+            <Icon name={session.kind === "app" || session.kind === "api_key" ? moreIcons.apps : moreIcons.device} />
             <span class="lines">
               <bdi class="clip">{session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform })}</bdi>
               <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(Date.parse(session.last_used_at)))}</span>

@@ -9,7 +9,7 @@ import { openAccount } from "../../state/accounts";
 import { invite } from "../../state/invite";
 import { preference } from "../../state/preferences";
 import { go, route } from "../../state/route";
-import { askWays, providerSteps, register, returned, sendsMail, signIn, ways, type Ways } from "../../state/sign-in";
+import { askWays, credentialSteps, providerSteps, returned, sendsMail, ways, type Ways } from "../../state/sign-in";
 import { explain, signedOut } from "../../state/store";
 import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
 import { useLoaded } from "../shared/loaded";
@@ -92,7 +92,7 @@ function SignIn({ login, onLogin, show }: PageProps): JSX.Element {
     const { code, message } = failureOf(error);
     throw hasLdap && code === "forbidden" ? new CallError("", message) : error;
   };
-  const form = useForm((data) => signIn(typed(data, "username").trim(), typed(data, "password")).catch(explained), { forbidden: t().passwordsOff });
+  const form = useForm(async (data) => (await credentialSteps()).signIn(typed(data, "username").trim(), typed(data, "password")).catch(explained), { forbidden: t().passwordsOff });
   if (!hasPasswords() && !hasLdap && !isEmergency) {
     return (
       <div class="form">
@@ -148,7 +148,7 @@ function Register({ invitation, show }: { invitation: string; show(page: Page): 
   const form = useForm(async (data) => {
     setImported(false);
     const text = (name: string): string => typed(data, name).trim();
-    await register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() }).catch(noteImported);
+    await (await credentialSteps()).register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() }).catch(noteImported);
   });
   // A cluster that does not say what it allows says so by its refusal.
   const isAsked = useRef(invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"));

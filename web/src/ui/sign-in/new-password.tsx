@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
-import { forgot, sendsMail, setPassword, signIn } from "../../state/sign-in";
+import { credentialSteps, sendsMail } from "../../state/sign-in";
 import { say } from "../../state/store";
 import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
 
@@ -23,7 +23,7 @@ function LoginField({ login, onLogin, form }: LoginProps & { form: Form }): JSX.
 
 export function ForgotPassword({ onSent, onCode, onBack, ...props }: LoginProps & { onSent(): void; onCode(): void; onBack(): void }): JSX.Element {
   const form = useForm(async () => {
-    await forgot(props.login.trim());
+    await (await credentialSteps()).forgot(props.login.trim());
     onSent();
   });
   return (
@@ -59,9 +59,9 @@ export function NewPassword({ code, isMailed, isClaim, onAgain, onBack, ...props
   const form = useForm(async (data) => {
     const login = props.login.trim();
     const password = typed(data, "new_password");
-    await setPassword(login, isClaim ? code : typed(data, "code").trim(), password);
+    await (await credentialSteps()).setPassword(login, isClaim ? code : typed(data, "code").trim(), password);
     // The code is used up, whatever comes now.
-    await signIn(login, password).catch(() => {
+    await (await credentialSteps()).signIn(login, password).catch(() => {
       say(td().passwordSet);
       onBack();
     });

@@ -2,8 +2,11 @@
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
-import { signInByToken } from "../../state/sign-in";
 import { typed, useForm, Wrong } from "../shared/form";
+
+async function signInByToken(token: string): Promise<void> {
+  await (await import("../../state/enter")).enterByToken(token);
+}
 
 export function Token(): JSX.Element {
   const form = useForm((data) => signInByToken(typed(data, "token").trim()));

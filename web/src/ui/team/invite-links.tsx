@@ -17,6 +17,7 @@ import { ask, Dialog } from "../shared/dialog";
 import { Switch } from "../shared/entries";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { Code } from "../shared/qr";
 import { ListEnd, perform, usePaged, useThreadChanges } from "./loading";
 import { invites, type Invite } from "./requests";
@@ -115,7 +116,7 @@ export function InviteLinks({ thread }: { thread: Thread }): JSX.Element {
                 <span class="quiet small">{tt().used(invite.uses, invite.max_uses)}{invite.requires_approval && ` · ${tt().needsApproval}`}</span>
                 <bdi class="clip quiet small">{origin}</bdi>
               </span>
-              <IconButton icon="trash" label={`${td().revoke}: ${origin}`} onClick={() => ask(tt().revokeAsk, tt().revokeHint, td().revoke, () => perform(revoke(invite), list.reload))} />
+              <IconButton icon={moreIcons.trash} label={`${td().revoke}: ${origin}`} onClick={() => ask(tt().revokeAsk, tt().revokeHint, td().revoke, () => perform(revoke(invite), list.reload))} />
             </li>
           );
         })}

@@ -16,6 +16,7 @@ import { Avatar } from "#react/shared/avatar";
 import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry, Switch } from "../shared/entries";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { LimitsEntry } from "./limits";
 import { ListEnd, perform, usePaged, useThreadChanges, type Paged } from "./loading";
 import { bans, channels, joinRequests, members, type UserRecord } from "./requests";
@@ -123,7 +124,7 @@ export function Manage({ thread }: { thread: Thread }): JSX.Element {
     <section>
       <h3 class="part">{channel ? tt().manageChannel : tt().manageGroup}</h3>
       <ul class="entries">
-        {!channel?.archived && <Entry icon="settings" label={tt().permissions} open={() => openDialog(<Permissions id={id} />)} />}
+        {!channel?.archived && <Entry icon={moreIcons.settings} label={tt().permissions} open={() => openDialog(<Permissions id={id} />)} />}
         {!channel?.archived && <LimitsEntry thread={thread} />}
         <Entry icon="person" label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
         <Entry icon="block" label={tt().bans} open={() => openDialog(<Bans id={id} />)} />

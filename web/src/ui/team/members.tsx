@@ -23,6 +23,7 @@ import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { PeoplePicker } from "../shared/people-picker";
 import { InviteLinks } from "./invite-links";
 import { ListEnd, perform, usePaged, useSettled, useThreadChanges } from "./loading";
@@ -40,15 +41,15 @@ export function isAdminOf(thread: Thread): boolean {
 function menuOf(thread: Thread, { id: user, admin }: Member, onChange: () => void): (MenuItem | null)[] {
   const name = nameOf(user);
   const setAdmin = (isAdmin: boolean) => (): void => perform(members.setAdmin(thread.id, user, isAdmin), onChange);
-  if (user === me.value?.id) return [{ icon: "minus", label: tt().stepDown, run: () => ask(tt().stepDownAsk, tt().stepDownHint, tt().stepDown, setAdmin(false)) }];
+  if (user === me.value?.id) return [{ icon: moreIcons.minus, label: tt().stepDown, run: () => ask(tt().stepDownAsk, tt().stepDownHint, tt().stepDown, setAdmin(false)) }];
   const items: (MenuItem | null)[] = [{ icon: "compose", label: t().writeTo(name), run: () => void writeTo(user) }];
-  if (!thread.readable) items.push({ icon: "shield", label: td().verify, run: () => openDialog(<Verify user={user} />) });
+  if (!thread.readable) items.push({ icon: moreIcons.shield, label: td().verify, run: () => openDialog(<Verify user={user} />) });
   if (!isAdminOf(thread)) return items;
   const remove = (): void => perform(call("removeMember", { thread: thread.id, user }), onChange);
   const question = thread.channel ? tt().removeAsk(name) : td().removeAsk(name);
   return [
     ...items,
-    { icon: admin ? "minus" : "star", label: admin ? tt().dismissAdmin : tt().makeAdmin, run: setAdmin(!admin) },
+    { icon: admin ? moreIcons.minus : "star", label: admin ? tt().dismissAdmin : tt().makeAdmin, run: setAdmin(!admin) },
     null,
     { icon: "leave", label: t().remove, danger: true, run: () => ask(question, thread.channel?.public ? tt().removePublicHint : "", t().remove, remove) },
     { icon: "block", label: tt().ban, danger: true, run: () => ask(tt().banAsk(name), tt().banHint, tt().ban, () => perform(bans.add(thread.id, user), onChange)) },
@@ -149,13 +150,13 @@ export function Members({ thread }: { thread: Thread }): JSX.Element {
         <ul class="people">
           <li>
             <button type="button" class="person" onClick={() => openDialog(<AddPeople thread={thread} />)}>
-              <span class="avatar m h0"><Icon name="plus" /></span>
+              <span class="avatar m h0"><Icon name={moreIcons.plus} /></span>
               <span class="grow name">{td().addPeople}</span>
             </button>
           </li>
           <li>
             <button type="button" class="person" onClick={() => openDialog(<InviteLinks thread={thread} />)}>
-              <span class="avatar m h0"><Icon name="link" /></span>
+              <span class="avatar m h0"><Icon name={moreIcons.link} /></span>
               <span class="grow name">{tt().inviteLinks}</span>
             </button>
           </li>

@@ -15,6 +15,7 @@ import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { typed, useForm, Wrong } from "../shared/form";
 import { Icon } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
 import { isAdminOf } from "./members";
 import { PreservedLink } from "./preserved";
@@ -106,7 +107,7 @@ export function Hold({ id }: { id: string }): JSX.Element {
       <Progress of={hold} />
       {value != null && (
         <p class="offer inside">
-          <Icon name="shield" />
+          <Icon name={moreIcons.shield} />
           <span class="lines">
             <strong>{tt().held}</strong>
             {value.reason !== null && <bdi class="description">{value.reason}</bdi>}

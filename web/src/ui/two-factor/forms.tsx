@@ -6,10 +6,11 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { CallError, failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
 import { t2 } from "../../i18n/two-factor";
-import { device } from "../../state/sign-in";
+import { device } from "../../state/credentials";
 import { explain, say } from "../../state/store";
 import { typed, useForm, Wrong, type Form } from "../shared/form";
 import { Icon } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { Code } from "../shared/qr";
 import { saveFile } from "#react/shared/save-file";
 import "./two-factor.css";
@@ -50,7 +51,7 @@ export function Prove({ challenge, onAnswer }: AnswerProps): JSX.Element {
   const withPasskey = (): void => form.run(async () => onAnswer(await answerWithPasskey(challenge)).catch(asPasskeyError));
   return (
     <form class="stack" onSubmit={form.submit}>
-      {hasPasskey && <button type="button" class={`button ${field === null ? "main" : ""}`} disabled={form.busy} onClick={withPasskey}><Icon name="key" size={18} />{t2().usePasskey}</button>}
+      {hasPasskey && <button type="button" class={`button ${field === null ? "main" : ""}`} disabled={form.busy} onClick={withPasskey}><Icon name={moreIcons.key} size={18} />{t2().usePasskey}</button>}
       {hasPasskey && field !== null && <p class="or">{t().or}</p>}
       {!hasPasskey && domain !== undefined && <p class="quiet small">{t2().passkeysElsewhere(domain)}</p>}
       {field !== null && <CodeField key={field} label={field === "app" ? t2().appCode : t2().recoveryCode} isRecovery={field === "recovery"} isFocused form={form} />}
@@ -131,7 +132,7 @@ export function RecoveryCodes({ codes, onDone }: { codes: readonly string[]; onD
       <ul class="recovery-codes" dir="ltr" aria-label={t2().recoveryCodes}>{codes.map((code) => <li key={code}>{code}</li>)}</ul>
       <div class="row">
         <button type="button" class="button grow" onClick={() => void copy()}><Icon name="copy" size={18} />{t2().copy}</button>
-        <button type="button" class="button grow" onClick={download}><Icon name="install" size={18} />{t().download}</button>
+        <button type="button" class="button grow" onClick={download}><Icon name={moreIcons.install} size={18} />{t().download}</button>
       </div>
       <label class="box">
         <input type="checkbox" checked={isSaved} onChange={(event) => setSaved(event.currentTarget.checked)} />

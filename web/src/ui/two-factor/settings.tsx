@@ -14,6 +14,7 @@ import { ask, closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Entry } from "../shared/entries";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import { Prove, RecoveryCodes, SetUpApp, SetUpPasskey } from "./forms";
 
 /** A confirmation is valid for ten minutes. It is reused for half of that, which leaves time to finish a setup. */
@@ -120,16 +121,16 @@ function Factors({ status, steps }: { status: TwoFactorStatus; steps: ReturnType
       <ul class="entries">
         {factors.map((factor) => (
           <li key={factor.id} class="entry">
-            <Icon name={factor.type === "totp" ? "device" : "key"} />
+            <Icon name={factor.type === "totp" ? moreIcons.device : moreIcons.key} />
             <span class="lines">
               <bdi class="clip">{nameOf(factor)}</bdi>
               <span class="quiet small">{factor.last_used_at === null ? t2().added(when(Date.parse(factor.created_at))) : t2().lastUsed(when(Date.parse(factor.last_used_at)))}</span>
             </span>
-            <IconButton icon="trash" label={t2().removeFactor(nameOf(factor))} onClick={() => remove(factor)} />
+            <IconButton icon={moreIcons.trash} label={t2().removeFactor(nameOf(factor))} onClick={() => remove(factor)} />
           </li>
         ))}
-        {canUsePasskeys(passkey_rp_id) && <Entry icon="plus" label={t2().addPasskey} open={setUp("passkey")} />}
-        <Entry icon="plus" label={factors.some(({ type }) => type === "totp") ? t2().replaceApp : t2().addApp} open={setUp("app")} />
+        {canUsePasskeys(passkey_rp_id) && <Entry icon={moreIcons.plus} label={t2().addPasskey} open={setUp("passkey")} />}
+        <Entry icon={moreIcons.plus} label={factors.some(({ type }) => type === "totp") ? t2().replaceApp : t2().addApp} open={setUp("app")} />
         {enabled && <Entry icon="lock" label={t2().recoveryCodes} value={t2().codesLeft(recovery_codes_left)} open={replaceCodes} />}
       </ul>
       {passkey_rp_id !== null && !canUsePasskeys(passkey_rp_id) && <p class="quiet small">{t2().passkeysElsewhere(passkey_rp_id)}</p>}

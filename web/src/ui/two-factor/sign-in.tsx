@@ -11,7 +11,7 @@ import { CallError, failureOf } from "messenger-sdk/chat";
 import { retainedDevices } from "../../account/retained";
 import { t2 } from "../../i18n/two-factor";
 import { preference } from "../../state/preferences";
-import { device } from "../../state/sign-in";
+import { device } from "../../state/credentials";
 import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { asPasskeyError, Enroll, Prove, RecoveryCodes } from "./forms";
 

@@ -8,6 +8,7 @@ import { sleep } from "../../backoff.js";
 import type { KeptMessage, Message } from "../../index.js";
 import { byteLength, continued } from "../../messages/chunks.js";
 import type { Engine } from "../engine.js";
+import { takeFetched } from "../messages/fetched.js";
 
 /** Streams that are followed at once. One that is dropped is fetched again at its next chunk. */
 const FOLLOWED_MAX = 500;
@@ -83,7 +84,7 @@ export class Streams {
   }
 
   async #store(thread: string, message: Message): Promise<void> {
-    await this.engine.took({ messages: await this.engine.takeFetched(thread, [message]), removed: [], recover: false });
+    await this.engine.took({ messages: await takeFetched(this.engine, thread, [message]), removed: [], recover: false });
   }
 
   /** Makes one request for a gap. If the gap remains after the pause, the next chunk causes another. */

@@ -17,10 +17,10 @@ export function descriptionIn(known: readonly UnverifiedDevice[], device: string
 
 export class OwnDevices {
   unverified: UnverifiedDevice[] = [];
-  private readonly checking = new Retry(() => this.refresh());
+  readonly #checking = new Retry(() => this.#refresh());
   /** The news since the running check began. It is `null` between checks. */
-  private news: Set<string> | null = null;
-  private newsOfLastCheck = new Set<string>();
+  #news: Set<string> | null = null;
+  #newsOfLastCheck = new Set<string>();
 
   constructor(
     private readonly api: Api,
@@ -35,31 +35,31 @@ export class OwnDevices {
 
   /** Checks in the background, and retries until the server responds. */
   check(): void {
-    this.checking.start();
+    this.#checking.start();
   }
 
   /** Handles news about the user's own devices. A check can itself produce the same news each time, which must not start checks forever. */
   heard(news: DeviceNews): void {
     const key = JSON.stringify(news);
-    this.news?.add(key);
-    if (this.news === null || !this.newsOfLastCheck.has(key)) this.check();
+    this.#news?.add(key);
+    if (this.#news === null || !this.#newsOfLastCheck.has(key)) this.check();
   }
 
-  private async refresh(): Promise<void> {
-    const news = (this.news = new Set<string>());
+  async #refresh(): Promise<void> {
+    const news = (this.#news = new Set<string>());
     const ids = await this.keep.unverifiedDevices().finally(() => {
-      this.newsOfLastCheck = news;
-      this.news = null;
+      this.#newsOfLastCheck = news;
+      this.#news = null;
     });
     // The warning does not wait for the descriptions.
     const known = ids.map((device) => descriptionIn(this.unverified, device));
-    await this.set(known);
+    await this.#set(known);
     if (known.every(({ signedIn }) => signedIn !== null)) return;
     const { describeDevices } = await import("./backup.js");
-    await this.set(await describeDevices(this.api, ids, known));
+    await this.#set(await describeDevices(this.api, ids, known));
   }
 
-  private async set(devices: UnverifiedDevice[]): Promise<void> {
+  async #set(devices: UnverifiedDevice[]): Promise<void> {
     if (JSON.stringify(devices) === JSON.stringify(this.unverified)) return;
     this.unverified = devices;
     this.push({ t: "unverified", devices });
@@ -68,6 +68,6 @@ export class OwnDevices {
   }
 
   close(): void {
-    this.checking.close();
+    this.#checking.close();
   }
 }

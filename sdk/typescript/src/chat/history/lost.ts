@@ -1,48 +1,74 @@
 // The messages that this device has stored and the server has lost.
 //
-// Owns: their ids, and when threads are compared with the server.
+// Owns: their ids, when threads are compared with the server, and when expired messages are erased.
 // Must not know: how a thread is compared.
-// Invariants: a lost message stays in its store. It stops being lost when the server returns it, as after a second restore.
+// Invariants: a lost message stays in its store until it expires. It stops being lost when the server returns it, as after a second
+// restore.
 
 import type { Reload } from "../../realtime/position.js";
 import type { Engine } from "../engine.js";
+import type { Millis } from "../model.js";
 import { Retry } from "../retry.js";
 
 const PREFIX = "history.";
 const LOST = `${PREFIX}lost.`;
 export const GENERATION = `${PREFIX}generation`;
+/** The longest wait for an expiry. Timers overflow after 24 days, and pause while the device sleeps. */
+const WAIT_MAX_MS = 3_600_000;
+
+export const ERASED = 1;
+/** The thread, creation time and expiry time of a lost message, until its copy is erased. */
+export type LostCopy = { readonly thread: string; readonly at: Millis; readonly expires: Millis | undefined } | typeof ERASED;
 
 export class LostMessages {
   /** The number of times that the history has changed. */
   generation = 0;
-  readonly #ids = new Set<string>();
+  /** By message id. */
+  readonly copies = new Map<string, LostCopy>();
   readonly #reconciling = new Retry(async () => (await import("./reconcile.js")).reconcile(this.engine));
+  readonly #expiring = new Retry(async () => {
+    const next = await (await import("./expiry.js")).eraseExpired(this.engine);
+    clearTimeout(this.#timer);
+    if (next < Infinity && !this.engine.isClosed) this.#timer = setTimeout(() => this.expire(), Math.min(next - Date.now(), WAIT_MAX_MS));
+  });
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly engine: Engine) {}
 
   async load(): Promise<void> {
-    for (const [key, value] of await this.engine.database.tables.entries<number>("values", PREFIX)) {
-      if (key === GENERATION) this.generation = value;
-      else this.#ids.add(key.slice(LOST.length));
+    for (const [key, value] of await this.engine.database.tables.entries("values", PREFIX)) {
+      if (key === GENERATION) this.generation = value as number;
+      else this.copies.set(key.slice(LOST.length), value as LostCopy);
     }
   }
 
   has(id: string): boolean {
-    return this.#ids.has(id);
+    return this.copies.has(id);
   }
 
   without<M extends { readonly id: string }>(messages: readonly M[]): M[] {
     return messages.filter(({ id }) => !this.has(id));
   }
 
-  /** Records whether the server lacks these messages. Returns those for which that is new. */
-  async set<M extends { readonly id: string }>(messages: readonly M[], isLost: boolean): Promise<M[]> {
-    const changed = messages.filter(({ id }) => this.has(id) !== isLost);
-    if (changed.length === 0) return [];
-    const rows = changed.map(({ id }) => ["values", LOST + id, isLost ? 1 : undefined] as const);
+  /** Records that the server has returned these messages. */
+  async found(messages: readonly { readonly id: string }[]): Promise<void> {
+    await this.write(messages.filter(({ id }) => this.has(id)).map(({ id }) => [id]));
+  }
+
+  /** Durably changes {@link copies}. An id without a value is removed. */
+  async write(changes: readonly (readonly [id: string, copy?: LostCopy])[]): Promise<void> {
+    if (changes.length === 0) return;
+    const rows = changes.map(([id, copy]) => ["values", LOST + id, copy] as const);
     await this.engine.database.tables.write(rows, true);
-    for (const { id } of changed) this.#ids[isLost ? "add" : "delete"](id);
-    return changed;
+    for (const [id, copy] of changes) {
+      if (copy) this.copies.set(id, copy);
+      else this.copies.delete(id);
+    }
+  }
+
+  /** Erases the lost messages that have expired, and schedules the next erasure. */
+  expire(): void {
+    if ([...this.copies.values()].some((copy) => copy !== ERASED)) this.#expiring.start();
   }
 
   /** Returns `id`, or if that message is lost, the newest one before it that is not. The result is empty if there is none. */
@@ -67,5 +93,7 @@ export class LostMessages {
 
   close(): void {
     this.#reconciling.close();
+    this.#expiring.close();
+    clearTimeout(this.#timer);
   }
 }

@@ -10,6 +10,7 @@ import type { Sends } from "../messages/sends.js";
 // Fake timers do not wait for a module that is loaded on demand.
 beforeAll(async () => {
   await Promise.all([
+    import("./expiry.js"),
     import("./reconcile.js"),
     import("./reset.js"),
     import("../threads/followed-list.js"),
@@ -172,4 +173,57 @@ test("a group's changes are applied and noted if their numbers are used again", 
   await device.take(device.model.replay());
   const { title, notes } = device.engine.thread(thread.id);
   expect([title, notes.map((note) => note.title)]).toEqual(["New", ["First lost", "Second lost", "New"]]);
+});
+
+describe("the server cannot erase a lost message, so the device does", () => {
+  const HOUR = 3_600_000;
+
+  /** Returns a device that has received a message, which a restore then removes from the server. */
+  async function withLost(lifetime?: number) {
+    const { thread, device, restore } = await synced();
+    const { id } = thread.send("ben");
+    const expiry = lifetime && { expires_at: new Date(Date.now() + lifetime).toISOString() };
+    await device.wake(device.model.replay().map((frame) => ({ ...frame, ...expiry })));
+    await device.reload(restore());
+    const stored = () => device.engine.contents.message(thread.id, id);
+    const setMaxAge = (seconds: number | null) => {
+      const { seq } = device.engine.thread(thread.id);
+      const frame = { t: "thread", op: "updated", thread_id: thread.id, seq: seq + 1, by: "ben", at: new Date().toISOString() };
+      return device.take([{ ...frame, max_age_seconds: seconds }]);
+    };
+    return { thread, device, id, stored, setMaxAge };
+  }
+
+  test.each([false, true])("at its expiry time; after a restart without a connection: %s", async (isRestarted) => {
+    const { device, id, stored } = await withLost(3 * HOUR);
+    await device.wake();
+    if (isRestarted) await device.restart(true);
+    await settle(3 * HOUR - 10_000);
+    expect(await stored()).toMatchObject({ kind: "plain" });
+    device.changes.length = 0;
+    await settle(10_000);
+    expect(await stored()).toMatchObject({ kind: "expired", text: "" });
+    expect(device.changes).toContainEqual({ t: "message", message: expect.objectContaining({ id, content: "expired" }) as object });
+  });
+
+  test("if it expired before the comparison", async () => {
+    const { device, stored } = await withLost(HOUR);
+    await settle(2 * HOUR);
+    await device.wake();
+    expect(await stored()).toMatchObject({ kind: "expired", text: "" });
+  });
+
+  test("at the thread's current maximum age", async () => {
+    const { thread, device, stored, setMaxAge } = await withLost();
+    await device.wake();
+    await setMaxAge(3600);
+    await setMaxAge(null);
+    await settle(2 * HOUR);
+    expect(await stored()).toMatchObject({ kind: "plain" });
+    await setMaxAge(3600);
+    await settle();
+    expect(await stored()).toMatchObject({ kind: "expired", text: "" });
+    // The server erases the others, unless a legal hold applies.
+    expect((await device.engine.contents.history(thread.id, 10)).map(({ kind }) => kind)).toEqual(["plain", "plain", "plain", "expired"]);
+  });
 });

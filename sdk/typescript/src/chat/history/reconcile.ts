@@ -14,6 +14,8 @@ import { successorOf } from "../../messages/ids.js";
 import type { Engine } from "../engine.js";
 import { isOver } from "../failure.js";
 import type { StoredThread } from "../storage/database.js";
+import { erase } from "./expiry.js";
+import { takeFetched } from "../messages/fetched.js";
 
 const PAGE = 100;
 /** The server returns an empty page after it has skipped many messages that the user cannot see. */
@@ -58,11 +60,12 @@ async function comparePage(engine: Engine, id: string, range: Range): Promise<Ra
   const listed = new Set(page.messages.map((message) => message.id));
   const absent = compared.filter((kept) => !listed.has(kept.id));
   const known = page.messages.filter((message) => compared.some((kept) => kept.id === message.id));
-  const lost = await engine.lost.set(
-    absent.filter((kept) => !mayBeWithheld(engine, thread, kept, range)),
-    true,
-  );
-  await engine.took({ ...NOTHING, messages: [...lost, ...(await engine.takeFetched(id, known))] });
+  const lost = engine.lost.without(absent.filter((kept) => !mayBeWithheld(engine, thread, kept, range)));
+  await engine.lost.write(lost.map((kept) => [kept.id, { thread: id, at: Date.parse(kept.createdAt), expires: thread.expiring[kept.id] }]));
+  await engine.took({ ...NOTHING, messages: [...lost, ...(await takeFetched(engine, id, known))] });
+  // The server may have lost these too, and then sends no `del` frame for them.
+  for (const kept of absent) if (!isGone(kept) && engine.shown(kept).content === "expired") await erase(engine, id, kept.id);
+  engine.lost.expire();
   const lowest = compared[0]?.id;
   if (lowest === undefined) throw new Error("the server returned messages outside the requested range");
   return since === 0 && absent.length === 0 ? undefined : { ...range, before: lowest };

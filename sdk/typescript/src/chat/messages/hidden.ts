@@ -15,33 +15,33 @@ const ROOTS_MAX = 5000;
 const PREVIEW_DEPTH = 150;
 
 export class HiddenMessages {
-  private ids = new Set<string>();
-  private roots = new Map<string, string>();
+  #ids = new Set<string>();
+  #roots = new Map<string, string>();
   readonly notes: Notes = {
     isSparse: true,
-    get: (id) => this.roots.get(id),
+    get: (id) => this.#roots.get(id),
     set: (ids, root) => {
-      for (const id of ids) this.roots.set(id, root);
-      return this.engine.database.setValue(ROOTS, [...this.roots].slice(-ROOTS_MAX));
+      for (const id of ids) this.#roots.set(id, root);
+      return this.engine.database.setValue(ROOTS, [...this.#roots].slice(-ROOTS_MAX));
     },
   };
 
   constructor(private readonly engine: Engine) {}
 
   async load(): Promise<void> {
-    this.ids = new Set(await this.engine.database.value<string[]>(HIDDEN));
-    this.roots = new Map(await this.engine.database.value<[string, string][]>(ROOTS));
+    this.#ids = new Set(await this.engine.database.value<string[]>(HIDDEN));
+    this.#roots = new Map(await this.engine.database.value<[string, string][]>(ROOTS));
   }
 
   has(id: string): boolean {
-    return this.ids.has(id);
+    return this.#ids.has(id);
   }
 
   /** Hides messages that the server has already recorded as deleted for this user. */
   async erase(thread: string, ids: readonly string[]): Promise<void> {
     const { engine } = this;
-    for (const id of ids) this.ids.add(id);
-    await engine.database.setValue(HIDDEN, [...this.ids]);
+    for (const id of ids) this.#ids.add(id);
+    await engine.database.setValue(HIDDEN, [...this.#ids]);
     for (const id of ids) await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
   }
 

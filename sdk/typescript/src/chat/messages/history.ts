@@ -6,6 +6,7 @@ import { isOver } from "../failure.js";
 import type { Message } from "../model.js";
 import { PAGE } from "../storage/database.js";
 import { behind, between, END, fetched } from "./holes.js";
+import { takeFetched } from "./fetched.js";
 
 const REST_PAGE = 100;
 /** This many messages fill a screen, so they are returned without waiting for the cluster. */
@@ -77,7 +78,7 @@ async function fill(engine: Engine, id: string, before: string): Promise<void> {
     const lowest = page.messages.at(-1)?.id ?? null;
     // A page may be empty and still have a next one.
     if (lowest === null && cursor !== null) continue;
-    await engine.takeFetched(id, page.messages);
+    await takeFetched(engine, id, page.messages);
     // The page may predate the changes that the new resume id stands for, so the hole remains.
     if ((resumeId && resumeId !== engine.revisions.resumeId) || generation !== engine.lost.generation) return;
     const thread = engine.thread(id);

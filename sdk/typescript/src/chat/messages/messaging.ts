@@ -14,6 +14,7 @@ import type { MessagingCall } from "../tabs/handlers.js";
 import type { Sends } from "./sends.js";
 import { withSettings } from "../threads/threads.js";
 import type { HistoryFilter } from "../../messages/cleartext.js";
+import { takeFetched } from "./fetched.js";
 
 const PAGE = 100;
 const NEIGHBOURS = 25;
@@ -27,7 +28,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
   async function filtered(thread: string, filter: HistoryFilter, cursor: string | null): Promise<{ messages: Message[]; cursor: string | null }> {
     const query = { page_size: PAGE, ...(cursor === null ? filter : { cursor }) };
     const page = await api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: thread }, query });
-    const messages = (await engine.takeFetched(thread, page.messages)).map((kept) => engine.shown(kept)).sort((a, b) => (a.id < b.id ? -1 : 1));
+    const messages = (await takeFetched(engine, thread, page.messages)).map((kept) => engine.shown(kept)).sort((a, b) => (a.id < b.id ? -1 : 1));
     engine.people.want(messages.map(({ sender }) => sender));
     return { messages, cursor: page.next_cursor };
   }
@@ -114,7 +115,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     async neighbours({ thread, id, side }) {
       const query = { page_size: NEIGHBOURS, replies: "exclude" as const, ...(side === "earlier" ? { before: id } : { since: id }) };
       const page = await api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: thread }, query });
-      const messages = (await engine.takeFetched(thread, page.messages)).map((kept) => engine.shown(kept));
+      const messages = (await takeFetched(engine, thread, page.messages)).map((kept) => engine.shown(kept));
       return { messages: messages.sort((a, b) => (a.id < b.id ? -1 : 1)), more: page.next_cursor !== null };
     },
     async media({ thread, cursor }) {

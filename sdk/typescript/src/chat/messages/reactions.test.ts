@@ -3,6 +3,7 @@ import { engineOf, inMemory } from "../../../test/support/engine.js";
 import { MessengerError } from "../../index.js";
 import { handlersOf } from "../tabs/handlers.js";
 import { threadOf } from "../threads/threads.js";
+import { takeFetched } from "./fetched.js";
 
 const TIME = "2026-01-01T00:00:00.000Z";
 const target = { thread: "t", id: "1".padStart(26, "0") };
@@ -25,7 +26,7 @@ async function start(error: string, databases = inMemory()) {
   await engine.load(await engine.database.known());
   if (!engine.threads.has("t")) {
     engine.set(threadOf(THREAD as never, undefined));
-    await engine.takeFetched("t", [MESSAGE as never]);
+    await takeFetched(engine, "t", [MESSAGE as never]);
   }
   const calls = handlersOf(engine);
   const react = async (emoji: string, on = true) => calls.react({ ...target, emoji, on });

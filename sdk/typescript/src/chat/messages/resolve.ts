@@ -8,13 +8,14 @@ import { isInaccessible } from "../../errors.js";
 import { textOf, type KeptMessage, type Message as WireMessage } from "../../index.js";
 import type { Engine } from "../engine.js";
 import type { Message } from "../model.js";
+import { takeFetched } from "./fetched.js";
 
 async function keptOf(engine: Engine, wire: WireMessage): Promise<KeptMessage | undefined> {
   const { id, thread_id: thread } = wire;
   if (engine.isReadable(thread)) return textOf(wire);
   // Without encryption, the device cannot open the thread either.
   if (!engine.encryption || !engine.threads.has(thread)) return undefined;
-  return (await engine.contents.message(thread, id)) ?? (await engine.takeFetched(thread, [wire]))[0];
+  return (await engine.contents.message(thread, id)) ?? (await takeFetched(engine, thread, [wire]))[0];
 }
 
 export async function resolveMessages(engine: Engine, wires: readonly WireMessage[]): Promise<(Message | null)[]> {

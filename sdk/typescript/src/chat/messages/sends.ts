@@ -24,7 +24,7 @@ interface Send {
 }
 
 export class Sends {
-  private readonly turns = new Turns(1);
+  readonly #turns = new Turns(1);
 
   constructor(
     private readonly database: Database,
@@ -34,7 +34,7 @@ export class Sends {
 
   /** Calls `queue`, which returns the message's `clientSeq`, unless a call with the same key has already queued the message. */
   once(message: { key: string; thread: string; text: string }, queue: () => Promise<number>): Promise<void> {
-    return this.turns.take(async () => {
+    return this.#turns.take(async () => {
       const { key, thread, text } = message;
       const sends = (await this.database.value<Send[]>(SENDS)) ?? [];
       const earlier = sends.find((send) => send.key === key);

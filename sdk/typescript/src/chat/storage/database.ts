@@ -9,6 +9,8 @@ export interface StoredThread extends Thread {
   holes: Hole[];
   /** When messages of it disappear. */
   expiring: Record<string, Millis>;
+  /** The thread's own maximum age of messages. The device applies it only to lost messages, and the server to all others. */
+  maxAgeSeconds?: number | null | undefined;
   /** The cluster may not know yet how far this user has read. */
   isReadUntold?: boolean;
   /** How many displayed messages follow the read marker, which stays before a message that may still be recovered. */

@@ -11,6 +11,7 @@ import { historyOf } from "../messages/history.js";
 import type { Args } from "../tabs/calls.js";
 import { Database } from "./database.js";
 import { ReadableCache } from "./readable-cache.js";
+import { takeFetched } from "../messages/fetched.js";
 
 const time = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
 const idOf = (number: number): string => String(number).padStart(26, "0");
@@ -310,7 +311,7 @@ test("the rest of a backlog stays unread if its first messages are read while it
 test("a message stays unread if a page of replies follows it", async () => {
   const { engine, calls } = await start();
   engine.set({ ...engine.thread("open"), newest: idOf(152), unread: 2 });
-  await engine.takeFetched("open", Array.from({ length: 152 }, (_, index) => wireMessage("open", index + 1, "text", index < 2 ? {} : { root_id: idOf(1) })));
+  await takeFetched(engine, "open", Array.from({ length: 152 }, (_, index) => wireMessage("open", index + 1, "text", index < 2 ? {} : { root_id: idOf(1) })));
   await calls.read({ thread: "open", upTo: idOf(1) });
   expect(engine.thread("open").unread).toBe(1);
 });

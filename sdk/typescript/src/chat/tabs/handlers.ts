@@ -7,7 +7,9 @@ import type { Engine } from "../engine.js";
 import { Sends } from "../messages/sends.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import { historyOf } from "../messages/history.js";
-import { withDraft, withPosition } from "../threads/threads.js";
+import { withDraft } from "../threads/drafts.js";
+import { withPosition } from "../threads/threads.js";
+import { takeFetched } from "../messages/fetched.js";
 
 // The handlers of these calls are loaded on first use.
 const DEVICES = [
@@ -53,7 +55,7 @@ export function handlersOf(engine: Engine): Handlers {
       const kept = await contents.message(thread, id);
       if (kept !== undefined) return engine.shown(kept);
       const wire = await api.get("/v1/messages/{message_id}", { path: { message_id: id } });
-      const [taken] = await engine.takeFetched(thread, [wire]);
+      const [taken] = await takeFetched(engine, thread, [wire]);
       return taken === undefined ? null : engine.shown(taken);
     },
     async send({ thread, key, text: typed, replyTo, files = [], extras = {} }) {

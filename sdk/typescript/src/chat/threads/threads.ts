@@ -73,6 +73,7 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     channel: isOvertaken ? before.channel : channelOf(wire, wire.member_count ?? 0),
     rules: isOvertaken ? before.rules : (wire.rules ?? undefined),
     metadata: isOvertaken ? before.metadata : wire.metadata,
+    maxAgeSeconds: isOvertaken ? before.maxAgeSeconds : wire.max_age_seconds,
     readable: wire.encryption === "server",
     title: isOvertaken ? before.title : wire.title,
     about: isOvertaken ? before.about : wire.description,
@@ -216,6 +217,7 @@ export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string):
         about: frame.description === undefined ? thread.about : frame.description,
         picture: frame.picture === undefined ? thread.picture : frame.picture,
         metadata: frame.metadata ?? thread.metadata,
+        maxAgeSeconds: frame.max_age_seconds === undefined ? thread.maxAgeSeconds : frame.max_age_seconds,
         rules: frame.rules ?? thread.rules,
         limits: frame.limits ? limitsFrom(frame.limits.effective) : thread.limits,
         channel: thread.channel && (channelOf(frame, thread.channel.count) ?? thread.channel),
@@ -262,12 +264,6 @@ export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThrea
 /** Whether a group claims to continue a known one, and this device has not confirmed that. */
 export function mayContinue({ continues, metadata, readable, left }: StoredThread, known: ReadonlyMap<unknown, StoredThread>): boolean {
   return !continues && !readable && !left && known.has(metadata?.["continues"]);
-}
-
-export function withDraft(thread: StoredThread, root: string | undefined, text: string): StoredThread {
-  if (root === undefined) return { ...thread, draft: text };
-  const drafts = Object.entries({ ...thread.replyDrafts, [root]: text });
-  return { ...thread, replyDrafts: Object.fromEntries(drafts.filter(([, draft]) => draft !== "")) };
 }
 
 export function withPosition(thread: StoredThread, root: string, position: ReadingPosition | null): StoredThread {

@@ -11,10 +11,10 @@ const HISTORY_FRESH_MS = 600_000;
 const PATIENCE_MS = 2_000;
 
 export class OwnGroups {
-  private ids = new Set<string>();
-  private loadedAt = -Infinity;
-  private isLoaded = false;
-  private loading: Promise<void> | undefined;
+  #ids = new Set<string>();
+  #loadedAt = -Infinity;
+  #isLoaded = false;
+  #loading: Promise<void> | undefined;
 
   constructor(
     private readonly api: Api,
@@ -23,24 +23,24 @@ export class OwnGroups {
   ) {}
 
   has({ id }: { id: string }): boolean {
-    return this.ids.has(id);
+    return this.#ids.has(id);
   }
 
   /** Loads the groups if one of these earlier messages needs them. */
   async prepare(messages: readonly KeptMessage[]): Promise<void> {
-    if (messages.some(({ groupMentions }) => groupMentions)) await this.refresh(this.isLoaded ? HISTORY_FRESH_MS : FRESH_MS);
+    if (messages.some(({ groupMentions }) => groupMentions)) await this.refresh(this.#isLoaded ? HISTORY_FRESH_MS : FRESH_MS);
   }
 
   /** Loads the groups, unless they were loaded within `maxAge` milliseconds. */
   async refresh(maxAge = FRESH_MS): Promise<void> {
-    if (Date.now() - this.loadedAt > maxAge && !this.isGuest()) {
-      this.loadedAt = Date.now();
-      this.loading = this.load().catch(() => undefined);
+    if (Date.now() - this.#loadedAt > maxAge && !this.isGuest()) {
+      this.#loadedAt = Date.now();
+      this.#loading = this.#load().catch(() => undefined);
     }
-    await this.loading;
+    await this.#loading;
   }
 
-  private async load(): Promise<void> {
+  async #load(): Promise<void> {
     const signal = AbortSignal.timeout(PATIENCE_MS);
     const ids = new Set<string>();
     let cursor: string | null = null;
@@ -54,7 +54,7 @@ export class OwnGroups {
       for (const { id } of page.user_groups) ids.add(id);
       cursor = page.next_cursor;
     } while (cursor !== null);
-    this.ids = ids;
-    this.isLoaded = true;
+    this.#ids = ids;
+    this.#isLoaded = true;
   }
 }

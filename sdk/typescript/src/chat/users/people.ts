@@ -37,12 +37,12 @@ export class People {
   /** The users whose presence this connection has reported, and will keep reporting. */
   readonly announced = new Set<string>();
   /** The profiles that were requested since this connection caught up. Frames keep them current. */
-  private current: Set<string> | undefined;
-  private readonly wanted = new Set<string>();
+  #current: Set<string> | undefined;
+  readonly #wanted = new Set<string>();
   /** The users of the request in flight. */
-  private requested: string[] = [];
+  #requested: string[] = [];
   private asking: Promise<void> | null = null;
-  private held: Promise<void> | undefined;
+  #held: Promise<void> | undefined;
 
   constructor(
     private readonly api: Api,
@@ -56,44 +56,44 @@ export class People {
 
   /** Requests the profiles that are neither known nor in flight, or all of them if `again` is set. */
   want(users: Iterable<string>, again = false): void {
-    for (const user of users) if (again || !(this.known.has(user) || this.requested.includes(user))) this.wanted.add(user);
-    if (this.wanted.size > 0) this.asking ??= this.ask().finally(() => (this.asking = null));
+    for (const user of users) if (again || !(this.known.has(user) || this.#requested.includes(user))) this.#wanted.add(user);
+    if (this.#wanted.size > 0) this.asking ??= this.#ask().finally(() => (this.asking = null));
   }
 
   /** Requests profiles that may have changed while the device was offline. */
   renew(users: readonly string[]): void {
-    this.want(users.filter((user) => !this.current?.has(user)), true);
+    this.want(users.filter((user) => !this.#current?.has(user)), true);
   }
 
   /** Delays new requests until the result is called, so that they are combined with one that is about to follow. */
   hold(): () => void {
     let release: () => void;
-    this.held = new Promise((resolve) => (release = resolve));
+    this.#held = new Promise((resolve) => (release = resolve));
     return () => release();
   }
 
-  private async ask(): Promise<void> {
+  async #ask(): Promise<void> {
     // Those of one burst of frames go into one request.
     await new Promise((resolve) => setTimeout(resolve, 20));
-    await this.held;
-    while (this.wanted.size > 0) {
-      const ids = (this.requested = [...this.wanted].slice(0, BATCH));
-      for (const id of ids) this.wanted.delete(id);
+    await this.#held;
+    while (this.#wanted.size > 0) {
+      const ids = (this.#requested = [...this.#wanted].slice(0, BATCH));
+      for (const id of ids) this.#wanted.delete(id);
       const before = new Map(ids.map((id) => [id, this.known.get(id)]));
-      const { current } = this;
+      const current = this.#current;
       try {
         const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(",") } });
         // A profile that changed during the request may be newer than the response, so it is requested again.
         const changed = ids.filter((id) => this.known.get(id) !== before.get(id));
-        for (const id of changed) this.wanted.add(id);
+        for (const id of changed) this.#wanted.add(id);
         await this.keep(users.map(personOf).filter(({ id }) => !changed.includes(id)));
         for (const id of ids) current?.add(id);
       } catch (error) {
         // The next call of `want` requests them again.
-        if (isRetryable(error)) for (const id of ids) this.wanted.add(id);
+        if (isRetryable(error)) for (const id of ids) this.#wanted.add(id);
         return;
       } finally {
-        this.requested = [];
+        this.#requested = [];
       }
     }
   }
@@ -125,12 +125,12 @@ export class People {
   }
 
   connected(): void {
-    this.current = new Set();
+    this.#current = new Set();
   }
 
   /** Presence is unknown without a connection. */
   disconnected(): void {
-    this.current = undefined;
+    this.#current = undefined;
     this.announced.clear();
     for (const [user, { status }] of this.presence) if (status !== "offline") this.seen({ user_id: user, status: "offline", last_seen: null });
   }

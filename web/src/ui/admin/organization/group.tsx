@@ -5,6 +5,7 @@
 import { NameMarks } from "#react/people/name";
 import { Avatar, Face } from "#react/shared/avatar";
 import { Icon, IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import type { UserGroup } from "messenger-sdk";
 import type { ServerRole } from "messenger-sdk/team";
 import type { JSX } from "preact";
@@ -112,7 +113,7 @@ function AddRow({ label, onClick }: { label: string; onClick(): void }): JSX.Ele
     <li>
       <button type="button" class="person" onClick={onClick}>
         <span class="avatar m h0">
-          <Icon name="plus" />
+          <Icon name={moreIcons.plus} />
         </span>
         <span class="grow name">{label}</span>
       </button>
@@ -227,7 +228,7 @@ export function GroupDialog({ listed, onChange }: { listed: UserGroup; onChange(
         <ul class="entries">
           <Entry icon="edit" label={t().edit} open={() => openDialog(<Rename group={group} onChange={changed} />)} />
           <Entry
-            icon="trash"
+            icon={moreIcons.trash}
             danger
             label={to().deleteGroup}
             open={() => ask(ta().deleteAsk(group.name), deleteHint, to().deleteGroup, remove)}

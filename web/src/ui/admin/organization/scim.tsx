@@ -3,6 +3,7 @@
 // Invariant: a token is displayed once and is not stored.
 
 import { IconButton } from "#react/shared/icons";
+import { moreIcons } from "#react/shared/more-icons";
 import type { ManagedApiKey } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -114,7 +115,7 @@ export function Scim(): JSX.Element {
                   {key.expires_at !== null && ` · ${ta().expires(dateOf(key.expires_at))}`}
                 </span>
               </span>
-              <IconButton icon="trash" label={`${ta().revoke}: ${name}`} onClick={confirm} />
+              <IconButton icon={moreIcons.trash} label={`${ta().revoke}: ${name}`} onClick={confirm} />
             </li>
           );
         })}
