@@ -66,8 +66,8 @@ pub(super) async fn check_is_first(config: &Config, locations: &[Location]) -> R
     let (cluster, marker) = (config.cluster_id()?, marker(config));
     let refuse = |evidence: String| {
         Err(BootError::Refused(format!(
-            "{} is empty, but {evidence} shows that cluster {cluster} exists. Mount the node's disk, replace the node, or restore \
-             a backup; see docs/troubleshooting/copies.md",
+            "{} is empty, but {evidence} shows that cluster {cluster} exists. Mount the node's disk, replace the node \
+             (docs/troubleshooting/dead-node.md), or restore a backup (docs/troubleshooting/copies.md)",
             config.node.data_dir.display()
         )))
     };

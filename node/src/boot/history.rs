@@ -59,11 +59,11 @@ impl Node {
 
     /// A node that is down may have the lost entries. If it returns after the wait, it is contradicted, and its entries are kept.
     async fn meet_all_nodes(&self, record: &ClusterState) {
-        self.readiness
-            .waiting("the data directory is an old copy; waiting for all other nodes, which may have newer data");
         let others = || record.present().filter(|node| node.id != self.host.node() && node.state != NodeState::Absent);
         let until = Instant::now() + MEET_WITHIN;
         while Instant::now() < until && !others().all(|node| self.links.connected().contains(&node.id)) {
+            self.readiness
+                .waiting("the data directory is an old copy; waiting for all other nodes, which may have newer data");
             sleep(POLL_EVERY).await;
         }
     }

@@ -174,6 +174,8 @@ impl Backups {
         }
         // A new gap gets time to close, because another replica may have the missing entries.
         let needs_base = rule.has_gap && (had_gap || known.is_none());
+        let timeline = self.host.record().borrow().timeline().id;
+        let is_abandoned = newest.as_ref().is_some_and(|it| it.timeline_id() != timeline && !rule.every.is_zero());
         let is_damaged = match newest.filter(|_| self.leads() && (self.config.continuous || !rule.every.is_zero())) {
             Some(newest) => log::marked_damaged(&store, cluster).await.map_err(one_line)? == Some(newest.backup_id),
             None => false,
@@ -182,7 +184,7 @@ impl Backups {
         if self.host.record().borrow().is_unconfirmed() {
             return Ok(());
         }
-        if !self.leads() || !(needs_base || is_damaged || rule.is_due(known, self.clock.agreed())) {
+        if !self.leads() || !(needs_base || is_damaged || is_abandoned || rule.is_due(known, self.clock.agreed())) {
             return Ok(());
         }
         self.history.check_owns_backups().await?;

@@ -20,7 +20,7 @@ use messenger_proto::timeline::{BeginTimeline, TimelineCause};
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::{Host, HostError};
 use messenger_raft::transport::Runs;
-use messenger_service::cluster::timelines::{Location, LocationError};
+use messenger_service::cluster::timelines::{Location, LocationError, Takeover};
 use messenger_service::files::timeline_records::{Owner, RENEW_EVERY, RunRecord, SILENT_AFTER, TimelineRecords};
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -261,7 +261,13 @@ impl HistoryWatch {
             // Only a restore or its confirmation takes a location from another cluster.
             Some(owner) if !owner.is_of(&record) && record.is_unconfirmed() => {}
             Some(owner) if !owner.precedes(&record) => {}
-            _ => drop(location.take_over(&record, self.clock.agreed(), false).await?),
+            _ => {
+                if location.take_over(&record, self.clock.agreed(), false).await? != Takeover::Done {
+                    return Err(Interrupted::Unavailable(format!(
+                        "another cluster is running on {location}; stop one of them"
+                    )));
+                }
+            }
         }
         // The first record precedes readiness, but the node is about to serve.
         let is_serving = progress.written.is_none() || self.readiness.is_serving() || self.readiness.is_misconfigured();

@@ -39,6 +39,9 @@ impl Cluster {
         cluster.kill(1);
         let _ended = cluster.wait_dev();
         std::fs::remove_dir_all(cluster.node_directory(1).join("data")).expect("the node had a directory");
+        // A cluster is created only if nothing shows that it has existed.
+        std::fs::remove_dir_all(cluster.data().join("media")).expect("the cluster had file storage");
+        std::fs::remove_file(cluster.config(1).with_added_extension("bootstrapped")).expect("the node left a marker");
         let config = std::fs::read_to_string(cluster.config(1)).expect("it has a configuration");
         std::fs::write(cluster.config(1), change(&config)).expect("the directory is writable");
         cluster.restart(1);

@@ -2,8 +2,8 @@
 
 use super::backup_files::{run, stdout};
 use super::copies::{copy_of, put_back, refusal, send};
-use crate::moderation::administration::with_role;
 use jiff::{SignedDuration, Timestamp};
+use messenger_tests::accounts::{PASSWORD, auth, device_of, register};
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, base64, ids, number, text, text_of, unique};
 use messenger_tests::wait;
@@ -113,7 +113,9 @@ async fn after_a_rollback_a_device_reloads_and_misses_no_new_message() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_it_is_confirmed() {
     let cluster = Cluster::start(SINGLE);
-    let (admin, ann) = (with_role(&cluster, "admin").await, cluster.device(1, "ann", "phone"));
+    let (admin, ann) = (register(&cluster, "dora", None).await, cluster.device(1, "ann", "phone"));
+    let _dismissed = register(&cluster, "mallory", None).await;
+    stdout(&run(&cluster, &["user", "role", "dora", "admin"]));
     let (held, other) = (ann.group("case", &["ben"]).await, ann.readable_group("news", &["ben"]).await);
     let file = ann.send_file(&held, "evidence").await;
     let key = stdout(&run(&cluster, &["key", "create", "--id", "ann", "--scopes", "chat.read"]));
@@ -137,7 +139,7 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
         old.get(&format!("/v1/threads/{held}/messages")).await.expect_problem(503, "unavailable");
     }
     let review = cluster.does(1, &["confirm-restore", "--dry-run"]);
-    for expected in [&*format!("{scheduled} from ann"), "API keys: 1", "accounts: 1", "older than 25 seconds"] {
+    for expected in [&*format!("{scheduled} from ann"), "API keys: 1", "accounts: 2", "older than 25 seconds"] {
         assert!(review.contains(expected), "{review}");
     }
     let doctor = cluster.messenger_as("prometheus", &["doctor", "--config", &cluster.config(1).to_string_lossy()]);
@@ -145,7 +147,11 @@ async fn a_rollback_erases_and_sends_nothing_and_admits_no_old_credential_until_
     assert!(doctor.contains("confirm-restore"), "{doctor}");
 
     // The operator repeats the lost changes with new tokens.
-    let admin = cluster.device(1, &admin.user, "repair");
+    let sign_in = async |name| {
+        auth(&cluster, 1, "login", &json!({"username": name, "password": PASSWORD, "device_id": "repair"})).await
+    };
+    assert!(text(&sign_in("mallory").await.expect_problem(503, "unavailable"), "detail").contains("operator"));
+    let admin = device_of(&cluster, 1, &sign_in("dora").await.expect(200));
     let _ = admin.put(&legal_hold, &json!({})).await.expect(204);
     admin.delete(&legal_hold).await.expect_problem(403, "forbidden");
     admin.put("/v1/admin/retention", &json!({"max_age_seconds": 1})).await.expect_problem(403, "forbidden");

@@ -94,9 +94,9 @@ async fn a_store_without_conditional_puts_and_bulk_deletes_is_usable() {
     let store = s3::S3::start().await;
     store.contents().is_minimal = true;
     let cluster = Cluster::keeping_files_in(THREE, &format!("s3://{}/chat", s3::BUCKET), store.environment());
-    // The nodes write the record under `clusters/` in the background.
-    let keys =
-        || store.contents().objects.keys().filter(|key| !key.contains("/clusters/")).cloned().collect::<Vec<String>>();
+    // The nodes write the records under `clusters/` and `timelines/` in the background.
+    let is_record = |key: &&String| key.contains("/clusters/") || key.contains("/timelines/");
+    let keys = || store.contents().objects.keys().filter(|key| !is_record(key)).cloned().collect::<Vec<String>>();
     assert_eq!(keys(), ["chat/store-id"]);
     let alice = cluster.device(1, &unique("alice"), "phone");
     let asset = upload(&alice, noise(100)).await.expect(201);

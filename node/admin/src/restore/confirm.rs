@@ -34,6 +34,7 @@ fn postponed_message(WaitingJob { due, job }: WaitingJob) -> Option<PostponedMes
 /// `GET /admin/restore/confirm`
 pub(super) async fn preview(State(context): State<Opaque<AdminContext>>, _: Named) -> Result<Response, Problem> {
     let (record, deadline, router) = (super::record(&context).await?, AdminContext::deadline(), &context.router);
+    timelines::check_restore_complete(&record)?;
     let mut preview = ConfirmationPreview {
         timeline: TimelineRow::of(&record),
         is_waiting: record.restore_unconfirmed,

@@ -43,6 +43,7 @@ use crate::access::revocations::Revocations;
 use crate::accounts::credentials;
 use crate::accounts::{AccessToken, Accounts, Email, RefreshToken, Username};
 use futures_util::future::try_join_all;
+use messenger_base::auth::AuthError;
 use messenger_base::auth::Identity;
 use messenger_base::config::Registration;
 use messenger_erased::{BoxFuture, boxed};
@@ -294,8 +295,9 @@ impl AccountContext<'_> {
     /// Opens the session of a user who has passed all steps of [`Self::sign_in`].
     async fn open_session(&self, authenticated: Authenticated, device: NewDevice) -> Result<Admitted, Refusal> {
         let Authenticated { user, password_mark, .. } = authenticated;
-        if self.router.unconfirmed_since().is_some() {
-            self.admit_only_admins(&user).await?;
+        if self.awaits_confirmation(&user).await? {
+            let error = AuthError::UnconfirmedTimeline;
+            return Err(Refusal::new(error.code(), error.to_string()));
         }
         let NewDevice { id: device, device_type, platform } = device;
         let (id, app) = (SignInId(rand::random()), None);
@@ -316,15 +318,13 @@ impl AccountContext<'_> {
         Ok(Admitted { device_token, profile, ..admitted })
     }
 
-    /// On an unconfirmed timeline, only server admins sign in, to repair legal holds and maximum ages.
-    async fn admit_only_admins(&self, user: &UserId) -> Result<(), Refusal> {
-        let account = self.router.ask(AccountQuery { user: user.clone() }, self.deadline).await?.account;
-        let error = messenger_base::auth::AuthError::UnconfirmedTimeline;
-        if account.is_some_and(|it| it.role == Some(ServerRole::Admin)) {
-            Ok(())
-        } else {
-            Err(Refusal::new(error.code(), error.to_string()))
+    /// Whether the user must wait until the timeline is confirmed. Only server admins sign in earlier, to place legal holds.
+    async fn awaits_confirmation(&self, user: &UserId) -> Result<bool, Refusal> {
+        if self.router.unconfirmed_since().is_none() {
+            return Ok(false);
         }
+        let account = self.router.ask(AccountQuery { user: user.clone() }, self.deadline).await?.account;
+        Ok(account.is_none_or(|it| it.role != Some(ServerRole::Admin)))
     }
 
     fn admit(&self, token: RefreshToken, signed_in: &SignedIn) -> Result<Admitted, Refusal> {

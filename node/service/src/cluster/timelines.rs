@@ -173,6 +173,17 @@ pub async fn fence_old_cluster(
     Ok(warnings)
 }
 
+/// Checks that the cluster has no restore in progress.
+///
+/// # Errors
+/// `conflict`.
+pub fn check_restore_complete(record: &ClusterState) -> Result<(), Refusal> {
+    if record.restore.is_some() {
+        return Err(Refusal::new(ErrorCode::Conflict, "The restore is not complete: run `messenger restore` first."));
+    }
+    Ok(())
+}
+
 /// Confirms the current timeline, and returns whether the cluster was waiting for that. With `force`, it does so even if another
 /// cluster is running on a location, or a location is unavailable.
 ///
@@ -186,9 +197,7 @@ pub async fn confirm(
 ) -> Result<bool, Refusal> {
     let conflict = |detail: String| Err(Refusal::new(ErrorCode::Conflict, detail));
     let record = meta.record(deadline).await?;
-    if record.restore.is_some() {
-        return conflict("The restore is not complete: run `messenger restore` first.".into());
-    }
+    check_restore_complete(&record)?;
     if !record.restore_unconfirmed {
         return Ok(false);
     }

@@ -188,6 +188,10 @@ impl AccountContext<'_> {
         device: NewDevice,
         link: Option<LinkedIdentity>,
     ) -> Result<Admitted, ApiError> {
+        // This precedes the second step, which would use up a code.
+        if self.awaits_confirmation(&first.user).await? {
+            return Err(messenger_base::auth::AuthError::UnconfirmedTimeline.into());
+        }
         // The shard rejects the sign-in if a factor was added meanwhile. It does not know the policy, which depends on the role.
         let is_enough = first.lacks_factor
             && self.router.has(Feature::BoundSignIns)

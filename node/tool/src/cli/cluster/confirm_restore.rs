@@ -155,7 +155,7 @@ async fn read(admin: &AdminArgs, list: &CredentialList) -> Result<Restored, CliE
             admin.ask(&Call::new(Method::GET, Query::default().with("cursor", cursor).of(list.path))).await?.read()?;
         for entry in page[list.member].as_array().into_iter().flatten() {
             let parts: Vec<_> = list.label.iter().filter_map(|member| entry[member].as_str()).collect();
-            restored.names.push(parts.join(" ").replace(char::is_control, " "));
+            restored.names.push(parts.join(" / ").replace(char::is_control, " "));
         }
         cursor = page["next_cursor"].as_str().map(str::to_owned);
         restored.is_complete = cursor.is_none();
@@ -171,7 +171,7 @@ fn effect_of(kind: &str) -> &str {
     match kind {
         "scheduled_message" => "scheduled messages are sent, even if they were cancelled or already sent",
         "reminder" => "reminders are sent",
-        "asset" => "files are deleted if nothing refers to them",
+        "asset" => "files are checked, and only those that nothing refers to are deleted",
         "thread_retention" | "cluster_retention" => "maximum ages erase old messages",
         "erase_preserved" => "preserved versions are erased in threads without a legal hold",
         "erase_user" => "deleted users are erased",
@@ -197,7 +197,11 @@ fn review_text(preview: &ConfirmationPreview, restored: &[Restored]) -> String {
             "  Messages older than {seconds} seconds are erased with their files, except in held threads."
         );
     }
-    let _ = writeln!(text, "  Threads under a legal hold: {}. Later holds are lost.", preview.held_threads.len());
+    let _ = writeln!(
+        text,
+        "  Erasure resumes, except in {} held threads. Later holds are lost.",
+        preview.held_threads.len()
+    );
     for PostponedJobs { kind, waiting } in &preview.jobs {
         let _ = writeln!(text, "  {kind}: {} ({waiting} waiting)", effect_of(kind));
         if kind == SCHEDULED_MESSAGE.as_str() {
