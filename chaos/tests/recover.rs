@@ -71,7 +71,7 @@ async fn the_survivor_of_three_keeps_every_acknowledged_message() {
     }
     for node in [1, 3] {
         let status = wait::until("the old node exits", wait::PATIENCE, || old.exit_status(node));
-        assert!(status.code() == Some(9) && old.log(node).contains("replaced cluster"), "{status}");
+        assert!(status.code() == Some(9) && old.log(node).contains("began with a recovery"), "{status}");
     }
     sent.check(&new, cut).await;
     assert_eq!(new.device(2, "ben", "phone").get(&file).await.body, "kept");

@@ -6,12 +6,19 @@
 //! after the new timeline has begun.
 
 use super::BootError;
+use super::bootstrap::check_is_first;
+use super::identity::unreadable;
 use super::node::Node;
-use crate::control::history_watch::Stop;
+use crate::control::history_watch::{Stop, check_not_replaced};
 use crate::control::statuses;
+use messenger_base::config::Config;
 use messenger_proto::feature::Feature;
 use messenger_proto::meta::{ClusterState, NodeState};
 use messenger_proto::timeline::BeginTimeline;
+use messenger_raft::group::host::stored_record;
+use messenger_raft::store::Store;
+use messenger_raft::types::META_GROUP;
+use messenger_service::cluster::timelines::Location;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -35,6 +42,25 @@ impl From<Stop> for BootError {
             Stop::Duplicate(why) => Self::Outdated(why),
         }
     }
+}
+
+/// Rejects a data directory that was emptied, or whose cluster a restore has replaced. Returns its cluster record.
+pub(super) async fn check_history(
+    config: &Config,
+    store: &Store,
+    locations: &[Location],
+) -> Result<Option<ClusterState>, BootError> {
+    let unreadable = |error| unreadable(config, &error);
+    let stored = stored_record(store).map_err(unreadable)?;
+    if let Some(record) = &stored {
+        check_not_replaced(locations, record).await.map_err(BootError::Refused)?;
+    } else if config.cluster.bootstrap
+        && !config.cluster.restore
+        && store.vote(META_GROUP).map_err(unreadable)?.is_none()
+    {
+        check_is_first(config, locations).await?;
+    }
+    Ok(stored)
 }
 
 impl Node {

@@ -17,6 +17,7 @@ mod drain;
 mod history;
 mod identity;
 mod join;
+mod life;
 mod limits;
 mod listeners;
 mod location;

@@ -4,8 +4,9 @@
 //! Must not know: what flows through them.
 
 use super::Threads;
-use super::bootstrap::{check_is_first, first_record};
+use super::bootstrap::first_record;
 use super::drain::{PARENT_ENV, Signals, drain};
+use super::history::check_history;
 use super::identity::{identify, unreadable};
 use super::join::Joining;
 use super::limits::Limits;
@@ -14,12 +15,9 @@ use super::reload::{Believed, Reload, Reloads, compared_settings};
 use super::secured::{self, Secured};
 use super::{BootError, acme, backups, location, serving, systemd};
 use crate::control::backups::MakeBackup;
-use crate::control::history_watch::{HistoryWatch, check_not_replaced};
-use crate::control::leaders::Leaders;
-use crate::control::moves::Moves;
+use crate::control::history_watch::HistoryWatch;
 use crate::control::sessions::NodeSessions;
-use crate::control::settings::{OwnSettings, SettingsCheck};
-use crate::control::splits::Splits;
+use crate::control::settings::OwnSettings;
 use crate::control::{file_claim, gauges, led};
 use crate::jobs::ldap::LdapParts;
 use messenger_base::config::Config;
@@ -34,14 +32,14 @@ use messenger_proto::meta::ClusterState;
 use messenger_proto::version::Versions;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
-use messenger_raft::group::host::{Host, HostParts, stored_record};
+use messenger_raft::group::host::{Host, HostParts};
 use messenger_raft::group::jobs::kinds::Kinds;
 use messenger_raft::group::registry::Registry;
 use messenger_raft::group::timing::Timing;
 use messenger_raft::search::SearchOptions;
 use messenger_raft::store::{Store, StoreOptions};
 use messenger_raft::transport::{Links, PeerServer, Peers, Runs, TransportConfig, measure_round_trips};
-use messenger_raft::types::{Identity, META_GROUP};
+use messenger_raft::types::Identity;
 use messenger_router::Router;
 use messenger_service::cluster::timelines::Location;
 use messenger_service::files::media::Media;
@@ -161,25 +159,6 @@ struct Data {
     locations: Vec<Location>,
 }
 
-/// Rejects a data directory that was emptied, or whose cluster a restore has replaced. Returns its cluster record.
-async fn check_history(
-    config: &Config,
-    store: &Store,
-    locations: &[Location],
-) -> Result<Option<ClusterState>, BootError> {
-    let unreadable = |error| unreadable(config, &error);
-    let stored = stored_record(store).map_err(unreadable)?;
-    if let Some(record) = &stored {
-        check_not_replaced(locations, record).await.map_err(BootError::Refused)?;
-    } else if config.cluster.bootstrap
-        && !config.cluster.restore
-        && store.vote(META_GROUP).map_err(unreadable)?.is_none()
-    {
-        check_is_first(config, locations).await?;
-    }
-    Ok(stored)
-}
-
 /// What a configuration comes to that was found good, and the way to a newer one.
 struct Checked {
     /// Who comes in.
@@ -294,7 +273,7 @@ pub struct Node {
     pub webhooks: Webhooks,
     /// The bytes of files.
     pub media: Option<Media>,
-    replace_after: Option<Duration>,
+    pub(super) replace_after: Option<Duration>,
     pub(super) identity: Identity,
     pub(super) spoken: Versions,
     peers: watch::Receiver<Arc<Peers>>,
@@ -412,52 +391,6 @@ impl Drop for Node {
 }
 
 impl Node {
-    /// Starts and then lives until it is removed.
-    async fn live(
-        &self,
-        (first, stored): (Option<ClusterState>, Option<ClusterState>),
-        config: &Config,
-    ) -> Result<(), BootError> {
-        let leaders = Leaders::new(self.host.clone(), self.transport.clone());
-        let (host, transport) = (self.host.clone(), self.transport.clone());
-        let (meta, caps, replace_after) = (self.meta.clone(), self.limits.moves.clone(), self.replace_after);
-        let moves = Moves { host, transport, meta, caps, replace_after };
-        let splits = Splits::beside(&moves, self.router.clone(), self.limits.splits.clone());
-        let life = async {
-            let version = self.start(first, stored.as_ref(), config).await?;
-            let started_on = self.host.record().borrow().clone();
-            let mut check =
-                SettingsCheck::new(Arc::clone(&self.settings), self.transport.clone(), self.readiness.clone());
-            check.compare().await;
-            self.readiness.ready();
-            if self.readiness.is_serving() {
-                tracing::info!(node = %self.host.node(), "ready");
-            }
-            tokio::select! {
-                () = check.follow() => Ok(()),
-                stop = self.history.follow() => Err(stop.into()),
-                () = self.timeline_changed(&started_on) => Err(BootError::Restart),
-                failed = self.announce_after_upgrade(config, version) => failed,
-                () = self.removed() => Err(BootError::Refused("it was removed from the cluster".into())),
-                // Its replicas are started by now: what has none yet begins with nothing.
-                settled = moves.settle() => settled.map_err(BootError::from),
-                () = moves.plan() => Ok(()),
-                why = self.meta.disowned() => Err(BootError::Refused(why)),
-            }
-        };
-        tokio::select! {
-            // First: such a node takes no further step.
-            biased;
-            why = self.links.supplanted() => Err(BootError::Outdated(why)),
-            () = self.host.discarded() => Err(BootError::Restart),
-            ended = life => ended,
-            // Also while it starts: what it leads by then it may not be able to serve.
-            () = leaders.balance(self.readiness.clone(), &self.settings) => Ok(()),
-            () = moves.steer() => Ok(()),
-            () = splits.drive() => Ok(()),
-        }
-    }
-
     /// Stops consensus, and whatever else still runs.
     pub async fn stop(&self) {
         self.links.note_runs().await;
@@ -483,15 +416,6 @@ impl Node {
                 tracing::error!(%error, "the peer listener stopped; other nodes can no longer reach this node");
             }
         }));
-    }
-
-    /// Resolves once the record says that this node was removed.
-    async fn removed(&self) {
-        let this = self.host.node();
-        let mut record = self.host.record();
-        if record.wait_for(|state| state.was_removed(this)).await.is_err() {
-            std::future::pending::<()>().await;
-        }
     }
 }
 

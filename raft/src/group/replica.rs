@@ -195,7 +195,7 @@ impl Replica {
         let (proposer, gate, clock) = (self.0.proposer.clone(), self.0.gate.clone(), self.0.clock.clone());
         let work = async move {
             let means = Means { proposer, gate, clock, leads };
-            let standing = |state: &ClusterState| (state.history_stamp(), state.is_unconfirmed());
+            let standing = |state: &ClusterState| (state.history_stamp(), state.restore_unconfirmed);
             while let Ok(current) =
                 record.wait_for(|state| state.restore.is_none()).await.map(|state| Arc::clone(&state))
             {

@@ -117,7 +117,7 @@ impl ConfigError {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// The file that it was read from.
+    /// The file that a running node was started with.
     #[serde(skip)]
     pub file: Option<PathBuf>,
     /// This node.
@@ -313,7 +313,6 @@ impl Config {
         }
         config.backup.iter_mut().for_each(|backup| backup.lie_in(base));
         config.media.iter_mut().for_each(|media| media.lie_in(base));
-        config.file = Some(path.to_owned());
         config.lay_over(overrides);
         config.log.settle();
         config.consent.settle(config.accounts.is_some());

@@ -7,6 +7,7 @@
 
 mod appends;
 mod frames;
+mod greeting;
 mod recorded;
 mod renewal;
 mod requests;
@@ -39,7 +40,7 @@ use messenger_proto::request::Replied;
 use messenger_proto::rpc::RegisterConnection;
 use messenger_raft::trace;
 use messenger_router::Topic;
-use messenger_service::devices::history::{HistoryToken, Reload};
+use messenger_service::devices::history::Reload;
 use std::future::poll_fn;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -165,12 +166,7 @@ impl Connection {
     }
 
     fn open(&mut self, reload: Option<Reload>) {
-        let ping = self.node.tuning().ping.as_secs();
-        let history = HistoryToken::current(self.node.router());
-        self.session.push(encode::hello(&self.identity, self.id, self.node.now(), ping, (history, reload.is_some())));
-        if let Some((history, reload)) = history.zip(reload) {
-            self.session.push(encode::reload(history, reload));
-        }
+        self.send_hello(reload);
         let registration = RegisterConnection {
             user: self.identity.user.clone(),
             device: self.identity.device.clone(),

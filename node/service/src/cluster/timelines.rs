@@ -5,7 +5,7 @@
 //! Invariants: a cluster that is running loses a location only on an operator's explicit request, so a trial restore cannot stop
 //! production. The confirmation is one write to the cluster record, after every location belongs to the timeline.
 
-use super::backup::BackupStore;
+use crate::cluster::backup::BackupStore;
 use crate::files::media::Media;
 use crate::files::timeline_records::TimelineRecords;
 use messenger_base::config::BackupConfig;

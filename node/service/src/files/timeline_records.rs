@@ -9,7 +9,7 @@
 //! | `timelines/LINEAGE/current` | The newest timeline of a cluster and of those that were restored from it |
 //! | `timelines/LINEAGE/runs/CLUSTER/NODE/PERIOD` | How far a node's data directory has come; only that node writes it |
 
-use super::objects::read_if_exists;
+use crate::files::objects::read_if_exists;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};

@@ -112,7 +112,8 @@ fn restart(why: &str) -> CliError {
 /// # Errors
 /// [`CliError`] when it can't start, or had to stop.
 pub fn run(args: &ServeArgs, unknown: &[UnknownVariable]) -> Result<(), CliError> {
-    let config = Config::load(&args.config, &args.overrides).map_err(|error| CliError::Config(error.to_string()))?;
+    let loaded = Config::load(&args.config, &args.overrides).map_err(|error| CliError::Config(error.to_string()))?;
+    let config = Config { file: Some(args.config.clone()), ..loaded };
     boot::start_logging(&config.log);
     for variable in unknown {
         tracing::warn!("{variable}");

@@ -100,6 +100,10 @@ pub fn apply_for(
     outputs: Outputs,
 ) -> Result<Applied, TableError> {
     let mut applied = Applied { results: Vec::with_capacity(batch.commands.len()), ..Applied::default() };
+    // Most commands of a large batch are sends, each with one event. Events are large, so growing the vector step by step is costly.
+    if batch.commands.len() > 4 {
+        applied.events.reserve(batch.commands.len());
+    }
     let mut awaits_block = false;
     for (position, command) in (0..).zip(&batch.commands) {
         if awaits_block && crate::cold::would_overtake(command, &batch.commands, &applied.results) {

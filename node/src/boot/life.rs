@@ -1,0 +1,71 @@
+//! The life of an assembled node, from its start until it must stop.
+//!
+//! Owns: the control loops that run beside each other, and the events that end them.
+//! Must not know: how the node's parts are wired.
+
+use super::BootError;
+use super::node::Node;
+use crate::control::leaders::Leaders;
+use crate::control::moves::Moves;
+use crate::control::settings::SettingsCheck;
+use crate::control::splits::Splits;
+use messenger_base::config::Config;
+use messenger_proto::meta::ClusterState;
+use std::sync::Arc;
+
+impl Node {
+    /// Starts and then lives until it is removed.
+    pub(super) async fn live(
+        &self,
+        (first, stored): (Option<ClusterState>, Option<ClusterState>),
+        config: &Config,
+    ) -> Result<(), BootError> {
+        let leaders = Leaders::new(self.host.clone(), self.transport.clone());
+        let (host, transport) = (self.host.clone(), self.transport.clone());
+        let (meta, caps, replace_after) = (self.meta.clone(), self.limits.moves.clone(), self.replace_after);
+        let moves = Moves { host, transport, meta, caps, replace_after };
+        let splits = Splits::beside(&moves, self.router.clone(), self.limits.splits.clone());
+        let life = async {
+            let version = self.start(first, stored.as_ref(), config).await?;
+            let started_on = self.host.record().borrow().clone();
+            let mut check =
+                SettingsCheck::new(Arc::clone(&self.settings), self.transport.clone(), self.readiness.clone());
+            check.compare().await;
+            self.readiness.ready();
+            if self.readiness.is_serving() {
+                tracing::info!(node = %self.host.node(), "ready");
+            }
+            tokio::select! {
+                () = check.follow() => Ok(()),
+                stop = self.history.follow() => Err(stop.into()),
+                () = self.timeline_changed(&started_on) => Err(BootError::Restart),
+                failed = self.announce_after_upgrade(config, version) => failed,
+                () = self.removed() => Err(BootError::Refused("it was removed from the cluster".into())),
+                // Its replicas are started by now: what has none yet begins with nothing.
+                settled = moves.settle() => settled.map_err(BootError::from),
+                () = moves.plan() => Ok(()),
+                why = self.meta.disowned() => Err(BootError::Refused(why)),
+            }
+        };
+        tokio::select! {
+            // First: such a node takes no further step.
+            biased;
+            why = self.links.supplanted() => Err(BootError::Outdated(why)),
+            () = self.host.discarded() => Err(BootError::Restart),
+            ended = life => ended,
+            // Also while it starts: what it leads by then it may not be able to serve.
+            () = leaders.balance(self.readiness.clone(), &self.settings) => Ok(()),
+            () = moves.steer() => Ok(()),
+            () = splits.drive() => Ok(()),
+        }
+    }
+
+    /// Resolves once the record says that this node was removed.
+    async fn removed(&self) {
+        let this = self.host.node();
+        let mut record = self.host.record();
+        if record.wait_for(|state| state.was_removed(this)).await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    }
+}
