@@ -407,10 +407,6 @@ opaque_id!(
     IncarnationId
 );
 opaque_id!(
-    /// A [`crate::timeline::Timeline`].
-    TimelineId
-);
-opaque_id!(
     /// One data directory, fixed when it is first used; a wiped disk gets another.
     StoreId
 );

@@ -7,11 +7,21 @@
 //! Owns: these values, and what is derived from them in the cluster record.
 //! Must not know: how a rollback is detected, or what waits for a confirmation.
 
-use crate::ids::{ClusterId, IncarnationId, Millis, NodeId, ShardId, TimelineId};
+use crate::ids::{ClusterId, IncarnationId, InvalidId, Millis, NodeId, ShardId, opaque_id};
 use crate::meta::ClusterState;
+use crate::wire::{Field, WireError};
+use bytes::Bytes;
+use prost::encoding::WireType;
+use std::fmt;
+use std::str::FromStr;
 
 /// The number of timelines that the cluster record keeps.
 pub const TIMELINES_MAX: usize = 16;
+
+opaque_id!(
+    /// Identifies a [`Timeline`].
+    TimelineId
+);
 
 crate::wire_code! {
     /// Why a timeline began.

@@ -7,6 +7,7 @@
 //! do without it (see [`retire`]); one that was destroyed here and is back is guarded (see [`super::rejoin_guard`]).
 
 mod calls;
+mod error;
 mod history;
 mod lead;
 mod retire;
@@ -14,6 +15,7 @@ mod split;
 mod steer;
 
 pub use super::fitness::Troubles;
+pub use error::HostError;
 pub use history::HaltedReplicas;
 
 use super::disk_pressure::DiskPressure;
@@ -40,7 +42,7 @@ use crate::blocking;
 use crate::clock::HybridClock;
 use crate::search::{Search, SearchOptions};
 use crate::setting::Setting;
-use crate::store::{GroupReader, SnapshotProgress, StateMachine, Store, StoreError, tells_of_corruption};
+use crate::store::{GroupReader, SnapshotProgress, StateMachine, Store, StoreError};
 use crate::transport::{Agreements, GroupNetwork, Links};
 use crate::types::{GroupId, META_GROUP};
 use messenger_erased::boxed;
@@ -62,41 +64,6 @@ use tokio_util::task::AbortOnDropHandle;
 const REPLICAS_STOP_WITHIN: Duration = Duration::from_secs(10);
 /// How long storing what is in memory may take it.
 const STORE_WITHIN: Duration = Duration::from_secs(5);
-
-/// Why a group can't run.
-#[derive(Debug, thiserror::Error)]
-pub enum HostError {
-    /// Storage failed.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The node is shutting down.
-    #[error("the node is shutting down")]
-    Stopped,
-    /// The replica is halted; see [`Host::halt`].
-    #[error("the replica is halted, because its group has two histories")]
-    Halted,
-    /// The consensus core refused to start.
-    #[error("group {group}: {message}")]
-    Raft {
-        /// The group.
-        group: GroupId,
-        /// Why.
-        message: String,
-    },
-}
-
-impl HostError {
-    /// Whether it is about stored bytes that are not what they should be.
-    #[must_use]
-    pub fn is_corruption(&self) -> bool {
-        match self {
-            Self::Store(StoreError::Stopped(fatal)) => fatal.is_corruption(),
-            Self::Store(error) => matches!(error, StoreError::Corrupt(_)),
-            Self::Stopped | Self::Halted => false,
-            Self::Raft { message, .. } => tells_of_corruption(message),
-        }
-    }
-}
 
 /// What a host is made of.
 pub struct HostParts {

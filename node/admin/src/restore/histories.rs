@@ -23,8 +23,8 @@ use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_machine::history;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{Millis, Seq, ShardId, TimelineId};
-use messenger_proto::timeline::{BeginTimeline, TimelineCause};
+use messenger_proto::ids::{Millis, Seq, ShardId};
+use messenger_proto::timeline::{BeginTimeline, TimelineCause, TimelineId};
 use messenger_raft::blocking;
 use messenger_raft::types::{GroupId, META_GROUP};
 

@@ -8,10 +8,10 @@
 use messenger_base::metric_names::HISTORY_LOST;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{MessageId, Millis, TimelineId};
+use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::slot::Slot;
-use messenger_proto::timeline::LostEventQuery;
+use messenger_proto::timeline::{LostEventQuery, TimelineId};
 use messenger_router::Router;
 use std::fmt;
 use std::str::FromStr;

@@ -8,8 +8,9 @@ use super::source::Received;
 use crate::parse::cursor::CursorSeal;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{Millis, Position, Rev, Seq, ThreadId, TimelineId};
+use messenger_proto::ids::{Millis, Position, Rev, Seq, ThreadId};
 use messenger_proto::slot::Slot;
+use messenger_proto::timeline::TimelineId;
 use messenger_service::devices::history::{HistoryPosition, HistoryToken};
 use std::collections::BTreeMap;
 

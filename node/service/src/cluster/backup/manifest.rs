@@ -8,11 +8,11 @@ use super::chunks::ChunkName;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::{BackupSplit, Hidden};
-use messenger_proto::ids::{BackupId, ClusterId, IncarnationId, TimelineId};
+use messenger_proto::ids::{BackupId, ClusterId, IncarnationId};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::restore::Whole;
 use messenger_proto::split::SlotTable;
-use messenger_proto::timeline::Timeline;
+use messenger_proto::timeline::{Timeline, TimelineId};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 

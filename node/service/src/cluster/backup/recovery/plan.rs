@@ -17,10 +17,11 @@ use messenger_machine::rows::key::Key;
 use messenger_machine::rows::message::MessageKey;
 use messenger_machine::split::Half;
 use messenger_machine::tables::{Direction, TableError, Tables};
-use messenger_proto::ids::{ClusterId, LogIndex, Millis, TimelineId};
+use messenger_proto::ids::{ClusterId, LogIndex, Millis};
 use messenger_proto::meta::ClusterState;
 use messenger_proto::slot::{SLOT_COUNT, Slot};
 use messenger_proto::split::SlotTable;
+use messenger_proto::timeline::TimelineId;
 use std::ops::{ControlFlow, Range};
 
 /// One shard of the recovered cluster.

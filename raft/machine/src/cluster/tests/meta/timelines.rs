@@ -1,9 +1,8 @@
 //! Tests of timelines in the cluster record.
 
 use super::*;
-use messenger_proto::ids::TimelineId;
 use messenger_proto::restore::ConfirmRestore;
-use messenger_proto::timeline::{BeginTimeline, TIMELINES_MAX, TimelineCause};
+use messenger_proto::timeline::{BeginTimeline, TIMELINES_MAX, TimelineCause, TimelineId};
 
 fn rollback(id: u8, after: Millis) -> MetaCommand {
     let (id, cause) = (TimelineId([id; 16]), TimelineCause::Rollback);

@@ -21,10 +21,10 @@ use messenger_base::{
 use messenger_fixtures::plain;
 use messenger_machine::cold::salvage::blocks_in;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId, TimelineId};
+use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::restore::{LoadRows, ResumeDeletions, Whole};
-use messenger_proto::timeline::{Timeline, TimelineCause};
+use messenger_proto::timeline::{Timeline, TimelineCause, TimelineId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
