@@ -90,11 +90,10 @@ pub struct Started {
     pub session: String,
 }
 
-/// The issuer that a provider's redirect must name (RFC 9207). A server of an earlier release reports none.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default)]
+/// The issuer that a provider's redirect must name (RFC 9207).
+#[derive(Debug, Clone, Deserialize)]
 pub struct ExpectedIssuer {
-    issuer: Option<String>,
+    issuer: String,
     iss_required: bool,
 }
 
@@ -102,7 +101,7 @@ impl ExpectedIssuer {
     /// Whether a redirect with this `iss` parameter can have come from the provider.
     #[must_use]
     pub fn matches(&self, iss: Option<&str>) -> bool {
-        iss.map_or(!self.iss_required, |iss| self.issuer.as_deref().is_none_or(|issuer| issuer == iss))
+        iss.map_or(!self.iss_required, |iss| iss == self.issuer)
     }
 }
 

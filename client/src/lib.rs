@@ -31,6 +31,7 @@
 pub mod accounts;
 #[cfg(feature = "os")]
 mod address;
+#[cfg(feature = "os")]
 mod backoff;
 mod call;
 mod clock;
@@ -48,8 +49,6 @@ mod group_endpoints;
 mod http1;
 #[cfg(feature = "os")]
 pub mod integrations;
-#[doc(hidden)]
-pub mod json;
 #[cfg(feature = "os")]
 mod live;
 #[cfg(feature = "os")]
@@ -85,6 +84,7 @@ mod wire;
 
 #[cfg(feature = "os")]
 pub use address::{InvalidServer, ServerUrl, Servers};
+#[cfg(feature = "os")]
 pub use backoff::{Backoff, Pause};
 pub use call::{Answer, Call, Caller, Sender};
 pub use dedupe::Seen;

@@ -42,21 +42,16 @@ impl Rest {
     pub async fn import(&self, archive: AssetId, options: &ImportOptions, key: &str) -> Result<Task, ClientError> {
         let users: Vec<_> =
             options.users.iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()})).collect();
-        let mut body = json!({
+        let body = json!({
             "asset_id": archive.to_string(),
             "source": options.source,
             "users": users,
             "match_usernames": options.match_usernames,
             "download_files": options.download_files,
             "callback_url": options.callback_url,
+            "user_map_asset_id": options.user_map.map(|file| file.to_string()),
+            "profile_properties": options.profile_properties,
         });
-        // Earlier releases reject these members.
-        if let Some(file) = options.user_map {
-            body["user_map_asset_id"] = file.to_string().into();
-        }
-        if let Some(is_kept) = options.profile_properties {
-            body["profile_properties"] = is_kept.into();
-        }
         from_json(&self.call(post("/v1/imports", key, &body)?).await?)
     }
 

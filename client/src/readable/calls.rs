@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 struct NewThreadAs<'a> {
     #[serde(flatten)]
     thread: &'a NewThread,
-    /// Omitted for the default, which nodes of earlier releases create too.
+    /// Omitted for the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     encryption: Option<&'static str>,
 }
@@ -57,17 +57,12 @@ impl Rest {
         from_json(&self.call(Call::new(Method::GET, target)).await?)
     }
 
-    /// Returns what the cluster currently allows. A node of an earlier release allows only encrypted threads.
+    /// Returns what the cluster currently allows.
     ///
     /// # Errors
     /// Returns [`ClientError`] if the request fails.
     pub async fn capabilities(&self) -> Result<Capabilities, ClientError> {
-        match self.read("/v1/capabilities".into()).await {
-            Err(ClientError::Refused(problem)) if problem.status == 404 => {
-                Ok(Capabilities { encryption: vec![Encryption::E2e.as_str().into()], signed_groups: false })
-            }
-            other => other,
-        }
+        self.read("/v1/capabilities".into()).await
     }
 
     /// Creates a thread of the given kind, or returns the two users' direct thread of that kind.
