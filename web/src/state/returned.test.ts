@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { readReturn, withoutReturn } from "./returned";
 
-const attempt = { provider: "google", name: "Google", session: "mso_1", invitation: "" };
+const attempt = { provider: "google", name: "Google", session: "mso_1", invitation: "", issuer: "x", isIssuerRequired: false };
 const kept = JSON.stringify(attempt);
 
 test("the way back from a provider is told from other addresses", () => {

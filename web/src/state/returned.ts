@@ -8,9 +8,9 @@ export interface Attempt {
   session: string;
   /** For somebody new; empty without one. */
   invitation: string;
-  /** The value that the `iss` parameter must have (RFC 9207). A server of an earlier release reports none. */
-  issuer?: string;
-  isIssuerRequired?: boolean;
+  /** The value that the `iss` parameter must have (RFC 9207). */
+  issuer: string;
+  isIssuerRequired: boolean;
   /** The device id to sign in with, or `null` for a new one. Set only if an earlier attempt used the wrong one. */
   device?: string | null;
   /** The account of this browser to which the identity is linked, instead of signing in. */
@@ -34,7 +34,7 @@ export function readReturn(query: string, kept: string | null): Returned | null 
   // What the address says in words could be anybody's.
   if (attempt === null) return { attempt, refused: "invalid_sign_in" };
   const issuer = members.get("iss");
-  const isForeign = issuer === null ? attempt.isIssuerRequired === true : issuer !== (attempt.issuer ?? issuer);
+  const isForeign = issuer === null ? attempt.isIssuerRequired : issuer !== attempt.issuer;
   if (isForeign) return { attempt, refused: "invalid_sign_in" };
   if (error === "invalid_response") return { attempt, refused: error };
   if (error !== null) return { attempt, refused: error === "access_denied" ? "sign_in_cancelled" : "provider_unavailable" };

@@ -76,7 +76,7 @@ function NewInvite({ canMail, onCreated }: { canMail: boolean; onCreated(invite:
 export function Invites({ overview }: { overview: AdminOverview }): JSX.Element {
   const [created, setCreated] = useState<Created | null>(null);
   const [hasUnclaimed, setUnclaimed] = useState(false);
-  // The sign-up form reads this parameter. It is not in the fragment, where earlier releases would read it as part of the code.
+  // The sign-up form reads this parameter.
   const linkOf = ({ code }: Created): string => joinLink(location.origin, code).replace("#", hasUnclaimed ? "?imported#" : "#");
   const list = usePaged(async (cursor) => {
     const page = await admin.invites(cursor);
