@@ -4,7 +4,7 @@
 //! Must not know: what brings an archived or hidden thread back; who is a stranger, and when that matters.
 
 use crate::decision::Level;
-use crate::ids::{DeviceId, Millis, ThreadId, UserId};
+use crate::ids::{DeviceId, Millis, Seq, ThreadId, UserId};
 use crate::message_filter::LevelChange;
 
 crate::wire_code! {
@@ -54,6 +54,8 @@ crate::wire_struct! {
         40 => marked_unread: bool,
         /// The number of messages that the member deleted for themselves.
         41 => deleted_for_me: u64,
+        /// Hiding the thread has removed the events up to this one from the member's history.
+        42 => cleared: Seq,
         /// The thread's own notification level.
         600 => level: Option<Level>,
     }
@@ -139,6 +141,7 @@ mod tests {
                 state,
                 marked_unread: false,
                 deleted_for_me: 0,
+                cleared: Seq(0),
                 level: None,
             }
         })
@@ -179,6 +182,7 @@ mod tests {
             state: ThreadState::Requested,
             marked_unread: false,
             deleted_for_me: 0,
+            cleared: Seq(0),
             level: None,
         };
         assert_eq!(settings.to_wire(), [0x0a, 2, 0x08, 5, 0x10, 1, 0x18, 1, 0x20, 1, 0x28, 2]);

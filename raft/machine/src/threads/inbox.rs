@@ -74,6 +74,7 @@ const DECLINED: ThreadSettings = ThreadSettings {
     state: ThreadState::Declined,
     marked_unread: false,
     deleted_for_me: 0,
+    cleared: Seq(0),
     level: None,
 };
 

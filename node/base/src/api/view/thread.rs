@@ -94,6 +94,11 @@ pub struct SettingsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "u64")]
     deleted_for_me: Option<u64>,
+    /// Hiding the thread has deleted the messages up to this `seq` for you. Erase your copies of them. Absent if you never
+    /// hid the thread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u64")]
+    cleared_seq: Option<u64>,
     /// Which messages of this thread notify you. Absent if your default for this kind of thread applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "messenger_proto::decision::Level")]
@@ -104,9 +109,8 @@ impl SettingsView {
     /// The view of a user's settings.
     #[must_use]
     pub fn of(settings: &ThreadSettings) -> Self {
-        let ThreadSettings { muted_until, archived, favourite, hidden, state, marked_unread, deleted_for_me, level } =
-            *settings;
-        let deleted_for_me = (deleted_for_me > 0).then_some(deleted_for_me);
+        let ThreadSettings { muted_until, archived, favourite, hidden, state, marked_unread, level, .. } = *settings;
+        let nonzero = |number: u64| (number > 0).then_some(number);
         Self {
             muted_until: muted_until.map(Rfc3339),
             archived,
@@ -114,7 +118,8 @@ impl SettingsView {
             hidden,
             state,
             marked_unread,
-            deleted_for_me,
+            deleted_for_me: nonzero(settings.deleted_for_me),
+            cleared_seq: nonzero(settings.cleared.0),
             notification_level: level,
         }
     }

@@ -44,6 +44,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
         are paging, and a page can be short or empty without being the last.",
     query: &[
         parameter::<ThreadList>("state", REQUESTED),
+        filter::IDS,
         filter::TYPE,
         filter::METADATA_KEY,
         filter::METADATA_VALUE,
@@ -78,9 +79,12 @@ pub(crate) async fn list(
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     let known = |text: &str| ThreadList::parse(text).ok_or_else(|| "must be one of accepted, requested".into());
     let list = params.take("state", known).unwrap_or(ThreadList::Accepted);
-    let filter = filter::take(&mut params);
+    let (filter, ids) = (filter::take(&mut params), filter::take_ids(&mut params));
     params.finish()?;
-    let (rows, next) = filtered_page(&state, &viewer, (list, filter.as_ref()), cursor, limit).await?;
+    let (rows, next) = match ids {
+        Some(ids) => (boxed(threads::summaries(state.actor(&viewer), &ids)).await?, None),
+        None => filtered_page(&state, &viewer, (list, filter.as_ref()), cursor, limit).await?,
+    };
     let page = Page { threads: rows.iter().map(SummaryView::of).collect(), next_cursor: NextCursor(next) };
     let size = 128 + rows.iter().map(|row| 1536 + 128 * row.thread.participants.len()).sum::<usize>();
     json_tagged(&state, &headers, &page, size)

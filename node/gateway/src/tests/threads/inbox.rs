@@ -58,6 +58,35 @@ async fn an_archived_thread_stays_on_the_list_and_a_hidden_one_comes_back_to_it(
 }
 
 #[tokio::test]
+async fn a_thread_that_was_hidden_reports_up_to_where_it_was_cleared() {
+    let world = world();
+    let (alice, bob) = (world.client("alice"), world.client("bob"));
+    let thread = alice.pair("bob").await;
+    bob.say(&thread, 1).await;
+    let seq = listed(&alice).await[0]["last_message"]["seq"].clone();
+    let hidden = alice.patch(&format!("/v1/threads/{thread}/me"), &json!({"hidden": true})).await.expect(200);
+    bob.say(&thread, 2).await;
+    assert_eq!((&hidden["cleared_seq"], &listed(&alice).await[0]["me"]["cleared_seq"]), (&seq, &seq));
+    assert_eq!(listed(&bob).await[0]["me"].get("cleared_seq"), None);
+}
+
+#[tokio::test]
+async fn threads_that_are_listed_by_id_include_hidden_ones_and_omit_those_of_other_users() {
+    let world = world();
+    let (alice, bob) = (world.client("alice"), world.client("bob"));
+    let (hidden, unread, foreign) = (alice.pair("bob").await, alice.pair("carol").await, bob.pair("carol").await);
+    alice.patch(&format!("/v1/threads/{hidden}/me"), &json!({"hidden": true})).await.expect(200);
+    world.client("carol").say(&unread, 1).await;
+    let page = alice.get(&format!("/v1/threads?ids={hidden},{foreign},{unread},{hidden}")).await.expect(200);
+    let rows: Vec<_> =
+        page["threads"].as_array().unwrap().iter().map(|it| json!([it["id"], it["unread_count"]])).collect();
+    assert_eq!((rows, &page["next_cursor"]), (vec![json!([hidden, 0]), json!([unread, 1])], &Value::Null));
+    for ids in ["nonsense".to_owned(), [unread.as_str(); 101].join(",")] {
+        assert_eq!(alice.get(&format!("/v1/threads?ids={ids}")).await.expect(400)["errors"][0]["field"], "ids");
+    }
+}
+
+#[tokio::test]
 async fn a_change_whose_answer_was_lost_is_answered_all_the_same() {
     let world = world();
     let alice = world.client("alice");

@@ -82,6 +82,7 @@ impl SettingsRow {
             hidden: self.hidden && last.is_none(),
             marked_unread: self.marked_unread,
             deleted_for_me: self.deleted_for_me,
+            cleared: self.cleared.seq,
             level: self.level,
             state: if self.requested { ThreadState::Requested } else { ThreadState::Accepted },
         }

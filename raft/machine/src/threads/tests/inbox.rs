@@ -219,14 +219,15 @@ fn a_device_that_was_away_is_told_the_settings_as_they_are() {
         });
         settings.collect::<Vec<_>>()
     };
-    let hidden = ThreadSettings { archived: true, hidden: true, ..ThreadSettings::default() };
+    let cleared = shard.settings("ann").cleared;
+    let hidden = ThreadSettings { archived: true, hidden: true, cleared, ..ThreadSettings::default() };
     assert_eq!((told(&shard, "ann"), told(&shard, "bob")), (vec![hidden.clone()], vec![]));
     settle(&mut shard);
     shard.command(on("tablet")).unwrap();
     assert_eq!(told(&shard, "ann"), [ThreadSettings { muted_until: Some(Millis(9)), ..hidden }]);
     shard.now += 10;
     shard.send(PAIR, "bob", 2);
-    let now = ThreadSettings { muted_until: Some(Millis(9)), ..ThreadSettings::default() };
+    let now = ThreadSettings { muted_until: Some(Millis(9)), cleared, ..ThreadSettings::default() };
     assert_eq!(told(&shard, "ann"), [now], "as they are by now");
     shard.run(Op::SetThreadSettings(mute("ann", None))).unwrap();
     shard.command(on("phone")).unwrap();

@@ -1,4 +1,4 @@
-//! Filters of the thread list, by type and by a metadata value.
+//! Filters of the thread list, by id, by type and by a metadata value.
 //!
 //! Owns: their query parameters, and binding a cursor to them.
 //! Must not know: how a shard evaluates a filter.
@@ -8,12 +8,27 @@ use crate::parse::extract::Params;
 use crate::parse::metadata::matching;
 use crate::routes::operation::{Parameter, Shape, parameter};
 use messenger_base::api::schema;
+use messenger_proto::ids::ThreadId;
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::metadata::{METADATA_BYTES_MAX, ThreadFilter, is_key};
 use messenger_proto::model::ThreadKind;
 use messenger_proto::wire::Wire;
 use messenger_service::actor::idempotency::BodyHash;
 use schemars::json_schema;
+
+/// The most threads that one request can name.
+const IDS_MAX: usize = 100;
+
+pub(super) const IDS: Parameter = Parameter {
+    name: "ids",
+    about: "Up to 100 thread ids, separated by commas. Returns these threads in the order requested, including hidden threads \
+        and message requests, and omits those that you cannot view. The other parameters then have no effect.",
+    shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": THREAD_IDS })),
+    is_required: false,
+};
+
+const THREAD_IDS: &str =
+    "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(,[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}){0,99}$";
 
 pub(super) const TYPE: Parameter = parameter::<ThreadKind>("type", "Lists only threads of this type.");
 
@@ -47,6 +62,15 @@ pub(super) fn take(params: &mut Params) -> Option<ThreadFilter> {
     }
     let any_of = key.zip(value).map(|(key, value)| matching(&key, &value)).unwrap_or_default();
     (kind.is_some() || !any_of.is_empty()).then_some(ThreadFilter { kind, any_of, name: None })
+}
+
+/// Reads the ids of the requested threads, if the request names any.
+pub(super) fn take_ids(params: &mut Params) -> Option<Vec<ThreadId>> {
+    params.take(IDS.name, |text| {
+        let ids: Result<Vec<ThreadId>, _> = text.split(',').map(str::parse).collect();
+        let ids = ids.map_err(|_| "must be thread ids, separated by commas")?;
+        if ids.len() <= IDS_MAX { Ok(ids) } else { Err(format!("must contain at most {IDS_MAX} thread ids").into()) }
+    })
 }
 
 /// The list that a cursor belongs to.
