@@ -60,7 +60,6 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
   const words = wordsIn(ui);
   const { isBusy, problem, run } = useAction();
   const { state, failure } = useBackup(!isBusy);
-  const isUnsaved = useStore(chat.offer) === "suggested";
   const finish = (): void => {
     closeDialogs();
     notify(words.backupBegun);
@@ -85,9 +84,9 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
     );
 
   const content = (state: State): ReactElement => {
-    const { key, exists, passkeys, supportsPasskeys } = state;
+    const { key, exists, isKeyUnsaved, passkeys, supportsPasskeys } = state;
     const isLocked = exists && key === null;
-    const isChoosing = !isLocked && (isSetup || isUnsaved || !exists);
+    const isChoosing = !isLocked && (isSetup || isKeyUnsaved || !exists);
     return (
       <>
         {key !== null && !isSetup && <UploadState info={state} />}
@@ -96,9 +95,9 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
           <Choice icon={moreIcons.key} label={words.usePasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
         )}
         {isChoosing && <Choice icon="lock" label={words.saveKey} hint={words.saveKeyHint} disabled={isBusy} onClick={saveKey} />}
-        {key !== null && !isChoosing && (
-          <>
-            {passkeys.map((passkey) => (
+        {!isSetup &&
+          key !== null &&
+          passkeys.map((passkey) => (
               <div key={passkey.entry} className="row">
                 <Icon name={moreIcons.key} />
                 <span className="lines">
@@ -108,6 +107,8 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
                 <IconButton icon={moreIcons.trash} label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
               </div>
             ))}
+        {key !== null && !isChoosing && (
+          <>
             {supportsPasskeys && (
               <Choice icon={moreIcons.plus} label={words.addPasskey} hint={words.newPasskeyHint} disabled={isBusy} onClick={addPasskey} />
             )}
@@ -139,6 +140,7 @@ function UploadState({ info }: { info: BackupInfo }): ReactElement {
   const ui = useUi();
   const words = wordsIn(ui);
   if (info.problem !== null) return <Problem text={explainBackup(ui, new CallError(info.problem, info.problem))} />;
+  if (info.isKeyUnsaved) return <Problem text={words.keyUnsaved} />;
   return (
     <p className="row name" role="status">
       <Icon name={info.isWhole ? "check" : "clock"} />
@@ -147,13 +149,17 @@ function UploadState({ info }: { info: BackupInfo }): ReactElement {
   );
 }
 
-/** With `onSaved`, the user is asked to confirm that they have saved the key. */
+/** With `onSaved`, the user is asked to confirm that they have saved the key. Downloading it counts as saving it. */
 function RecoveryKey({ value, reason, onSaved }: { value: string; reason?: string | undefined; onSaved?: () => void }): ReactElement {
   const ui = useUi();
   const words = wordsIn(ui);
   const [isSaved, setSaved] = useState(!onSaved);
   const { isBusy, problem, run } = useAction();
-  const download = (): void => saveFile(new Blob([words.keyFile(value)], { type: "text/plain" }), "messenger-recovery-key.txt");
+  const download = (): void => {
+    saveFile(new Blob([words.keyFile(value)], { type: "text/plain" }), "messenger-recovery-key.txt");
+    setSaved(true);
+    run(() => ui.chat.call("keySaved", {}));
+  };
   const done = (): void => (onSaved ? run(() => ui.chat.call("keySaved", {}).then(onSaved)) : ui.closeDialog());
   return (
     <Dialog

@@ -7,6 +7,7 @@ import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { replaceable } from "../shared/parts.js";
 import { wordsOf } from "../strings/words.js";
+import { BackupDialog } from "./backup.js";
 import { LINK_WITHIN_MS, pause, Problem, Progress, Success, useAction, wordsIn } from "./shared.js";
 
 /** The lengths of a code without and with a receipt. */
@@ -39,6 +40,24 @@ const LinkCodeField = /* @__PURE__ */ replaceable("LinkCodeField", function Link
     </label>
   );
 });
+
+/** Linking turns the backup on without displaying its key. */
+function UnsavedKey(): ReactElement | null {
+  const ui = useUi();
+  const words = wordsIn(ui);
+  const [isUnsaved, setUnsaved] = useState(false);
+  // If the request fails, the conversations and the sign-out dialog still remind the user.
+  useEffect(() => void ui.chat.call("backup", {}).then(({ isKeyUnsaved }) => setUnsaved(isKeyUnsaved), () => undefined), []);
+  if (!isUnsaved) return null;
+  return (
+    <>
+      <p className="wrong">{words.keyUnsaved}</p>
+      <button type="button" className="button" onClick={() => ui.openDialog(<BackupDialog isSetup />)}>
+        {words.protect}
+      </button>
+    </>
+  );
+}
 
 export function LinkDialog({ device, name }: { device: string; name: string }): ReactElement {
   const ui = useUi();
@@ -94,6 +113,7 @@ export function LinkDialog({ device, name }: { device: string; name: string }): 
         <Success action={words.done}>
           <h3>{words.codeAccepted}</h3>
           <p>{words.continuesThere(name)}</p>
+          <UnsavedKey />
         </Success>
       </Dialog>
     );

@@ -10,9 +10,10 @@ import type { BackupInfo } from "../tabs/calls.js";
 import type { Database } from "../storage/database.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
+import { KeyCustody } from "./key-custody.js";
 import { LinkOffer, LinkRequest } from "./linking.js";
 import { descriptionIn } from "./own-devices.js";
-import { listBackupPasskeys, removeStalePasskeys } from "./wrapped-keys.js";
+import { removeStalePasskeys } from "./wrapped-keys.js";
 
 /** After a change, so that a burst goes together. */
 const SOON_MS = 3_000;
@@ -31,8 +32,6 @@ const RESEND_PAUSE_MS = 10_000;
 const EARLIER = "earlier";
 /** When a backup is next suggested. */
 const SUGGEST_AT = "suggest_backup_at";
-/** Whether this device created a backup whose recovery key the user has not saved. */
-const KEY_UNSAVED = "recovery_key_unsaved";
 /** After a declined restore. A backup that this device created would keep the user's other devices from linking it. */
 const SUGGEST_AFTER_MS = 3 * 86_400_000;
 const SUGGEST_AGAIN_MS = 30 * 86_400_000;
@@ -78,11 +77,13 @@ export class Backup {
   private readonly keep: FullEncryption;
   private readonly linkRequest: LinkRequest;
   readonly linkOffer: LinkOffer;
+  readonly custody: KeyCustody;
 
   constructor(private readonly engine: Engine) {
     this.api = engine.api;
     this.database = engine.database;
     this.keep = engine.requireEncryption().encryption;
+    this.custody = new KeyCustody(this.api, this.database);
     this.linkRequest = new LinkRequest(engine.device, this.api, this.keep);
     this.linkOffer = new LinkOffer(this.api, this.keep);
   }
@@ -138,6 +139,8 @@ export class Backup {
       this.refusedUntil = Date.now() + this.wait;
       this.wait = Math.min(this.wait * 2, WAIT_MAX_MS);
     }
+    // No frame reports that the key was saved on another device.
+    if (this.offer === "suggested" && !this.hasChanged && (await this.keep.recoveryKey().catch(() => null)) !== null) await this.checkKey().catch(() => undefined);
     this.isRunning = false;
     this.scheduleNext();
   }
@@ -206,9 +209,12 @@ export class Backup {
     });
   }
 
-  /** Whether losing this device would leave the user without a way to open the backup that it created. */
-  async isKeyUnsaved(): Promise<boolean> {
-    return (await this.database.value(KEY_UNSAVED)) === true && !(await listBackupPasskeys(this.api)).some(({ isSynced }) => isSynced);
+  /** Suggests saving the key of this device's backup, or withdraws the suggestion. Returns whether the key is unsaved. */
+  private async checkKey(): Promise<boolean> {
+    const isUnsaved = await this.custody.isUnsaved();
+    if (!isUnsaved) this.setOffer(null);
+    else if (this.offer !== "suggested") await this.suggest();
+    return isUnsaved;
   }
 
   /** Returns the user's other devices, without the backup's. */
@@ -218,7 +224,7 @@ export class Backup {
   }
 
   private async renewOffer(): Promise<void> {
-    if ((await this.keep.recoveryKey()) !== null) return (await this.isKeyUnsaved()) ? this.suggest() : this.setOffer(null);
+    if ((await this.keep.recoveryKey()) !== null) return void (await this.checkKey());
     if (this.offer === "replaced") return;
     const exists = await this.exists();
     const earlier = await this.database.value<Earlier>(EARLIER);
@@ -253,12 +259,13 @@ export class Backup {
   async info(): Promise<BackupInfo> {
     const backup = await this.keep.backupState();
     const key = backup.state === "own" ? backup.recoveryKey : null;
-    return { key, exists: backup.state !== "none", isWhole: this.isWhole, problem: this.problem };
+    const isKeyUnsaved = key !== null && (await this.checkKey());
+    return { key, isKeyUnsaved, exists: backup.state !== "none", isWhole: this.isWhole, problem: this.problem };
   }
 
   /** Runs before a backup may be created, so that a crash cannot leave one whose key the user is never asked to save. */
   private async expectNewKey(): Promise<void> {
-    if (!(await this.exists())) await this.database.setValue(KEY_UNSAVED, true);
+    if (!(await this.exists())) await this.custody.obtained();
   }
 
   async begin(remind: boolean): Promise<string> {
@@ -266,12 +273,12 @@ export class Backup {
     const key = await this.keep.beginBackup();
     this.begun();
     if (!remind) await this.keySaved();
-    else if ((await this.database.value(KEY_UNSAVED)) === true) await this.suggest();
+    else await this.checkKey().catch(() => this.suggest());
     return key;
   }
 
   async keySaved(): Promise<void> {
-    await this.database.setValue(KEY_UNSAVED, undefined);
+    await this.custody.saved();
     this.setOffer(null);
   }
 
@@ -299,18 +306,20 @@ export class Backup {
     });
   }
 
-  restore(key: string): Promise<number> {
+  restore(key: string, remind: boolean): Promise<number> {
     return this.restores.take(async () => {
       const messages = await this.keep.restoreBackup(key);
-      await this.restored(messages);
+      await this.restored(messages, !remind);
       return messages;
     });
   }
 
-  private async restored(messages: number): Promise<void> {
+  private async restored(messages: number, wasKeyEntered = false): Promise<void> {
     this.came = messages;
     await this.remember(undefined);
-    await this.keySaved();
+    await (wasKeyEntered ? this.custody.saved() : this.custody.obtained());
+    this.setOffer(null);
+    await this.checkKey().catch(() => undefined);
     this.begun();
   }
 
@@ -342,9 +351,11 @@ export class Backup {
   /** Linking transfers the history through the backup, and creates one if there is none. */
   async give(code: string): Promise<boolean> {
     await this.expectNewKey();
-    const isAccepted = await this.linkOffer.give(code);
-    if (isAccepted) this.begun();
-    return isAccepted;
+    await this.custody.share().catch(() => undefined);
+    if (!(await this.linkOffer.give(code))) return false;
+    this.begun();
+    await this.checkKey().catch(() => undefined);
+    return true;
   }
 
   /** This person's devices are others now: one that is new may ask soon. */

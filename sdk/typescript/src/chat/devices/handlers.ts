@@ -52,8 +52,8 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
       return null;
     },
     endBackup: async () => (await backup.end(), null),
-    async restore({ key }) {
-      const messages = await backup.restore(key);
+    async restore({ key, remind = false }) {
+      const messages = await backup.restore(key, remind);
       await engine.restored();
       return messages;
     },

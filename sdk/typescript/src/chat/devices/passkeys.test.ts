@@ -47,8 +47,8 @@ test("a passkey whose entry cannot be read back does not end the setup", async (
   expect(calls).toEqual(["beginBackup"]);
 });
 
-test.each([0, ELIGIBLE, SYNCED])("only a synced passkey replaces saving the recovery key (flags: %i)", async (flags) => {
+test.each([0, ELIGIBLE, SYNCED])("a passkey reports whether it is synced, and never marks the key as saved (flags: %i)", async (flags) => {
   const { calls, added } = add(credential(undefined), credential(1, flags));
-  await added;
-  expect(calls.includes("keySaved")).toBe(flags === SYNCED);
+  expect(await added).toEqual({ isSynced: flags === SYNCED });
+  expect(calls).toEqual(["beginBackup", "backup"]);
 });

@@ -91,7 +91,8 @@ export async function addBackupPasskey(chat: Chat, name: string): Promise<{ isSy
   const wrappedKey = await wrapKey(await chat.call("beginBackup", { remind: true }), secret, user);
   await storePasskey(chat.api, { credentialId: idOf(created), host, createdAt: Date.now(), wrappedKey, isSynced });
   await unlock(await listBackupPasskeys(chat.api), used, user);
-  if (isSynced) await chat.call("keySaved", {});
+  // This withdraws the suggestion for as long as a synced passkey exists. The key itself is still unsaved.
+  await chat.call("backup", {});
   return { isSynced };
 }
 
@@ -101,5 +102,7 @@ export async function addBackupPasskey(chat: Chat, name: string): Promise<{ isSy
  */
 export async function restoreWithPasskey(chat: Chat, passkeys: readonly BackupPasskey[]): Promise<number> {
   const credential = await evaluate(passkeys.map(({ credentialId }) => credentialId));
-  return chat.call("restore", { key: await unlock(passkeys, credential, userOf(chat)) });
+  // Earlier releases did not record whether a passkey is synced, and accepted any passkey in place of the key.
+  const remind = passkeys.every(({ isSynced }) => isSynced !== undefined);
+  return chat.call("restore", { key: await unlock(passkeys, credential, userOf(chat)), remind });
 }

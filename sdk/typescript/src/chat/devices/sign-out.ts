@@ -12,6 +12,8 @@ import type { SignOutReport } from "../tabs/calls.js";
 import { backupOf } from "./backup.js";
 import { heldDrafts } from "./tab-drafts.js";
 
+const OTHER_DEVICE_WITHIN_MS = 1_500;
+
 type History = SignOutReport["history"];
 
 const unsentOf = (engine: Engine): Message[] => [...engine.threads.keys()].flatMap((id) => engine.toSend(id));
@@ -36,7 +38,7 @@ async function backUp(engine: Engine): Promise<History> {
   const check = async (): Promise<History> => {
     if ((await encryption.backupState()).state !== "own")
       return (await hasOtherDevice({ api, userId, deviceId, encryption })) ? "devices" : "none";
-    const isKeyUnsaved = await backup.isKeyUnsaved();
+    const isKeyUnsaved = await backup.custody.isUnsaved();
     fallback = "incomplete";
     await backup.flush();
     return isKeyUnsaved ? "unsaved_key" : "backup";
@@ -47,6 +49,12 @@ async function backUp(engine: Engine): Promise<History> {
 /** A key store that cannot be read may have some. */
 async function hasHistory({ encryption }: Engine): Promise<boolean> {
   return (await encryption?.latest().catch(() => undefined))?.length !== 0;
+}
+
+/** Whether the history remains available after the sign-out. Another linked device holds the key of the backup too. */
+async function isElsewhere({ api, user: userId, device: deviceId, encryption }: Engine, history: History): Promise<boolean> {
+  if (history !== "unsaved_key") return ["backup", "devices", "server"].includes(history);
+  return (await within(OTHER_DEVICE_WITHIN_MS, hasOtherDevice({ api, userId, deviceId, encryption }))) === true;
 }
 
 async function countDrafts(engine: Engine): Promise<number> {
@@ -64,7 +72,7 @@ export async function prepareSignOut(engine: Engine, shouldSend = true): Promise
   const history = await backUp(engine);
   const drafts = await countDrafts(engine);
   const reactions = engine.reactions?.waiting ?? 0;
-  const isOnlyCopy = !["backup", "devices", "server"].includes(history) && (await hasHistory(engine));
+  const isOnlyCopy = !(await isElsewhere(engine, history)) && (await hasHistory(engine));
   const messages = unsentOf(engine).length + engine.pending.inProgress;
   return { history, drafts, messages, ...(reactions > 0 && { reactions }), ...(isOnlyCopy && { isOnlyCopy }) };
 }

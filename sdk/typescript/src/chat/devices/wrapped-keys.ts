@@ -72,10 +72,15 @@ function parse(entry: string, value: string, current: string): BackupPasskey | u
   }
 }
 
+/** Returns a value that identifies the current backup. It is empty if there is none. */
+export async function currentBackup(api: Api): Promise<string> {
+  return btoa((await readEntry(api, HEAD)) ?? "");
+}
+
 async function load(api: Api): Promise<{ backup: string; passkeys: BackupPasskey[]; stale: string[] }> {
   // The head is read last, so that a passkey of a backup that was just created does not appear stale.
   const entries = await readEntries(api, PREFIX);
-  const backup = btoa((await readEntry(api, HEAD)) ?? "");
+  const backup = await currentBackup(api);
   const passkeys = [...entries].flatMap(([name, value]) => parse(name, value, backup) ?? []).sort((a, b) => a.createdAt - b.createdAt);
   return { backup, passkeys, stale: [...entries.keys()].filter((name) => !passkeys.some(({ entry }) => entry === name)) };
 }

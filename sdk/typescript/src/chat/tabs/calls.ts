@@ -39,6 +39,8 @@ export interface SafetyNumber {
 export interface BackupInfo {
   /** What opens the backup, if this device has it. */
   key: string | null;
+  /** Whether this device has `key`, but the user has saved neither it nor a synced passkey on any device. */
+  isKeyUnsaved: boolean;
   /** Whether there is a backup. */
   exists: boolean;
   /** Whether all messages that this device had a while ago are in it. */
@@ -290,15 +292,15 @@ export interface Calls {
   backup(args: Record<string, never>): BackupInfo;
   /** Turns the backup on if necessary, and returns its recovery key. With `remind`, a new backup stays `suggested` until `keySaved`. */
   beginBackup(args: { remind?: boolean }): string;
-  /** Records that the user has saved the recovery key. */
+  /** Records that the user has saved the recovery key, for all their devices. */
   keySaved(args: Record<string, never>): null;
   /** For a user who cannot restore: deletes the backup permanently, and resets the account key. */
   startOver(args: Record<string, never>): null;
   endBackup(args: Record<string, never>): null;
   /** Sends the queued messages, unless `send` is false, and updates the backup. Waits up to four seconds for each. */
   prepareSignOut(args: { send?: boolean }): SignOutReport;
-  /** How many messages came. */
-  restore(args: { key: string }): number;
+  /** Returns the number of restored messages. Pass `remind` if the user did not enter the key, so that it does not count as saved. */
+  restore(args: { key: string; remind?: boolean }): number;
   /** Leaves earlier messages where they are. */
   decline(args: Record<string, never>): null;
   /**
