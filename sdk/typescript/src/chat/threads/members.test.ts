@@ -2,6 +2,8 @@ import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { engineOf, goOnline } from "../../../test/support/engine.js";
 import { randomOf } from "../../../test/support/proxy.js";
 import type { LiveFrame } from "../../index.js";
+import type { Message } from "../model.js";
+import { withNote } from "./members.js";
 import { threadOf } from "./threads.js";
 
 const OTHERS = ["bob", "eve"];
@@ -123,4 +125,13 @@ test("the displayed members become the server's in any order of frames, reports 
     expect(displayed(), `seed ${String(seed)}`).toEqual(listed());
     vi.clearAllTimers();
   }
+});
+
+test.each([
+  ["replayed", { seq: 3, readable: false }, 10],
+  ["in a readable thread", { seq: 4, readable: true }, 10],
+  ["new in an encrypted group", { seq: 4, readable: false }, 50],
+])("the time of a join that is %s", async (_, { seq, readable }, at) => {
+  const thread = { ...(await group()).engine.thread("t1"), readable, last: { at: 50 } as Message };
+  expect(withNote(thread, { seq, at: 10, kind: "added", by: "ann", who: "bob", title: "" }).notes).toMatchObject([{ at }]);
 });

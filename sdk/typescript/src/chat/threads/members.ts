@@ -47,7 +47,8 @@ export function reconciled(before: StoredThread | undefined, given: StoredThread
 
 /**
  * Adds the note of a frame. If the change was detected before its frame arrived, the note replaces the earlier one. The server chooses a
- * frame's time, so that time cannot move a membership change above the messages that preceded it, or below those that followed it.
+ * frame's time, so in an encrypted group that time cannot move a membership change above the messages that preceded it, or below those
+ * that followed it. A replayed frame, which the members already reflect, changes no recipient and keeps its time.
  */
 export function withNote(thread: StoredThread, note: Note): StoredThread {
   let { notes } = thread;
@@ -56,8 +57,8 @@ export function withNote(thread: StoredThread, note: Note): StoredThread {
     const detected = latestNote(notes, note.who);
     if (detected?.by === "" && detected.kind === note.kind) {
       notes = notes.filter((other) => other !== detected);
-      at = Math.max(detected.after ?? 0, Math.min(at, detected.at));
-    } else if (thread.members.some(({ id }) => id === note.who) !== (note.kind === "added")) {
+      if (!thread.readable) at = Math.max(detected.after ?? 0, Math.min(at, detected.at));
+    } else if (!thread.readable && note.seq > thread.seq && thread.members.some(({ id }) => id === note.who) !== (note.kind === "added")) {
       at = Math.max(at, thread.last?.at ?? 0);
     }
   }
