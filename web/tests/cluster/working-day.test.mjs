@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { composer, message, programOf, idOf, shared, signUp, stage, test } from "../harness.mjs";
-import { HOSTILE } from "../support/look.mjs";
-import { choose, create, eventually, look, open, PHONE, row, toList } from "../support/messaging.mjs";
+import { HOSTILE, lookAtBoth } from "../support/look.mjs";
+import { choose, create, eventually, look, open, row, toList } from "../support/messaging.mjs";
 import { button, closeDialogs, confirm, dialog } from "../support/team.mjs";
 
 const all = stage({ nodes: 3 });
@@ -31,15 +31,6 @@ const card = (page, text) => page.locator(".cards > li", { hasText: text });
 async function show(page, name) {
   await entry(page, name).click();
   return page.getByRole("region", { name, exact: true });
-}
-
-/** Checks the page at desktop and phone widths. */
-async function lookAtBoth(page, name) {
-  const desktop = page.viewportSize();
-  await look(page, name);
-  await page.setViewportSize(PHONE.viewport);
-  await look(page, name);
-  await page.setViewportSize(desktop);
 }
 
 test("unread messages, replies and reactions are listed, and a message is scheduled", async () => {

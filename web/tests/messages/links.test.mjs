@@ -21,7 +21,7 @@ import {
   stage,
   test,
 } from "../harness.mjs";
-import { HOSTILE } from "../support/look.mjs";
+import { HOSTILE, lookAtBoth } from "../support/look.mjs";
 import { choose, create, look, member, open, PHONE, post, sent } from "../support/messaging.mjs";
 import { missing } from "../support/missing.mjs";
 import { confirmPassword, openTwoFactor, saveRecoveryCodes, totpCode } from "../support/passkeys.mjs";
@@ -123,6 +123,8 @@ test("a link survives signing in, offers to join its channel, and reaches far ba
   const first = await say(ann, archive, "The first decision");
   const reply = await say(ann, archive, "An early reply", { root_id: first.id });
   await sayMany(ann, archive, 200, { root_id: first.id });
+  const second = await say(ann, archive, "The second decision");
+  await say(ann, archive, "An objection", { root_id: second.id });
   await sayMany(ann, archive, 2100);
 
   const page = await signedOutAt(linkTo(first));
@@ -133,10 +135,16 @@ test("a link survives signing in, offers to join its channel, and reaches far ba
   await button(page, "Join channel").click();
   const excerpt = dialog(page, "Message in history");
   await lit(excerpt, "The first decision");
+  await button(message(excerpt, "The first decision"), "201 replies").waitFor();
+  await button(message(excerpt, "The second decision"), "1 reply").waitFor();
+  await say(ann, archive, "Another objection", { root_id: second.id });
+  await button(message(excerpt, "The second decision"), "2 replies").waitFor();
+  await lookAtBoth(page, "link-excerpt-replies");
   await button(excerpt, "Later messages").click();
   await excerpt.getByText("Line 30", { exact: true }).waitFor();
   await look(page, "link-excerpt");
-  await closeDialogs(page);
+  await button(excerpt, "2 replies").click();
+  await message(page.getByRole("complementary", { name: "Thread" }), "An objection").waitFor();
   await page.goto(linkTo(reply));
   await lit(page.getByRole("complementary", { name: "Thread" }), "An early reply");
   await page.goto(linkTo(first));

@@ -25,3 +25,12 @@ export async function look(page, name) {
   assert.deepEqual(tooWide, [], `${name} fits the screen`);
   assert.equal(await page.locator("#injected").count(), 0, `${name} displays markup as text`);
 }
+
+/** Checks a page at its desktop width and at a phone's. */
+export async function lookAtBoth(page, name) {
+  const desktop = page.viewportSize();
+  await look(page, name);
+  await page.setViewportSize(PHONE.viewport);
+  await look(page, name);
+  await page.setViewportSize(desktop);
+}

@@ -22,11 +22,12 @@ export interface ExcerptProps {
 }
 
 export function Excerpt({ message: target, onShow, onOpenReplies }: ExcerptProps): ReactElement | null {
-  const { chat, t, titleOf, attempt, closeDialogs } = useUi();
+  const { chat, t, titleOf, attempt, fail, closeDialogs } = useUi();
   const words = stringsOf(t, links);
   const thread = useThread(target.thread);
   const [messages, setMessages] = useState<readonly Message[]>([target]);
   const [more, setMore] = useState({ earlier: false, later: false });
+  const [replies, setReplies] = useState<Readonly<Record<string, number>>>({});
   /** The row that stays in view when a page is added. */
   const anchor = useRef<string | null>(null);
   const list = useRef<HTMLOListElement>(null);
@@ -35,14 +36,27 @@ export function Excerpt({ message: target, onShow, onOpenReplies }: ExcerptProps
     setMore((before) => ({ ...before, [side]: false }));
     const page = await attempt("neighbours", { thread: target.thread, id: from, side });
     setMore((before) => ({ ...before, [side]: page?.more ?? true }));
+    setReplies((known) => ({ ...known, ...page?.replies }));
     anchor.current = from;
     const added = page?.messages ?? [];
     setMessages((known) => [...new Map([...added, ...known].map((it) => [it.id, it])).values()].sort((a, b) => (a.id < b.id ? -1 : 1)));
   };
+  // The device may lack any of a distant message's replies, so the server counts them.
+  const count = async (root: string): Promise<void> => {
+    const { reply_count } = await chat.api.get("/v1/messages/{message_id}/reply-thread", { path: { message_id: root } });
+    setReplies((known) => ({ ...known, [root]: reply_count }));
+  };
+  const { onChanged } = useHandlers({
+    onChanged(changed: readonly Message[]) {
+      setMessages((known) => known.map((old) => changed.findLast(({ id }) => id === old.id) ?? old));
+      for (const { id } of messages) if (changed.some(({ rootId }) => rootId === id)) count(id).catch(() => undefined);
+    },
+  });
   useEffect(() => {
     void load("earlier");
     void load("later");
-    return chat.onMessages((changed) => setMessages((known) => known.map((old) => changed.findLast(({ id }) => id === old.id) ?? old)));
+    count(target.id).catch(fail);
+    return chat.onMessages(onChanged);
   }, []);
   useLayoutEffect(() => {
     const index = rows.findIndex(({ upTo }) => upTo === anchor.current);
@@ -93,6 +107,7 @@ export function Excerpt({ message: target, onShow, onOpenReplies }: ExcerptProps
                 {...place(rows, index)}
                 isFirstUnread={false}
                 highlighted={message.id === target.id}
+                replies={replies[message.id]}
                 actions={actions}
               />
             </li>

@@ -100,8 +100,8 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       return null;
     },
     async markUnread({ thread, on, onlyMarker, from }) {
-      const { newest, unread, unreadPartial, markedUnread = false } = engine.thread(thread);
-      if (!on && !onlyMarker && (unread > 0 || unreadPartial)) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
+      const { newest, unread, unreadPartial, markedUnread = false, read, orphanMention = "" } = engine.thread(thread);
+      if (!on && !onlyMarker && (unread > 0 || unreadPartial || orphanMention > read)) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
       if (on === markedUnread && from === undefined) return null;
       const me = await changeSettings(thread, { marked_unread: on });
       return engine.commit(withSettings({ ...engine.thread(thread), unreadFrom: from }, me));
@@ -116,7 +116,8 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       const query = { page_size: NEIGHBOURS, replies: "exclude" as const, ...(side === "earlier" ? { before: id } : { since: id }) };
       const page = await api.get("/v1/threads/{thread_id}/messages", { path: { thread_id: thread }, query });
       const messages = (await takeFetched(engine, thread, page.messages)).map((kept) => engine.shown(kept));
-      return { messages: messages.sort((a, b) => (a.id < b.id ? -1 : 1)), more: page.next_cursor !== null };
+      const replies = Object.fromEntries(page.messages.flatMap(({ id, replies }) => (replies ? [[id, replies.count]] : [])));
+      return { messages: messages.sort((a, b) => (a.id < b.id ? -1 : 1)), replies, more: page.next_cursor !== null };
     },
     async media({ thread, cursor }) {
       const withFiles = (messages: Message[]): Message[] => messages.filter(({ files }) => files.length > 0);

@@ -163,8 +163,8 @@ export interface Calls {
   replyThread(args: { root: string; following?: boolean; readUpTo?: string }): null;
   /** A page of replies from the server, oldest first. `cursor` continues with older ones. */
   replies(args: { thread: string; root: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
-  /** A page of the messages next to one, from the server, oldest first and without replies. */
-  neighbours(args: { thread: string; id: string; side: "earlier" | "later" }): { messages: Message[]; more: boolean };
+  /** A page of the messages next to one, from the server, oldest first and without replies. `replies` has their number, by root. */
+  neighbours(args: { thread: string; id: string; side: "earlier" | "later" }): { messages: Message[]; replies: Record<string, number>; more: boolean };
   /** A page of messages with files, like {@link Calls.replies}. It may be empty and still have a cursor. */
   media(args: { thread: string; cursor: string | null }): { messages: Message[]; cursor: string | null };
   /** A file of a message, or its thumbnail, opened. What this device has sent or shown is there without a connection, too. */
