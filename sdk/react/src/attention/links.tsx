@@ -1,6 +1,6 @@
 // The sidebar's entries for the inbox, the unread view and the Later view.
 
-import { inboxStore, isMuted, isQuiet, laterOf, type Thread } from "messenger-sdk/chat";
+import { inboxStore, isMuted, isQuiet, isUnread, laterOf, type Thread } from "messenger-sdk/chat";
 import { useMemo, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
@@ -12,7 +12,7 @@ import { wordsIn } from "./words.js";
 /** Counts the conversations that the unread view lists. A quieted one counts only if it mentions the user. */
 function countUnread(threads: readonly Thread[]): number {
   const listed = threads.filter((thread) => thread.state === "accepted" && !thread.left && !thread.archived && !isMuted(thread));
-  const unread = listed.filter((thread) => thread.unread > 0 || thread.unreadPartial || thread.markedUnread);
+  const unread = listed.filter((thread) => isUnread(thread) || thread.mentioned);
   return unread.filter((thread) => thread.mentioned || !isQuiet(thread)).length;
 }
 

@@ -1,6 +1,6 @@
 // The unread messages of all conversations.
 
-import { markAllRead, unreadStore } from "messenger-sdk/chat";
+import { markAllRead, markItemRead, unreadStore, type UnreadThread } from "messenger-sdk/chat";
 import { useMemo, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
@@ -11,34 +11,35 @@ import { report, wordsIn } from "./words.js";
 
 export function UnreadView({ onOpen, onBack }: ViewProps): ReactElement {
   const ui = useUi();
-  const { chat, t, attempt } = ui;
+  const { chat, t } = ui;
   const words = wordsIn(ui);
   const nameOfChat = useChatNames();
-  const store = useMemo(() => unreadStore(chat), [chat]);
+  const store = useMemo(() => unreadStore(chat, { replies: true }), [chat]);
   const hasItems = useStore(store, ({ data }) => data !== undefined && data.items.length > 0);
   const markAll = (): void => ask(ui, words.markAllReadAsk, words.markAllReadHint, words.markAllRead, () => report(ui, markAllRead(chat)));
+  const open = ({ thread, root, messages: [first] }: UnreadThread): void => onOpen(root && first ? destinationOf(first) : { thread });
   return (
     <Frame title={words.unread} onBack={onBack} actions={hasItems && <ActionButton label={words.markAllRead} onClick={markAll} />}>
       <Items store={store} empty={["checks", words.unreadEmpty, words.unreadEmptyHint]}>
-        {({ thread, count, messages, more }) => (
-          <li key={thread}>
+        {(item) => (
+          <li key={item.root ?? item.thread}>
             <div className="row card-head">
               <h3 className="grow">
-                <button type="button" onClick={() => onOpen({ thread })}>
-                  <bdi>{nameOfChat(thread)}</bdi>
+                <button type="button" onClick={() => open(item)}>
+                  <bdi>{item.root ? words.threadIn(nameOfChat(item.thread)) : nameOfChat(item.thread)}</bdi>
                 </button>
               </h3>
-              <ActionButton label={t.markRead} onClick={() => void attempt("markUnread", { thread, on: false })} />
+              <ActionButton label={t.markRead} onClick={() => report(ui, markItemRead(chat, item))} />
             </div>
-            {messages.map((message) => (
+            {item.messages.map((message) => (
               <Excerpt key={message.id} by={message} at={message.at} onOpen={() => onOpen(destinationOf(message))}>
                 <Content message={message} />
               </Excerpt>
             ))}
-            {more && (
+            {item.more && (
               <div className="card-actions">
-                <button type="button" className="link" onClick={() => onOpen({ thread })}>
-                  {words.moreUnread(Math.max(1, count - messages.length))}
+                <button type="button" className="link" onClick={() => open(item)}>
+                  {words.moreUnread(Math.max(1, item.count - item.messages.length))}
                 </button>
               </div>
             )}

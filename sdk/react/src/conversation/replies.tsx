@@ -93,6 +93,16 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
         void chat.call("replyThread", { root, readUpTo: upTo }).catch(() => undefined);
     }, [upTo, followed?.unread, followed?.unreadPartial, isOnline, view]);
 
+    // A mention of everyone is unread here even if the user does not follow the reply thread.
+    const hasOrphan = followed === undefined && (thread.orphanMention ?? "") > thread.read;
+    const mention = hasOrphan
+      ? replies.findLast(({ id, mentionAll }) => mentionAll && id > thread.read && (id <= seen || isPending(seen)))?.id
+      : undefined;
+    useEffect(() => {
+      if (mention !== undefined && !isPending(mention) && isViewed())
+        void chat.call("replyThread", { root, readUpTo: mention }).catch(() => undefined);
+    }, [mention, isOnline, view]);
+
     const firstUnread = rows.find(({ message }) => opened.current !== null && message.id > opened.current && !isWrittenBy(message, me));
     const reading = useReading({ thread, root, timeline, rows: allRows, read: opened.current === "" ? root : opened.current, firstUnread });
     const count = replies.filter(isSaid).length;

@@ -16,7 +16,7 @@ export type { TokenFunction, TokenRequest } from "./identity.js";
 export { inboxStore, markInboxSeen, type InboxFilter, type InboxItem, type InboxKind } from "./lists/inbox.js";
 export { laterOf, type Later, type Reminder, type SavedMessage, type ScheduledMessage } from "./lists/later.js";
 export type { List, ListStore } from "./lists/list.js";
-export { markAllRead, unreadStore, type UnreadThread } from "./lists/unread.js";
+export { markAllRead, markItemRead, unreadStore, type UnreadThread } from "./lists/unread.js";
 export * from "./model.js";
 export { notificationOf } from "./notifications/decision.js";
 export { changePreferences, kindOfThread, levelsOf, preferencesStore, setThreadLevel } from "./notifications/preferences.js";

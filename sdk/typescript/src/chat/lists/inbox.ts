@@ -28,11 +28,18 @@ export interface InboxFilter {
 
 /** This device's read markers can be ahead of the server's response. */
 function isRead({ kind, message: { id, rootId } }: InboxItem, thread: Thread | undefined): boolean {
-  return kind !== "reaction" && id <= ((rootId === undefined ? thread?.read : thread?.followed?.[rootId]?.read) ?? "");
+  const followed = thread?.followed?.[rootId ?? ""];
+  // A mention under a root that the user does not follow is also read with its conversation.
+  return kind !== "reaction" && id <= (followed?.read ?? (kind === "mention" ? thread?.read : undefined) ?? "");
 }
 
 /** Creates a store of the inbox, newest item first. */
-export function inboxStore(chat: Chat, { kind, unread }: InboxFilter = {}): ListStore<InboxItem> {
+export function inboxStore(chat: Chat, filter: InboxFilter = {}): ListStore<InboxItem> {
+  return selectedInbox(chat, filter, () => true);
+}
+
+/** Like {@link inboxStore}, but with only the items that `selects` accepts. */
+export function selectedInbox(chat: Chat, { kind, unread }: InboxFilter, selects: (item: InboxItem) => boolean): ListStore<InboxItem> {
   return listStore<InboxItem>(chat, {
     what: "inbox",
     async page(position) {
@@ -50,7 +57,7 @@ export function inboxStore(chat: Chat, { kind, unread }: InboxFilter = {}): List
         unread,
       }));
       if (items.length > 0) await chat.call("wantPeople", { users: items.map(({ by }) => by) });
-      return { items, cursor: page.next_cursor, partial: page.partial };
+      return { items: items.filter(selects), cursor: page.next_cursor, partial: page.partial };
     },
     keyOf: ({ id }) => id,
     messagesOf: ({ message }) => [message],

@@ -1,13 +1,21 @@
 // The unread messages of all conversations.
 
+import { computed } from "@preact/signals-core";
 import type { Chat } from "../chat.js";
+import { failureOf } from "../failure.js";
 import { isMuted, isWrittenBy, type Message } from "../model.js";
-import { listStore, withMessages, type ListStore } from "./list.js";
+import type { Loaded } from "../stores/collection.js";
+import { selectedInbox, type InboxItem } from "./inbox.js";
+import { listStore, withMessages, type List, type ListStore } from "./list.js";
 
 const PAGE = 20;
+/** The server lists this many messages of a conversation, and a reply thread displays as many. */
+const MESSAGES_MAX = 10;
 
 export interface UnreadThread {
   thread: string;
+  /** Set if the item is a reply thread of the conversation. */
+  root?: string;
   count: number;
   /** The first unread messages, oldest first. */
   messages: readonly Message[];
@@ -15,8 +23,43 @@ export interface UnreadThread {
   more: boolean;
 }
 
-/** Creates a store of the conversations that have unread messages, except muted and archived ones. A conversation leaves it as soon as it is read. */
-export function unreadStore(chat: Chat): ListStore<UnreadThread> {
+/**
+ * Creates a store of the conversations that have unread messages, except muted and archived ones. With `replies`, their reply threads
+ * follow as separate items, if they have unread replies that the user follows or is mentioned in. An item leaves as soon as it is read.
+ */
+export function unreadStore(chat: Chat, { replies = false }: { replies?: boolean } = {}): ListStore<UnreadThread> {
+  const conversations = conversationsStore(chat);
+  if (!replies) return conversations;
+  const inbox = selectedInbox(chat, { unread: true }, ({ kind, message }) => kind !== "reaction" && message.rootId !== undefined);
+  const store = computed((): Loaded<List<UnreadThread>> => {
+    const [first, second] = [conversations.value, inbox.value];
+    const error = first.error ?? second.error;
+    // One list alone must not look complete.
+    if (!first.data || (!second.data && !error)) return { ...first, data: undefined, error };
+    const { items = [], cursor = null, partial = true } = second.data ?? {};
+    const all = [...first.data.items, ...byRoot(chat, items)];
+    return { ...first, error, data: { items: all, cursor: first.data.cursor ?? cursor, partial: first.data.partial || partial } };
+  });
+  return Object.assign(store, {
+    reload: async () => void (await Promise.all([conversations.reload(), inbox.reload()])),
+    loadMore: () => (conversations.peek().data?.cursor ? conversations : inbox).loadMore(),
+  });
+}
+
+/** Groups replies, which are listed newest first, into their reply threads. */
+function byRoot(chat: Chat, items: readonly InboxItem[]): UnreadThread[] {
+  const groups = new Map<string, Message[]>();
+  for (const { message } of items) groups.set(message.rootId ?? "", [message, ...(groups.get(message.rootId ?? "") ?? [])]);
+  return [...groups].flatMap(([root, replies]) => {
+    const thread = chat.threads.value.get(replies[0]?.thread ?? "");
+    if (!thread || thread.archived || isMuted(thread)) return [];
+    const count = Math.max(replies.length, thread.followed?.[root]?.unread ?? 0);
+    const messages = replies.slice(0, MESSAGES_MAX);
+    return { thread: thread.id, root, count, messages, more: count > messages.length };
+  });
+}
+
+function conversationsStore(chat: Chat): ListStore<UnreadThread> {
   return listStore<UnreadThread>(chat, {
     what: null,
     async page(position) {
@@ -48,10 +91,28 @@ export function unreadStore(chat: Chat): ListStore<UnreadThread> {
   });
 }
 
-/** Marks all conversations as read, including those that a store has not loaded. Reply threads keep their unread replies. */
+/** Marks an item of {@link unreadStore} as read, including the messages that it does not list. */
+export async function markItemRead(chat: Chat, { thread, root }: Pick<UnreadThread, "thread" | "root">): Promise<void> {
+  if (root !== undefined) {
+    try {
+      const { last_reply_id: last } = await chat.api.get("/v1/messages/{message_id}/reply-thread", { path: { message_id: root } });
+      if (last) await chat.call("replyThread", { root, readUpTo: last });
+      return;
+    } catch (error) {
+      // A mention under a root that the user cannot see is read with its conversation.
+      if (failureOf(error).code !== "not_found") throw error;
+    }
+  }
+  await chat.call("markUnread", { thread, on: false });
+}
+
+/** Marks all conversations and their reply threads as read, including those that a store has not loaded. */
 export async function markAllRead(chat: Chat): Promise<void> {
-  const unread = chat.conversations
-    .peek()
-    .filter((thread) => thread.state === "accepted" && !thread.left && (thread.unread > 0 || thread.unreadPartial || thread.markedUnread));
-  for (const { id } of unread) await chat.call("markUnread", { thread: id, on: false });
+  for (const thread of chat.conversations.peek().filter(({ state, left }) => state === "accepted" && !left)) {
+    const { id, unread, unreadPartial, markedUnread, mentioned, followed = {} } = thread;
+    if (unread > 0 || unreadPartial || markedUnread || mentioned) await markItemRead(chat, { thread: id });
+    for (const [root, replies] of Object.entries(followed)) {
+      if (replies.unread > 0 || replies.unreadPartial) await markItemRead(chat, { thread: id, root });
+    }
+  }
 }

@@ -35,13 +35,26 @@ function withAttributed(thread: StoredThread, root: string, count: number): Stor
   return { ...thread, orphanSource: source, ...((source === 0 || source === root) && { orphanMention: "" }) };
 }
 
+/** Reading a reply thread also reads its mentions of everyone, even if the user does not follow it. */
+function takeUnfollowed(engine: Engine, { thread_id: id, root_id: root, last_read_id: read }: ReplyThread): void {
+  const wasFollowed = engine.threads.get(id)?.followed?.[root] !== undefined;
+  setFollowed(engine, id, root, undefined);
+  const thread = engine.threads.get(id);
+  const { orphanMention = "", orphanSource } = thread ?? {};
+  const mayHaveRead = thread !== undefined && Boolean(read) && orphanMention > thread.read;
+  if (mayHaveRead && orphanSource === root && orphanMention <= (read ?? "")) engine.set({ ...thread, orphanMention: "" });
+  // Only the server knows whether mentions under other roots remain.
+  else if (mayHaveRead) engine.lists.doubt(id).then(() => engine.lists.start(), () => undefined);
+  if (wasFollowed || mayHaveRead) engine.push({ t: "changed", what: "inbox" });
+}
+
 /** Applies a response or a `reply_thread` frame. */
 export function takeReplyThread(engine: Engine, wire: ReplyThread): void {
   const { thread_id: thread, root_id: root } = wire;
   const before = engine.threads.get(thread)?.followed?.[root];
   const read = wire.last_read_id ?? "";
   const last = wire.last_reply_id === undefined ? (before?.last ?? read) : (wire.last_reply_id ?? "");
-  if (!wire.following) return setFollowed(engine, thread, root, undefined);
+  if (!wire.following) return takeUnfollowed(engine, wire);
   // A reply or a read marker overtook the response.
   if (before !== undefined && (before.last > last || before.read > read)) return;
   const added = wire.unread_mentions - (before?.mentions ?? 0);
@@ -55,7 +68,7 @@ export async function syncReplyThread(engine: Engine, root: string, change?: Rep
   const path = { message_id: root };
   const wire = await (change ? engine.api.patch(ROUTE, { path, body: change }) : engine.api.get(ROUTE, { path }));
   // The user may have started to follow since the server responded.
-  if (!wire.following && !wasFollowed && change?.following === undefined) return;
+  if (!wire.following && !wasFollowed && change === undefined) return;
   takeReplyThread(engine, wire);
   await engine.save();
 }
