@@ -46,12 +46,6 @@ export function t(): Strings {
   return strings.value;
 }
 
-/** The sentence for an error code, if it has one. */
-export function sentence(code: string | null): string | undefined {
-  const errors: Record<string, string | undefined> = t().errors;
-  return errors[code ?? ""];
-}
-
 /** Begins anew at midnight, so that "today" becomes "yesterday". */
 export const today = signal(new Date().toDateString());
 setInterval(() => (today.value = new Date().toDateString()), 30_000);

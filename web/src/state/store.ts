@@ -5,7 +5,7 @@ import { CallError, failureOf, unreadReplies, type Calls, type Change, type Chat
 import { createUi } from "#react/shared/context";
 import { chatOf } from "../account";
 import type { AccountCalls } from "../account/calls";
-import { locale, sentence, t } from "../i18n";
+import { locale, t } from "../i18n";
 import { withNotifications } from "./notifications";
 import { overlays } from "./overlays";
 import { preference } from "./preferences";
@@ -54,9 +54,9 @@ export const say = overlays.notify;
 
 /** The sentence for an error. It is empty if the cause is that the account was closed. */
 export function explain(error: unknown): string {
-  const { code, field, message } = failureOf(error);
+  const { code, field } = failureOf(error);
   if (code === "closed") return "";
-  return t().fields[field] ?? sentence(code) ?? t().failure(message);
+  return t().fields[field] ?? ui.peek().explain(error);
 }
 
 /** Calls, and says so if it fails. */

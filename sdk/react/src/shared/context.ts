@@ -20,7 +20,11 @@ export function createUi(chat: Chat, t: Strings, locale: string, overlays: Overl
     return person?.deleted ? t.deletedAccount : (person?.name ?? user);
   };
   const sentence = (code: string): string | undefined => (t.errors as Record<string, string>)[code];
-  const explain = (error: unknown): string => sentence(failureOf(error).code) ?? t.failure(failureOf(error).message);
+  const explain = (error: unknown): string => {
+    const { code, message } = failureOf(error);
+    // A conflict has many causes, and only the server's text names the one that applies.
+    return code === "conflict" ? `${t.errors.conflict} (${message})` : (sentence(code) ?? t.failure(message));
+  };
   /** Displays an error, unless the cause is that the chat was closed. */
   const fail = (error: unknown): undefined => void (isClosed(error) || overlays.notify(explain(error)));
   return {

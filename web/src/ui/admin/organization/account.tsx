@@ -9,7 +9,7 @@ import { say } from "../../../state/store";
 import { ask, closeDialog, Dialog, openDialog } from "../../shared/dialog";
 import { Entry } from "../../shared/entries";
 import { useForm, Wrong } from "../../shared/form";
-import { accountName, act, admin } from "../parts";
+import { accountName, act, admin, dateOf } from "../parts";
 import { expiryOf, LastDay } from "./parts";
 
 interface Props {
@@ -17,43 +17,71 @@ interface Props {
   onChange(): void;
 }
 
+/** The length of access that is proposed for an expired guest. An empty field would grant it permanently. */
+const EXTENSION_MS = 30 * 86_400_000;
+
+const hasExpired = ({ is_guest, guest_expires_at: at }: ManagedAccount): boolean =>
+  is_guest === true && typeof at === "string" && Date.parse(at) <= Date.now();
+
 export function Deactivation({ account, guarded, onChange }: Props & { guarded(proceed: () => void): () => void }): JSX.Element {
   const name = accountName(account);
   const isManaged = (account.directories ?? []).length > 0;
   const set = (on: boolean) => (): void => act(admin.setDeactivated(account.user_id, on), onChange);
   if (account.deactivated_at) {
     const hint = isManaged ? to().reactivateManagedHint : to().reactivateHint;
+    if (hasExpired(account)) {
+      return (
+        <Entry
+          icon="check"
+          label={to().reactivate}
+          open={() => openDialog(<GuestDialog account={account} reactivation={hint} onChange={onChange} />)}
+        />
+      );
+    }
     return <Entry icon="check" label={to().reactivate} open={() => ask(to().reactivateAsk(name), hint, to().reactivate, set(false))} />;
   }
   const confirm = (): void => ask(to().deactivateAsk(name), to().deactivateHint, to().deactivate, set(true));
   return <Entry icon="leave" danger label={to().deactivate} open={guarded(confirm)} />;
 }
 
-function GuestDialog({ account, onChange }: Props): JSX.Element {
+/** With `reactivation`, which is its explanation, the dialog also reactivates an expired guest. The server requires a new expiry for that. */
+function GuestDialog({ account, reactivation, onChange }: Props & { reactivation?: string }): JSX.Element {
   const form = useForm(async (data) => {
     await admin.makeGuest(account.user_id, expiryOf(data));
+    // A new expiry does not undo a deactivation that has another cause.
+    await (reactivation ? admin.setDeactivated(account.user_id, false) : Promise.resolve()).finally(onChange);
     closeDialog();
-    onChange();
   }, ta().errors);
+  const name = accountName(account);
+  const [title, action] = reactivation
+    ? [to().reactivateAsk(name), to().reactivate]
+    : account.is_guest
+      ? [to().changeExpiry, t().save]
+      : [to().makeGuestAsk(name), to().makeGuest];
   const footer = (
     <>
       <button type="button" class="button" onClick={closeDialog}>
         {t().cancel}
       </button>
       <button class="button main" form="guest-access" disabled={form.busy}>
-        {account.is_guest ? t().save : to().makeGuest}
+        {action}
       </button>
     </>
   );
   return (
-    <Dialog title={account.is_guest ? to().changeExpiry : to().makeGuestAsk(accountName(account))} footer={footer}>
+    <Dialog title={title} footer={footer}>
       <form id="guest-access" class="stack" onSubmit={form.submit}>
         {!account.is_guest && (
           <p class="quiet">
             {to().guestHint} {to().keepsChats}
           </p>
         )}
-        <LastDay expiry={account.guest_expires_at} />
+        {reactivation && (
+          <p class="quiet">
+            {to().guestExpired(dateOf(account.guest_expires_at ?? ""))} {reactivation}
+          </p>
+        )}
+        <LastDay expiry={hasExpired(account) ? new Date(Date.now() + EXTENSION_MS).toISOString() : account.guest_expires_at} />
         <Wrong form={form} />
       </form>
     </Dialog>
@@ -71,7 +99,7 @@ export function GuestAccess({ account, onChange }: Props): JSX.Element {
   const confirm = (): void => ask(to().makeMemberAsk(accountName(account)), to().makeMemberHint, to().makeMember, promote);
   return (
     <>
-      <Entry icon="clock" label={to().changeExpiry} open={open} />
+      {!(account.deactivated_at && hasExpired(account)) && <Entry icon="clock" label={to().changeExpiry} open={open} />}
       <Entry icon="people" label={to().makeMember} open={confirm} />
     </>
   );
