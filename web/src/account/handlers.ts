@@ -14,7 +14,8 @@ export function accountHandlers(engine: Engine, base: Pick<Handlers, "removeDevi
     async removeDevice(args) {
       await base.removeDevice(args);
       // The device may be lost or stolen, so its messages must not be unlocked by a later sign-in there.
-      await destroySecret(api, args.device).catch(() => undefined);
+      // A failure is reported, because the user was promised that, and both steps can be repeated.
+      await destroySecret(api, args.device);
       return null;
     },
 

@@ -89,7 +89,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     onState(state) {
       // Unsent messages are most likely without a connection, when this module could not be loaded.
       if (state.state === "online") import("#sdk/chat/devices/sign-out").catch(() => undefined);
-      else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : REVOKED);
+      else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : /account.*deleted/i.test(state.detail) ? DELETED : REVOKED);
     },
   });
   const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));
@@ -117,7 +117,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     ending = ending.then(async () => {
       await leaving.catch(() => undefined);
       await (closing ??= close()).catch(() => undefined);
-      const isRetained = chosen === null && (await retain(account).catch(() => false));
+      const isRetained = chosen === null && reason !== DELETED && (await retain(account).catch(() => false));
       if (!isRetained) await retention().then(({ discard }) => discard(user, device)).catch(() => undefined);
       push([{ t: "signed_out", reason: chosen ?? reason }]);
     });

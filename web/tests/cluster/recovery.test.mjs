@@ -38,7 +38,7 @@ async function startChat() {
     /** A restore ends all sessions, so that none returns after it was revoked. */
     async signInAgain() {
       for (const [{ page, username }, other] of directions) {
-        await page.getByText("Your messages are still in this browser, encrypted.").waitFor();
+        await page.getByText("This browser has a locked copy of your messages.").waitFor();
         await page.getByLabel("Username or email address").fill(username);
         await page.getByLabel("Password", { exact: true }).fill(PASSWORD);
         await page.getByRole("button", { name: "Sign in", exact: true }).click();

@@ -57,7 +57,7 @@ test("after a password reset, messages are locked until the same user signs in a
   assert.equal(entries.length, 1);
 
   await resetPassword(all, ann.username);
-  for (const tab of [page, second]) await tab.getByText("Your messages are still in this browser, encrypted.").waitFor();
+  for (const tab of [page, second]) await tab.getByText("This browser has a locked copy of your messages.").waitFor();
   await second.close();
   const left = await stored(page);
   for (const trace of ["CryptoKey", entries[0].value, "secret draft", "Okafor"]) assert.ok(!left.includes(trace), `${trace} is in ${left}`);
@@ -97,6 +97,8 @@ test("a device that is signed out from another device loses its messages", async
   await other.getByRole("button", { name: "Settings" }).click();
   await other.getByRole("button", { name: "Devices" }).click();
   await other.getByRole("button", { name: "Sign out this device" }).click();
+  await other.getByRole("dialog", { name: /\?$/ }).getByRole("button", { name: "Sign out" }).click();
+  await other.getByRole("dialog", { name: /\?$/ }).waitFor({ state: "detached" });
   await other.getByRole("button", { name: "Sign out this device" }).waitFor({ state: "detached" });
   await ann.page.getByText("You were signed out.").waitFor();
   await signInHere(ann.page, ann);

@@ -142,7 +142,7 @@ test("a provider lets in who goes through with it, and nothing of that stays in 
   // A sign-in through the provider resumes the user's own retained device, and never another user's.
   await escrowed(page);
   await resetPassword(all, "kim");
-  await page.getByText("Your messages are still in this browser").waitFor();
+  await page.getByText("This browser has a locked copy of your messages.").waitFor();
   const devices = [];
   page.on("request", (request) => /auth\/oauth\/work$/.test(request.url()) && devices.push(request.postDataJSON().device_id));
   await provider.know({ sub: "max", preferred_username: "max", name: "Max Berg" });
@@ -179,7 +179,7 @@ test("a provider's logout ends the session, and the next sign-in continues with 
     body: new URLSearchParams({ logout_token: token }),
   });
   assert.equal(ended.status, 200);
-  await page.getByText("Your messages are still in this browser").waitFor();
+  await page.getByText("This browser has a locked copy of your messages.").waitFor();
   await send(friend.page, "While you were out");
   await page.context().clearCookies();
   await signInAtWork(page, "lia");

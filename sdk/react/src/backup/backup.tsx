@@ -98,15 +98,15 @@ export function BackupDialog({ isSetup = false }: { isSetup?: boolean }): ReactE
         {!isSetup &&
           key !== null &&
           passkeys.map((passkey) => (
-              <div key={passkey.entry} className="row">
-                <Icon name={moreIcons.key} />
-                <span className="lines">
-                  {words.passkeyFor(passkey.host)}
-                  <span className="quiet small">{ui.moment(passkey.createdAt)}</span>
-                </span>
-                <IconButton icon={moreIcons.trash} label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
-              </div>
-            ))}
+            <div key={passkey.entry} className="row">
+              <Icon name={moreIcons.key} />
+              <span className="lines">
+                {words.passkeyFor(passkey.host)}
+                <span className="quiet small">{ui.moment(passkey.createdAt)}</span>
+              </span>
+              <IconButton icon={moreIcons.trash} label={words.removePasskey} disabled={isBusy} onClick={() => remove(passkey)} />
+            </div>
+          ))}
         {key !== null && !isChoosing && (
           <>
             {supportsPasskeys && (

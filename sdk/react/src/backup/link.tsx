@@ -47,7 +47,14 @@ function UnsavedKey(): ReactElement | null {
   const words = wordsIn(ui);
   const [isUnsaved, setUnsaved] = useState(false);
   // If the request fails, the conversations and the sign-out dialog still remind the user.
-  useEffect(() => void ui.chat.call("backup", {}).then(({ isKeyUnsaved }) => setUnsaved(isKeyUnsaved), () => undefined), []);
+  useEffect(
+    () =>
+      void ui.chat.call("backup", {}).then(
+        ({ isKeyUnsaved }) => setUnsaved(isKeyUnsaved),
+        () => undefined,
+      ),
+    [],
+  );
   if (!isUnsaved) return null;
   return (
     <>

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { MessengerError, type App, type Task } from "messenger-sdk";
+import { MessengerError, type App } from "messenger-sdk";
 import { api } from "../../state/api";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
@@ -13,16 +13,13 @@ import { OwnLinks } from "../access/links";
 import { unconfirmedEmail } from "../chat-list/email-reminder";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog } from "../shared/dialog";
 import { Choices, Entry } from "../shared/entries";
+import { ExportForm } from "../shared/export";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
-import { saveFile } from "#react/shared/save-file";
 import { isServerAdmin } from "../team/requests";
 import { openTwoFactor } from "../two-factor/settings";
 import { OwnIntegrations } from "./own-integrations";
-
-/** Between two questions for how far an export is. */
-const PAUSE_MS = 1_000;
 
 interface AccountInfo {
   /** Whether the user signs in at this cluster, and not with tokens of another issuer. */
@@ -189,28 +186,11 @@ function Apps(): JSX.Element {
 }
 
 function Export(): JSX.Element {
-  const [state, setState] = useState<Task | null>(null);
-  const form = useForm(async () => {
-    if (state?.state !== "ready") {
-      setState(await api.post("/v1/exports"));
-      return;
-    }
-    saveFile(await api.download("/v1/exports/{task_id}", { path: { task_id: state.id } }), `messenger-${state.id}.ndjson`);
-  });
-  const isRunning = state !== null && state.state === "running";
-  useEffect(() => {
-    if (!isRunning) return undefined;
-    const timer = setInterval(() => void api.get("/v1/tasks/{task_id}", { path: { task_id: state.id } }).then(setState, () => undefined), PAUSE_MS);
-    return () => clearInterval(timer);
-  }, [isRunning]);
   return (
     <Dialog title={td().export}>
-      <form class="stack" onSubmit={form.submit}>
-        <p class="quiet">{td().exportHint}</p>
-        <p role="status">{isRunning ? td().preparing(state.progress.done, state.progress.total) : state?.state === "ready" && td().exportReady}</p>
-        <Wrong form={form} />
-        <button class="button main" disabled={form.busy || isRunning}>{state?.state !== "ready" ? td().prepare : form.busy ? t().downloading : t().download}</button>
-      </form>
+      <ExportForm subject="account" formats={["ndjson"]} create={() => api.post("/v1/exports")} fileName={({ id }, format) => `messenger-${id}.${format}`}>
+        {() => <p class="quiet">{td().exportHint}</p>}
+      </ExportForm>
     </Dialog>
   );
 }

@@ -23,7 +23,7 @@ import { isWebKit } from "../restore/offers";
 import { Icon, IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
 import { Notifications } from "./notifications";
-import { beforeRevoking } from "./own-integrations";
+import { EndSession } from "./end-session";
 import { SignOut } from "./sign-out";
 import { deviceName } from "#react/security/device-warning";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
@@ -205,6 +205,8 @@ function PrivacyPage(): JSX.Element {
   );
 }
 
+const nameOfSession = (session: SessionList["sessions"][number]): string => session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform });
+
 function Sessions(): JSX.Element {
   const [sessions, setSessions] = useState<SessionList["sessions"]>([]);
   const [wrong, setWrong] = useState("");
@@ -236,15 +238,14 @@ function Sessions(): JSX.Element {
           <li key={session.device_id} class="entry">
             <Icon name={session.kind === "app" || session.kind === "api_key" ? moreIcons.apps : moreIcons.device} />
             <span class="lines">
-              <bdi class="clip">{session.name ?? deviceName(ui.value, { device: session.device_id, type: session.device_type, platform: session.platform })}</bdi>
+              <bdi class="clip">{nameOfSession(session)}</bdi>
               <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(Date.parse(session.last_used_at)))}</span>
               {unverified.value.some(({ device }) => device === session.device_id) && <span class="danger small">{td().unverifiedDevice}</span>}
             </span>
-            {!session.current && <IconButton icon="leave" label={td().endSession} onClick={() => void beforeRevoking(session.device_id, () => void attempt("removeDevice", { device: session.device_id }).then(load))} />}
+            {!session.current && <IconButton icon="leave" label={td().endSession} onClick={() => openDialog(<EndSession session={session} name={nameOfSession(session)} onEnded={load} />)} />}
           </li>
         ))}
       </ul>
-      {sessions.length > 1 && <p class="quiet small">{td().removeDeviceLoss}</p>}
       <AccountKey />
     </Dialog>
   );

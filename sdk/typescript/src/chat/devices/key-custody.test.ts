@@ -10,7 +10,9 @@ function account() {
   const server = { isFull: false };
   const api = {
     get: (_: string, { query }: { query: { prefix: string } }) =>
-      Promise.resolve({ entries: [...entries].filter(([name]) => name.startsWith(query.prefix)).map(([name, value]) => ({ name, value })) }),
+      Promise.resolve({
+        entries: [...entries].filter(([name]) => name.startsWith(query.prefix)).map(([name, value]) => ({ name, value })),
+      }),
     post(_: string, { body }: { body: { entries: { name: string; value?: string }[] } }) {
       if (server.isFull) return Promise.reject(new Error("quota exceeded"));
       for (const { name, value } of body.entries) void (value === undefined ? entries.delete(name) : entries.set(name, value));

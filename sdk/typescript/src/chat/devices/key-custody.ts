@@ -58,7 +58,12 @@ export class KeyCustody {
     const backup = await currentBackup(api);
     const published = (["saved", "unsaved"] as const).find((state) => entry === `${state} ${backup}`);
     const state: State = local === "unpublished" ? "saved" : (published ?? (local ? "unsaved" : "saved"));
-    const isPublished = state === published || (await writeEntry(api, ENTRY, `${state} ${backup}`).then(() => true, () => false));
+    const isPublished =
+      state === published ||
+      (await writeEntry(api, ENTRY, `${state} ${backup}`).then(
+        () => true,
+        () => false,
+      ));
     // The record may have changed during the requests.
     if (state === "saved" && isPublished && (await database.value<Local>(UNSAVED)) === local) await database.setValue(UNSAVED, false);
     return state === "saved";
