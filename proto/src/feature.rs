@@ -62,6 +62,7 @@ features! {
         MailDelivery: "Nodes share the mail server's limits, and admins see which invitations were sent and why mail fails.",
         AgeDelay: "The cluster status lists the pending maximum ages of threads.",
         ChannelAuthority: "Joining an empty channel grants no admin role, and only a server admin can change a maximum age that a server admin set.",
+        KeyDelivery: "A maximum age keeps a group's key messages until the messages that need them are erased, and a user's devices are notified of each other's verifications.",
         MutualGroups: "Mutual contacts are counted only through the groups of the user who searches.",
         MessageAuthors: "A report records the author of its message, and moderators can revoke any incoming webhook.",
         PartialCounts: "Unread counts that stopped at a limit are marked as partial on every node.",

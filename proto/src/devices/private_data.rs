@@ -19,6 +19,9 @@ pub const DATA_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// An answer has no more bytes than that, but for one entry.
 pub const DATA_ANSWER_MAX: usize = 512 * 1024;
 
+/// The prefix of the entries in which devices share the keys that their user trusts. A change of one causes a `changed` frame.
+pub const TRUST_PREFIX: &str = "known.";
+
 /// The reserved id of the device that receives messages for a user's backup. It has keys, but no token can name it.
 pub const BACKUP_DEVICE: &str = "~backup-device";
 

@@ -12,6 +12,8 @@ use crate::thread_policy::MaxAge;
 
 /// The highest maximum age: 50 years.
 pub const MAX_AGE_MAX_S: u32 = 50 * 365 * 24 * 60 * 60;
+/// How much longer than a maximum age a message is kept if it may carry a group key: eight days. Senders use a key for up to seven.
+pub const KEY_MESSAGE_GRACE_MS: u64 = 8 * 24 * 60 * 60 * 1_000;
 /// The number of pending maximum ages that the cluster status lists.
 pub const PENDING_AGES_MAX: usize = 100;
 /// The maximum length of the reason for a legal hold, in bytes.

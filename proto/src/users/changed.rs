@@ -15,6 +15,7 @@ crate::wire_code! {
         4 => Reminders = "reminders",
         5 => ScheduledMessages = "scheduled_messages",
         6 => Inbox = "inbox",
+        7 [KeyDelivery] => Trust = "trust",
     }
 }
 

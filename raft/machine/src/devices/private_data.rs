@@ -14,12 +14,14 @@ use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, Tables};
 use crate::users::revisions;
 use bytes::Bytes;
+use messenger_proto::changed::Collection;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::private_data::{
-    ChangeData, DATA_ANSWER_MAX, DATA_BYTES_MAX, DataAnswer, DataEntry, DataName, DataQuery,
+    ChangeData, DATA_ANSWER_MAX, DATA_BYTES_MAX, DataAnswer, DataEntry, DataName, DataQuery, TRUST_PREFIX,
 };
 use std::ops::ControlFlow;
 
@@ -60,6 +62,12 @@ impl Rule for ChangeData {
             _ => step.put(&size_key, &used),
         }
         revisions::private_data_changed(step, &self.user)?;
+        let changes_trust = self.changes.iter().any(|change| change.name.as_str().starts_with(TRUST_PREFIX));
+        if changes_trust && step.has(Feature::KeyDelivery) {
+            revisions::collection_changed(step, &self.user, Collection::Trust)?;
+            // A device that reconnects checks its keys, and with them these entries, only if the account has changed.
+            revisions::account_changed(step, &self.user)?;
+        }
         Ok(Outcome::done(None))
     }
 }

@@ -19,8 +19,8 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, TableError, Tables};
-use crate::messages::changes;
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
+use crate::messages::{changes, disappear};
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::SeqRange;
 use crate::threads::rows::thread::ThreadKey;
@@ -33,9 +33,9 @@ use messenger_proto::job::{JobSubject, NewJob, WebhooksSubject};
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::model::DeletionReason;
 use messenger_proto::retention::{
-    CLUSTER_RETENTION, ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HOLD_REASON_MAX, HeldThread, LegalHold,
-    LegalHolds, LegalHoldsQuery, MAX_AGE_MAX_S, OverdueThreads, OverdueThreadsQuery, RetentionProgress, RetentionRun,
-    SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
+    CLUSTER_RETENTION, ClusterMaxAgeQuery, ContinueRetention, EraseOldMessages, HOLD_REASON_MAX, HeldThread,
+    KEY_MESSAGE_GRACE_MS, LegalHold, LegalHolds, LegalHoldsQuery, MAX_AGE_MAX_S, OverdueThreads, OverdueThreadsQuery,
+    RetentionProgress, RetentionRun, SetClusterMaxAge, SetLegalHold, SetThreadMaxAge, SweepCursor, THREAD_RETENTION,
 };
 use messenger_proto::thread_policy::{MaxAge, PolicyUpdate};
 use messenger_proto::wire::Wire;
@@ -189,7 +189,7 @@ impl Rule for EraseOldMessages {
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
             let mut next_batch = now;
-            match crate::cold::paced(step, thread, command.id, |step| erase(step, &messages)) {
+            match crate::cold::paced(step, thread, command.id, |step| erase(step, &messages, max_age_s)) {
                 // A refusal would make the thread's job back off.
                 Err(Stop::Refused(refusal)) if refusal.code == ErrorCode::RateLimited && self.run.is_some() => {
                     (more, next_batch) = (true, after(now, 1_000));
@@ -209,10 +209,19 @@ impl Rule for EraseOldMessages {
     }
 }
 
-fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)]) -> Result<(), Stop> {
-    for (key, _) in messages.iter().filter(|(_, meta)| !meta.deleted) {
-        let row = rows::expect(&step.rows, key)?;
-        changes::take_away(step, *key, row, DeletionReason::Expired)?;
+fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)], max_age_s: u32) -> Result<(), Stop> {
+    for (key, meta) in messages.iter().filter(|(_, meta)| !meta.deleted) {
+        let mut row = rows::expect(&step.rows, key)?;
+        // A control message for a device list may carry the key of later messages, which an offline device has yet to receive.
+        let needed_until = after(due_at(meta, max_age_s), KEY_MESSAGE_GRACE_MS);
+        let may_carry_key = meta.control && row.ciphertext.is_some() && row.expires_at.is_none();
+        if may_carry_key && step.now < needed_until && step.has(Feature::KeyDelivery) {
+            row.expires_at = Some(needed_until);
+            disappear::schedule(step, *key, &row);
+            step.put(key, &row);
+        } else {
+            changes::take_away(step, *key, row, DeletionReason::Expired)?;
+        }
     }
     if let Some((MessageKey { thread, seq }, _)) = messages.last() {
         let key = ThreadRetentionKey { thread: *thread };

@@ -120,13 +120,18 @@ mod tests {
         shard.run(sidebar(0)).unwrap();
         assert_eq!(revisions(&shard, "phone"), None);
         shard.version = Versions::SPOKEN.newest;
-        let changes = vec![DataChange { name: DataName::new("key").unwrap(), value: Some(Bytes::from_static(b"k")) }];
-        let steps: [(Op, [u64; 3]); 5] = [
+        let store = |name| {
+            let changes =
+                vec![DataChange { name: DataName::new(name).unwrap(), value: Some(Bytes::from_static(b"k")) }];
+            Op::from(ChangeData { user: user("ann"), changes, only_new: false })
+        };
+        let steps: [(Op, [u64; 3]); 6] = [
             (sidebar(1), [1, 0, 0]),
             (SetSaved { user: user("ann"), messages: vec![MessageId(1)], present: true }.into(), [2, 0, 0]),
             (SetBlock { user: user("ann"), other: user("eve"), present: true }.into(), [2, 1, 0]),
-            (ChangeData { user: user("ann"), changes, only_new: false }.into(), [2, 1, 1]),
+            (store("key"), [2, 1, 1]),
             (SetResumeId { user: user("ann"), device: device("phone"), id: Some(7) }.into(), [2, 1, 1]),
+            (store("known.user.bob"), [3, 2, 2]),
         ];
         for (op, expected) in steps {
             shard.run(op).unwrap();

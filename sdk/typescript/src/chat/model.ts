@@ -448,7 +448,7 @@ export interface KeyNews {
 }
 
 /** Per-user data on the server whose changes are announced. A change of the `account` is announced only by the next connection. */
-export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "account";
+export type Collection = "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "trust" | "account";
 
 export type Change =
   /** What was known when this device was last open, for as long as the engine starts. */

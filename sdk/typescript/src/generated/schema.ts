@@ -5751,7 +5751,7 @@ export interface components {
             /** @enum {string} */
             t: "changed";
             /** @enum {string} */
-            what: "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox";
+            what: "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "trust";
         };
         /** @description Selects a recorded change of an account. */
         ChangeSelection: {

@@ -14,6 +14,8 @@ use messenger_proto::keys::{DeleteDevice, DevicesQuery, Prekey, PublishKeys, Pub
 use messenger_proto::limits::ATTESTATION_MAX;
 use messenger_proto::member_snapshot::UpdateMemberSnapshot;
 use messenger_proto::query::{MessageQuery, SummariesQuery};
+use messenger_proto::retention::{EraseOldMessages, KEY_MESSAGE_GRACE_MS};
+use messenger_proto::version::Versions;
 use std::collections::BTreeSet;
 
 /// The content that a device receives, and whether it is marked as a control message.
@@ -461,5 +463,23 @@ fn an_attestation_is_stored_replaced_removed_and_bounded() {
     }
     for invalid in [Vec::new(), vec![7; ATTESTATION_MAX + 1]] {
         assert_eq!(shard.refused(publish("ann", "phone", 1, Some(&invalid))), ErrorCode::InvalidRequest);
+    }
+}
+
+#[test]
+fn a_maximum_age_keeps_a_key_message_while_later_messages_may_need_it() {
+    let by_age = || Op::from(EraseOldMessages { thread: GROUP, cluster_max_age_s: Some(60), run: None });
+    let erased = DEVICES.map(|_| None);
+    for (is_control, late_ms, is_kept) in [(true, 0, true), (false, 0, false), (true, KEY_MESSAGE_GRACE_MS, false)] {
+        let mut shard = Shard { version: Versions::SPOKEN.newest, ..group() };
+        let sent = write(&mut shard, send(GROUP, "ann", 1), "key", is_control);
+        let due = sent.id.created_at().0 + 60_000;
+        shard.now = due + late_ms;
+        shard.run(by_age()).unwrap();
+        assert_eq!(read_by_all(&shard, sent.id), if is_kept { written("key", true) } else { erased.clone() });
+        shard.now = shard.now.max(due + KEY_MESSAGE_GRACE_MS);
+        shard.run(expire(due_messages(&shard.tables, 9).unwrap())).unwrap();
+        assert_eq!(read_by_all(&shard, sent.id), erased);
+        assert!(due_messages(&shard.tables, 9).unwrap().is_empty());
     }
 }
