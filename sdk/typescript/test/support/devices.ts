@@ -3,8 +3,8 @@
  * test can assert that something did not happen without waiting.
  */
 import assert from "node:assert/strict";
-import { createHmac, randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { memoryStorage, Messenger, type DeviceNews, type FullEncryption, type KeptMessage, type Message, type OpenEncryption } from "messenger-sdk";
@@ -13,6 +13,7 @@ import { memoryDisk } from "../../dist/encryption/disk.js";
 import { sdkOf, type Release } from "./last-release.js";
 import { NodeProxy, type NodeRequest } from "./node-proxy.js";
 import { until, type Addresses } from "./place.js";
+import { signToken } from "./tokens.js";
 import { openReleasedEncryption } from "../released-device.js";
 
 const { folder, servers } = JSON.parse(process.env["SDK_TEST"] ?? "") as Addresses;
@@ -32,14 +33,8 @@ export function isUpload({ method, path }: NodeRequest): boolean {
 }
 
 /** Signs a token with the test cluster's key. A node can do the same for any user and device. */
-export function tokenOf(userId: string, deviceId: string, scope = "chat.read chat.write"): string {
-  const { keys } = JSON.parse(readFileSync(join(folder, "cluster/keys/dev.json"), "utf8")) as { keys: [{ secret: string }] };
-  const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
-  // Tests replace `Date.now` to move the devices' clock.
-  const iat = Math.floor(new Date().getTime() / 1000);
-  const claims = { iss: "messenger-dev", aud: "messenger", sub: userId, did: deviceId, scope, iat, exp: iat + 3600 };
-  const signed = `${part({ alg: "HS256", kid: "dev" })}.${part(claims)}`;
-  return `${signed}.${createHmac("sha256", Buffer.from(keys[0].secret, "base64")).update(signed).digest("base64url")}`;
+export function tokenOf(userId: string, deviceId: string, scope?: string): string {
+  return signToken(join(folder, "cluster"), userId, deviceId, scope);
 }
 
 export const unique = (name: string): string => `${name}-${randomBytes(4).toString("hex")}`;
