@@ -79,7 +79,7 @@ test("what was read without a connection is told once there is one, after a rest
   const { engine, post } = place();
   engine.threads.set("t1", threadOf(WIRE, undefined));
   post.mockRejectedValue(offline);
-  await engine.read("t1", "m4");
+  await engine.reading.read("t1", "m4");
   await vi.advanceTimersByTimeAsync(0);
   const stored = engine.threads.get("t1");
   await engine.close();
@@ -190,7 +190,7 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   };
   Object.assign(engine.encryption!, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
   await listed(2);
-  await engine.read("t1", "", "m5");
+  await engine.reading.read("t1", "", "m5");
   expect(unread()).toBe(0);
   expect(post).not.toHaveBeenCalled();
   await listed(2);

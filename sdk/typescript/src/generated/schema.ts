@@ -7319,6 +7319,11 @@ export interface components {
             at: components["schemas"]["Time"];
             /**
              * Format: int64
+             * @description Hiding the thread has deleted the messages up to this `seq` for you. Erase your copies of them. Absent if you never hid the thread.
+             */
+            cleared_seq?: number;
+            /**
+             * Format: int64
              * @description The number of messages that you deleted for yourself. Absent if there are none.
              */
             deleted_for_me?: number;
@@ -8189,6 +8194,11 @@ export interface components {
         OwnThreadSettings: {
             /** @description Whether the thread is archived. A new message unarchives it, unless the thread is muted. */
             archived: boolean;
+            /**
+             * Format: int64
+             * @description Hiding the thread has deleted the messages up to this `seq` for you. Erase your copies of them. Absent if you never hid the thread.
+             */
+            cleared_seq?: number;
             /**
              * Format: int64
              * @description The number of messages that you deleted for yourself. Absent if there are none.
@@ -15500,6 +15510,8 @@ export interface operations {
                 page_size?: number;
                 /** @description `requested` lists message requests: threads that users you do not know added you to and that you have not accepted. They appear only in this list. */
                 state?: "accepted" | "requested";
+                /** @description Up to 100 thread ids, separated by commas. Returns these threads in the order requested, including hidden threads and message requests, and omits those that you cannot view. The other parameters then have no effect. */
+                ids?: string;
                 /** @description Lists only threads of this type. */
                 type?: "1_TO_1" | "GROUP" | "CHANNEL";
             };

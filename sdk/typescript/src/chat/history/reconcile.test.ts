@@ -154,7 +154,7 @@ test("a lost message is not sent as a read marker or as a deletion, even before 
   const lost = thread.send("ben");
   await device.wake();
   await device.reload(restore());
-  await device.engine.read(thread.id, lost.id);
+  await device.engine.reading.read(thread.id, lost.id);
   await settle();
   expect(device.posted).toEqual([]);
   await device.wake();

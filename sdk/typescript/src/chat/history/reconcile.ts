@@ -41,7 +41,7 @@ async function reconcileThread(engine: Engine, id: string): Promise<void> {
     const rest = await comparePage(engine, id, range);
     // Otherwise the history has changed again.
     if (engine.thread(id).unchecked === range) await engine.commit({ ...engine.thread(id), unchecked: rest });
-    if (!rest && engine.thread(id).isReadUntold) engine.marking.start();
+    if (!rest && engine.thread(id).isReadUntold) engine.reading.sending.start();
   }
 }
 

@@ -10,7 +10,7 @@ import type { Engine } from "../engine.js";
 import { UNKNOWN } from "../messages/holes.js";
 import type { Millis } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
-import { withDoubt } from "../threads/threads.js";
+import { NO_UNREAD, withDoubt } from "../threads/counts.js";
 import { GENERATION } from "./lost.js";
 
 /** Extends the range that must be compared. An earlier change may have left part of it unfinished. */
@@ -34,13 +34,12 @@ function withReset(thread: StoredThread, since: Millis): StoredThread {
     followed: {},
     deletedForMe: 0,
     erased: 0,
+    cleared: 0,
+    erasedSeq: 0,
     // The thread list and the replay provide these again.
     isReadUntold: false,
-    unread: 0,
-    unreadPartial: undefined,
+    tally: NO_UNREAD,
     held: 0,
-    mentionedUntil: "",
-    orphanMention: "",
     ended: [],
     pins: [],
     holes: [...UNKNOWN],

@@ -3,14 +3,14 @@
 import type { GapFrame } from "../../index.js";
 import type { Engine } from "../engine.js";
 import { isOver } from "../failure.js";
-import { withDoubt } from "../threads/threads.js";
+import { withDoubt } from "../threads/counts.js";
 import { streamed } from "./holes.js";
 
 export async function readGap(engine: Engine, frame: GapFrame): Promise<void> {
   const id = frame.thread_id;
   try {
     if (!engine.threads.has(id)) await engine.meet(id);
-    if (await engine.skips(id)) return;
+    if (await engine.skips(id)) return await engine.lists.doubt(id);
     await engine.pin(id);
     // If no stored message can be outdated, a readable history is fetched only as far as it is displayed.
     if (engine.isReadable(id) && !engine.held.has(id)) {

@@ -4,6 +4,7 @@
 // Must not know: how a store keeps a message.
 // Invariant: a thread's `erased` count advances only after the copies are erased, so a crash repeats the work.
 
+import type { KeptMessage } from "../../index.js";
 import type { Notes } from "../../messages/marked.js";
 import type { Engine } from "../engine.js";
 
@@ -33,8 +34,8 @@ export class HiddenMessages {
     this.#roots = new Map(await this.engine.database.value<[string, string][]>(ROOTS));
   }
 
-  has(id: string): boolean {
-    return this.#ids.has(id);
+  has({ id, threadId, seq }: Pick<KeptMessage, "id" | "threadId" | "seq">): boolean {
+    return this.#ids.has(id) || seq <= (this.engine.threads.get(threadId)?.cleared || -1);
   }
 
   /** Hides messages that the server has already recorded as deleted for this user. */
@@ -49,8 +50,8 @@ export class HiddenMessages {
   async replacePreview(thread: string): Promise<void> {
     const { engine } = this;
     const { last } = engine.thread(thread);
-    if (last === null || (!this.has(last.id) && last.rootId === undefined)) return;
-    const visible = (await engine.contents.history(thread, PREVIEW_DEPTH)).filter(({ id }) => !this.has(id));
+    if (last === null || (!this.has({ ...last, threadId: thread }) && last.rootId === undefined)) return;
+    const visible = (await engine.contents.history(thread, PREVIEW_DEPTH)).filter((kept) => !this.has(kept));
     const kept = visible.findLast(({ rootId }) => rootId === undefined) ?? visible.at(-1);
     if (engine.thread(thread).last?.id !== last.id) return;
     const reply = last.rootId !== undefined && { lastReply: last.id };
@@ -60,7 +61,8 @@ export class HiddenMessages {
   /** Applies the deletions that the threads' settings report and this device has not applied. */
   async sync(): Promise<void> {
     const { engine } = this;
-    for (const { id, left, erased = 0, deletedForMe = 0 } of [...engine.threads.values()]) {
+    for (const { id, left, erased = 0, deletedForMe = 0, cleared = 0, erasedSeq = 0 } of [...engine.threads.values()]) {
+      if (cleared > erasedSeq) await (await import("./cleared.js")).eraseCleared(engine, id, cleared);
       if (left || erased >= deletedForMe) continue;
       const { deletedSince } = await import("../../messages/deletions.js");
       for await (const page of deletedSince(engine.api, id, erased, deletedForMe)) {

@@ -42,10 +42,12 @@ export async function historyOf(
         canFill = !isOver(error);
       }
     }
-    const shown = isEnough ? whole : kept;
+    const { cleared = 0 } = engine.thread(id);
+    const isVisible = ({ seq }: KeptMessage): boolean => !cleared || seq > cleared;
+    const shown = (isEnough ? whole : kept).filter(isVisible);
     const first = shown[0]?.id;
     const older = first === undefined ? [] : await engine.contents.history(id, 1, first);
-    const more = older.length > 0 || (canFill && between(engine.thread(id).holes, "", first ?? high) !== undefined);
+    const more = older.some(isVisible) || (canFill && between(engine.thread(id).holes, "", first ?? high) !== undefined);
     await engine.groups.prepare(shown);
     const messages = shown.map((kept) => engine.shown(kept));
     // A message whose response was lost can be both committed and queued.

@@ -1,6 +1,7 @@
 // Fetches what the conversation list displays of an import. Loaded on demand.
 
 import type { Engine } from "../engine.js";
+import { takePreviews } from "../threads/fetching.js";
 
 /** Fetches the pins, and the message `last` as the preview. If a request fails, its result appears when the thread is opened. */
 export async function fetchImported(engine: Engine, id: string, last: string): Promise<void> {
@@ -9,6 +10,6 @@ export async function fetchImported(engine: Engine, id: string, last: string): P
     engine.api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: id } }).catch(() => null),
   ]);
   if (answer !== null) engine.set({ ...engine.thread(id), pins: answer.pins.map((pin) => pin.message_id) });
-  await engine.previews({ threads: [{ id, last_message: message }] });
+  await takePreviews(engine, { threads: [{ id, last_message: message }] });
   await engine.save();
 }

@@ -79,7 +79,7 @@ test("a mention is marked until it is read, and replies are unread only in follo
   await take(msg(2, { root_id: idOf(1), reply_number: 1 }));
   expect([town().unread, town().mentioned, town().followed]).toEqual([1, true, undefined]);
   expect(get.mock.calls.filter(([path]) => path.includes("reply-thread"))).toEqual([]);
-  await engine.read("town", idOf(1));
+  await engine.reading.read("town", idOf(1));
   expect([town().unread, town().mentioned]).toEqual([0, false]);
 
   for (const frame of [msg(3, { root_id: idOf(1), mentions: ["me"] }), msg(4, { root_id: idOf(1) }), msg(4, { root_id: idOf(1) })]) await take(frame);
@@ -94,7 +94,7 @@ test("a mention under a root that the user cannot see is marked until the conver
   await take(msg(2, { root_id: idOf(1), mentions: ["me"] }));
   await vi.waitFor(() => expect(town().followed).toEqual({}));
   expect([town().unread, town().mentioned]).toEqual([0, true]);
-  await engine.read("town", idOf(2));
+  await engine.reading.read("town", idOf(2));
   expect(town().mentioned).toBe(false);
 
   const summary = wireThread("town", { ...CHANNEL, last_msg_id: idOf(3), last_read_msg_id: idOf(2), unread_count: 0, unread_mentions: 1 });
@@ -111,9 +111,9 @@ test("@all in a reply that the user does not follow is marked until the conversa
   await take(msg(2, { root_id: idOf(1), mention_all: true }));
   expect([town().mentioned, town().followed]).toEqual([true, undefined]);
   engine.set(summaryOf(wireThread("town", { ...CHANNEL, last_msg_id: idOf(2), unread_count: 1, unread_mentions: 1 }) as never, town()));
-  await engine.read("town", idOf(1));
+  await engine.reading.read("town", idOf(1));
   expect(town().mentioned).toBe(true);
-  await engine.read("town", idOf(2));
+  await engine.reading.read("town", idOf(2));
   expect(town().mentioned).toBe(false);
 });
 

@@ -33,9 +33,8 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     return { messages, cursor: page.next_cursor };
   }
 
-  /** A device receives no frame for its own change. The request may take effect although it fails, and may change the unread count. */
   function changeSettings(thread: string, body: SettingsChange): Promise<OwnThreadSettings> {
-    return api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body }).finally(() => engine.lists.doubt(thread));
+    return engine.lists.unannounced(thread, () => api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body }));
   }
 
   async function copiesOf({ thread, id: message, files }: Message): Promise<FileToSend[]> {
@@ -101,7 +100,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     },
     async markUnread({ thread, on, onlyMarker, from }) {
       const { newest, unread, unreadPartial, markedUnread = false, read, orphanMention = "" } = engine.thread(thread);
-      if (!on && !onlyMarker && (unread > 0 || unreadPartial || orphanMention > read)) await engine.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
+      if (!on && !onlyMarker && (unread > 0 || unreadPartial || orphanMention > read)) await engine.reading.read(thread, (await contents.readUpTo(thread, newest)) ?? "", newest);
       if (on === markedUnread && from === undefined) return null;
       const me = await changeSettings(thread, { marked_unread: on });
       return engine.commit(withSettings({ ...engine.thread(thread), unreadFrom: from }, me));

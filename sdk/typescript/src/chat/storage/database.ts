@@ -2,6 +2,7 @@
 
 import type { Member, Millis, OwnSection, Person, Thread } from "../model.js";
 import type { Hole } from "../messages/holes.js";
+import type { Tally } from "../threads/counts.js";
 import { rowsIn, type Databases, type Tables } from "../../storage/tables.js";
 
 export interface StoredThread extends Thread {
@@ -15,13 +16,14 @@ export interface StoredThread extends Thread {
   isReadUntold?: boolean;
   /** How many displayed messages follow the read marker, which stays before a message that may still be recovered. */
   held?: number;
-  /** The conversation has an unread mention until this message is read. */
-  mentionedUntil?: string;
-  /** What `orphanMention` stands for: the mentions under one root, or a number of mentions from the thread list. `null` for a mixture. */
-  orphanSource?: string | number | null;
+  /** What the unread counts follow from. */
+  tally: Tally;
   /** How many messages the user has deleted for themselves, and how many of those this device has erased. */
   deletedForMe?: number;
   erased?: number;
+  /** Hiding the thread has deleted the messages up to this `seq`, and this device has erased those up to `erasedSeq`. */
+  cleared?: number;
+  erasedSeq?: number;
   /** The memberships that this device has ended, until a frame or a response confirms it. */
   ended?: (Member & { isOwn: boolean })[];
   /** This device has started to continue the group, and has not copied all settings yet. */
@@ -30,7 +32,9 @@ export interface StoredThread extends Thread {
   lastReply?: string;
   /** Counts the reasons to suspect that the server's list differs from this copy. Listing the thread resets it. */
   doubts?: number;
-  /** The thread must be requested, because a complete list has omitted it or the encryption has reported different members. */
+  /** The number of requests in flight that change the thread without a frame. */
+  unannounced?: number;
+  /** The thread must be requested, because a list by id has omitted it. */
   isUnlisted?: boolean;
   /** The pins were requested, and no frame has concerned them since. */
   hasLoadedPins?: boolean;
@@ -101,8 +105,13 @@ export class Database {
       rowsIn<Person>(this.tables, "people"),
       this.value<OwnSection[]>(SECTIONS),
     ]);
-    // Earlier releases stored threads without notes and pictures.
-    return { threads: threads.map((thread) => Object.assign({ notes: [], picture: null }, thread)), people, sections };
+    // Earlier releases stored threads without notes, pictures and tallies.
+    const upgraded = threads.map((thread) => {
+      const tally = { upTo: thread.newest, unread: thread.unread + (thread.held ?? 0), mentions: thread.mentioned ? 1 : 0, arrivals: [] };
+      const isInDoubt = thread.unannounced || (!thread.tally && thread.mentioned);
+      return Object.assign({ notes: [], picture: null, tally }, thread, isInDoubt && { doubts: 1, unannounced: 0 });
+    });
+    return { threads: upgraded, people, sections };
   }
 
   put<N extends keyof Stores>(store: N, rows: readonly Stores[N][]): Promise<void> {

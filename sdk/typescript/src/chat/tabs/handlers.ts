@@ -93,7 +93,7 @@ export function handlersOf(engine: Engine): Handlers {
     },
     react: async (change) => (await engine.loadReactions()).add(change),
     async read({ thread, upTo }) {
-      await engine.read(thread, (await contents.readUpTo(thread, upTo)) ?? "", upTo);
+      await engine.reading.read(thread, (await contents.readUpTo(thread, upTo)) ?? "", upTo);
       return null;
     },
     typing: ({ thread, stop }) => (core.typing[stop ? "stopped" : "typed"](thread), null),

@@ -1,5 +1,6 @@
 // Handles the calls that the conversation list needs. They are separate, so that a page can load the other handlers later.
 
+import type { RawAnswer } from "../../api.js";
 import type { Engine } from "../engine.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
@@ -18,12 +19,12 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
       const mayNeedSignature = call.method !== "GET" && /^\/v1\/(threads|invites)/.test(call.path);
       // A device receives no frame for its own changes of a thread's settings, read marker and deletions.
       const [, thread] = (call.method !== "GET" && /^\/v1\/threads\/(.+)\/(me|read|deleted-for-me)$/.exec(call.path)) || [];
-      if (thread) await engine.lists.doubt(thread);
       const client = mayNeedSignature
         ? (await import("../../signed-groups.js")).signingApi({ api, user: engine.user, encryption: engine.encryption })
         : api;
       // A feature that awaits `cluster finalize` does not become available within the deadline.
-      const { headers, ...response } = await client.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
+      const send = (): Promise<RawAnswer> => client.answer({ ...call, isFinal: (error) => failureOf(error).code === "not_activated" });
+      const { headers, ...response } = await (thread ? engine.lists.unannounced(thread, send) : send());
       return { ...response, headers: [...headers] };
     },
     wantPeople: ({ users }) => (people.want(users), null),

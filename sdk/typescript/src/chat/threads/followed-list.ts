@@ -2,31 +2,36 @@
 
 import type { ReplyThread } from "../../generated/schema.js";
 import type { Engine } from "../engine.js";
-import { setFollowed, takeReplyThread } from "./followed.js";
+import { takeReplyThread } from "./followed.js";
 
 const PAGE = 100;
 /** Pages of the most recently active reply threads that are loaded. An older one is loaded when it is opened. */
 const PAGES_MAX = 5;
 
-/** Replaces the followed reply threads with the server's list. No frame reports the changes made while this device was offline. */
-export async function loadFollowed(engine: Engine): Promise<void> {
-  const known = [...engine.threads.values()].flatMap(({ id, followed = {} }) =>
-    Object.entries(followed).map(([root, state]) => ({ id, root, state })),
-  );
+async function requestAll({ api }: Engine): Promise<ReplyThread[]> {
   const listed: ReplyThread[] = [];
   for (let pages = 0, hasMore = true; hasMore && pages < PAGES_MAX; pages++) {
     const before = listed.at(-1)?.last_reply_id;
-    const page = await engine.api.get("/v1/reply-threads", { query: { page_size: PAGE, ...(before && { before }) } });
+    const page = await api.get("/v1/reply-threads", { query: { page_size: PAGE, ...(before && { before }) } });
     listed.push(...page.reply_threads);
     hasMore = page.has_more;
   }
+  return listed;
+}
+
+/** Replaces the followed reply threads with the server's list. No frame reports the changes made while this device was offline. */
+export async function loadFollowed(engine: Engine): Promise<void> {
+  const [listed, changed] = await engine.lists.racing(requestAll(engine));
   const counts = (): string => JSON.stringify([...engine.threads.values()].map(({ followed }) => followed));
   const before = counts();
-  for (const { id, root, state } of known) {
-    if (engine.threads.get(id)?.followed?.[root] === state && !listed.some(({ root_id }) => root_id === root))
-      setFollowed(engine, id, root, undefined);
+  const roots = new Set(listed.map(({ root_id }) => root_id));
+  for (const { id, followed = {} } of [...engine.threads.values()]) {
+    for (const root of Object.keys(followed))
+      if (!changed.has(id) && !roots.has(root)) takeReplyThread(engine, { thread_id: id, root_id: root, following: false } as ReplyThread);
   }
-  for (const wire of listed) takeReplyThread(engine, wire);
+  for (const wire of listed) if (!changed.has(wire.thread_id)) takeReplyThread(engine, wire, true);
+  // The response may be older than what the device knows of these threads.
+  if (changed.size > 0) engine.lists.outdateFollowed();
   // The inbox has the replies of followed roots.
   if (counts() !== before) engine.push({ t: "changed", what: "inbox" });
   await engine.save();

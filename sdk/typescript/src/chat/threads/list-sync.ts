@@ -1,20 +1,25 @@
 // Decides which lists a connection must request, because its replay does not bring them up to date.
 //
 // For example, a phone wakes and receives three messages and a read marker. The engine counts them, and no list is requested. If one
-// frame deletes an unread message, its thread is marked as stale, and the thread list is requested after `caught_up`.
+// frame deletes a message that only the server has counted, its thread is in doubt. It is requested after `caught_up`, together with all
+// other such threads.
 //
 // Owns: the requests for the thread list, the followed reply threads, the partners' profiles and the blocks, and whether a thread's
 // pins and limits are still current.
 // Must not know: how a frame changes a thread.
-// Invariants: a doubt is stored before its frame is acknowledged, and only a response that was requested after it clears it. Changes
-// that no frame reveals are fetched by a periodic refresh. If the server sends no revisions, every connection refreshes.
+// Invariants: a doubt is stored before its frame is acknowledged, and is resolved while the device is online, with one request at a time.
+// Changes that no frame reveals are fetched by a periodic refresh. If the server sends no revisions, every connection refreshes.
 
-import type { ThreadPage } from "../../index.js";
 import type { Engine } from "../engine.js";
 import { Retry } from "../retry.js";
 import type { StoredThread } from "../storage/database.js";
-import { summaryOf, withDoubt } from "./threads.js";
+import { inReplies, withDoubt } from "./counts.js";
+import { takePage, THREADS_PER_PAGE } from "./summaries.js";
 
+/** The doubts of this many milliseconds share a request. */
+const BATCH_MS = 50;
+/** While doubts keep arising, they cause one request in this many milliseconds. */
+const BUSY_BATCH_MS = 500;
 /** A connection starts with a refresh if the last one is older than this. */
 const REFRESH_MS = 6 * 3_600_000;
 /** A connection that started without a refresh has one after this time. */
@@ -29,14 +34,18 @@ export class ListSync {
   /** The first connection always refreshes, which also reveals membership changes that a node did not announce. */
   #isRefreshDue = true;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #batch: ReturnType<typeof setTimeout> | undefined;
+  #batchedAt = 0;
+  /** For each request in flight, the threads that have changed since it was sent. */
+  readonly #races = new Set<Set<string>>();
   /** Whether the profiles were requested since the last refresh. */
   #hasProfiles = false;
   /** Counts the calls of {@link outdate}. */
   #outdated = 0;
   /** Whether the followed reply threads were requested on this connection. */
   #hasFollowed = false;
-  /** Whether a reply has arrived while the followed reply threads may be outdated. */
-  #hasReply = false;
+  /** Whether they must be requested. */
+  #isFollowedDue = false;
   /** The threads and unverified members that have caused a request on this connection. */
   readonly #checkedUnverified = new Set<string>();
   readonly #syncing = new Retry(() => this.#sync());
@@ -70,36 +79,72 @@ export class ListSync {
     this.#syncing.start();
   }
 
-  /** The user may have followed or unfollowed the reply's root on another device, which is not replayed. */
-  replied(): void {
-    if (this.#hasFollowed) return;
-    this.#hasReply = true;
-    if (this.engine.connection === "online") this.#follow();
+  /** Requests whatever is due after a short wait. Without a connection, the next one does. */
+  schedule(): void {
+    const run = (): void => {
+      [this.#batch, this.#batchedAt] = [undefined, Date.now()];
+      if (this.engine.connection === "online") this.start();
+    };
+    const isBusy = Math.abs(Date.now() - this.#batchedAt) < BUSY_BATCH_MS;
+    if (this.engine.connection === "online") this.#batch ??= setTimeout(run, isBusy ? BUSY_BATCH_MS : BATCH_MS);
   }
 
-  /** Marks a thread as stale. The next connection lists it. */
-  async doubt(id: string): Promise<void> {
+  /** The user may have followed or unfollowed the reply's root on another device, which is not replayed. */
+  replied(): void {
+    if (!this.#hasFollowed) this.outdateFollowed();
+  }
+
+  outdateFollowed(): void {
+    this.#isFollowedDue = true;
+    this.schedule();
+  }
+
+  /** Returns a response, and the threads whose changes it may lack. */
+  async racing<T>(request: Promise<T>): Promise<[T, ReadonlySet<string>]> {
+    const changed = new Set<string>();
+    this.#races.add(changed);
+    return [await request.finally(() => this.#races.delete(changed)), changed];
+  }
+
+  /** Makes a change that a response in flight would undo. That applies even if the response is the first to list the thread. */
+  update(id: string, change?: (thread: StoredThread) => StoredThread): void {
+    for (const changed of this.#races) changed.add(id);
     const thread = this.engine.threads.get(id);
-    if (thread) await this.engine.commit(withDoubt(thread));
+    if (thread && change) this.engine.set(change(thread));
+  }
+
+  /** Puts a thread in doubt, and stores that. */
+  doubt(id: string): Promise<void> {
+    this.update(id, withDoubt);
+    return this.engine.save();
+  }
+
+  /** Sends a request for which this device receives no frame. It may take effect although it fails, or the app is closed. */
+  async unannounced<T>(id: string, request: () => Promise<T>): Promise<T> {
+    const count = (step: number): void => this.update(id, (thread) => ({ ...thread, unannounced: (thread.unannounced ?? 0) + step }));
+    count(1);
+    try {
+      await this.engine.save();
+      return await request();
+    } finally {
+      count(-1);
+      await this.doubt(id);
+    }
   }
 
   /**
-   * Displays a thread whose members may be outdated, and requests it again. The doubt invalidates a request that is already running.
+   * Displays a thread whose members may be outdated, and requests it again.
    *
    * An `unverified` member causes one request per connection. Views fetch the recipients after each change of the members, which repeats
    * the report, so a server that omitted the member from the thread would otherwise cause endless requests.
    */
   setAndCheck(thread: StoredThread, unverified?: string): void {
-    if (unverified !== undefined) {
-      const key = `${thread.id} ${unverified}`;
-      if (this.#checkedUnverified.has(key)) return this.engine.set(withDoubt(thread));
-      this.#checkedUnverified.add(key);
-    }
-    this.engine.set({ ...withDoubt(thread), isUnlisted: true });
-    this.#checking.start();
+    const key = `${thread.id} ${unverified}`;
+    this.engine.set(this.#checkedUnverified.has(key) ? thread : withDoubt(thread));
+    if (unverified !== undefined) this.#checkedUnverified.add(key);
   }
 
-  /** Any thread may be stale or missing. The next connection lists them all. */
+  /** Any thread may be stale or missing. The next {@link start} lists them all. */
   async doubtAll(): Promise<void> {
     const { engine } = this;
     this.refreshedAt = 0;
@@ -125,6 +170,7 @@ export class ListSync {
 
   close(): void {
     this.disconnected();
+    clearTimeout(this.#batch);
     this.#syncing.close();
     this.#following.close();
     this.#checking.close();
@@ -134,19 +180,16 @@ export class ListSync {
     return [...this.engine.threads.values()].some(check);
   }
 
-  #follow(): void {
-    this.#hasFollowed = true;
-    this.#hasReply = false;
-    this.#following.start();
-  }
-
   async #sync(): Promise<void> {
     const { engine } = this;
     const isCaughtUp = engine.connection === "online";
     if (this.#isRefreshDue || Math.abs(Date.now() - this.refreshedAt) > REFRESH_MS) await this.#refresh();
-    else if (isCaughtUp && this.#some(({ doubts }) => doubts)) await this.list();
-    const hasUnreadReply = this.#some(({ followed = {} }) => Object.values(followed).some(({ unread }) => unread));
-    if (isCaughtUp && !this.#hasFollowed && (this.#hasReply || hasUnreadReply)) this.#follow();
+    if (isCaughtUp) await this.#resolveDoubts();
+    // The user may have read these replies on another device, which is not replayed.
+    if (isCaughtUp && (this.#isFollowedDue || (!this.#hasFollowed && this.#some((thread) => inReplies(thread, "unread"))))) {
+      [this.#hasFollowed, this.#isFollowedDue] = [true, false];
+      this.#following.start();
+    }
     this.#wantProfiles();
 
     if (!isCaughtUp) return;
@@ -183,45 +226,39 @@ export class ListSync {
     await this.engine.database.setValue(REFRESHED_AT, this.refreshedAt);
   }
 
-  /** Requests the thread list until a page has no news and every stale thread was listed, or all of it if `isComplete` is set. */
-  async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
+  async #resolveDoubts(): Promise<void> {
     const { engine } = this;
-    const unlisted = new Map([...engine.threads].filter(([, { doubts }]) => isComplete || doubts));
-    const isWanted = (list: StoredThread["state"]): boolean => [...unlisted.values()].some(({ state, left }) => state === list && !left);
-    /** Returns the next cursor, unless the later pages are not needed. */
-    const takePage = async (query: { cursor?: string; state?: "requested" }): Promise<string | null> => {
-      const atRequest = new Map(engine.threads);
-      const page: ThreadPage = await engine.api.get("/v1/threads", { query: { ...query, page_size: 100 } });
-      let isKnown = !isComplete && page.threads.length > 0;
-      for (const wire of page.threads) {
-        const [earlier, before] = [atRequest.get(wire.id), engine.threads.get(wire.id)];
-        const newest = wire.last_msg_id ?? "";
-        isKnown &&= before !== undefined && before.seq >= wire.last_seq && before.newest === newest;
-        const thread = summaryOf(wire, before);
-        const isOvertaken = before?.doubts !== earlier?.doubts || (thread.newest > newest && thread.newest !== earlier?.newest);
-        // The server's count is not used while the device's read marker is ahead of the server's.
-        const isUncounted = thread.doubts && thread.read > (wire.last_read_msg_id ?? "");
-        engine.set(isOvertaken || isUncounted ? withDoubt(thread) : { ...thread, doubts: 0 });
-        unlisted.delete(wire.id);
+    // The server's figures are of no use before it has the read marker.
+    const doubted = [...engine.threads.values()].filter(({ doubts, isReadUntold }) => doubts && !isReadUntold);
+    while (doubted.length > 0) {
+      const batch = doubted.splice(0, THREADS_PER_PAGE);
+      const { threads } = await takePage(engine, { ids: batch.map(({ id }) => id).join() });
+      for (const { id, doubts } of batch) {
+        const thread = engine.thread(id);
+        if (thread.doubts === doubts && !threads.some((wire) => wire.id === id)) engine.set({ ...thread, doubts: 0, isUnlisted: !thread.left });
       }
       await engine.save();
-      await engine.previews(page);
-      // The list is ordered by activity, so no news follows a page that has none.
-      const mayHaveNews = query.state ? isComplete : !isKnown;
-      return mayHaveNews || isWanted(query.state ?? "accepted") ? page.next_cursor : null;
-    };
-    let cursor = await takePage({});
-    onFirstPage?.();
-    while (cursor !== null) cursor = await takePage({ cursor });
-    cursor = await takePage({ state: "requested" });
-    while (cursor !== null) cursor = await takePage({ state: "requested", cursor });
-    // The server does not list these threads, for example because the user has left them.
-    for (const [id, { doubts }] of unlisted) {
-      if (doubts && engine.thread(id).doubts === doubts) engine.set({ ...engine.thread(id), doubts: 0 });
-      if (isComplete && !engine.thread(id).left) engine.set({ ...engine.thread(id), isUnlisted: true });
     }
+  }
+
+  /** Requests the thread list until a page has no news, or all of it if `isComplete` is set. */
+  async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
+    const { engine } = this;
+    const unlisted = new Set(isComplete ? engine.threads.keys() : []);
+    for (const list of [{}, { state: "requested" }] as const) {
+      for (let cursor: string | null = ""; cursor !== null; ) {
+        const page = await takePage(engine, { ...list, ...(cursor && { cursor }) });
+        onFirstPage?.();
+        onFirstPage = undefined;
+        for (const { id } of page.threads) unlisted.delete(id);
+        // The list is ordered by activity, so no news follows a page that has none.
+        cursor = isComplete || (page.hasNews && !("state" in list)) ? page.next_cursor : null;
+      }
+    }
+    // The server omits a thread that the user has left, but also a hidden one.
+    for (const id of unlisted) if (!engine.thread(id).left) engine.set(withDoubt(engine.thread(id)));
     await engine.save();
     engine.push({ t: "changed", what: "inbox" });
-    this.#follow();
+    this.outdateFollowed();
   }
 }

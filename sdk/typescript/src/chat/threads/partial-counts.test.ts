@@ -32,7 +32,7 @@ test("a thread with a partial count of 0 is unread until it is marked as read", 
   const { engine, list, town } = start();
   list({ unread_count: 0, unread_partial: true });
   expect(isUnread(town())).toBe(true);
-  await engine.read("town", idOf(2));
+  await engine.reading.read("town", idOf(2));
   expect(isUnread(town())).toBe(true);
   await handlersOf(engine).markUnread({ thread: "town", on: false });
   expect([town().read, isUnread(town())]).toEqual([idOf(9), false]);

@@ -1,9 +1,10 @@
 // What a device knows of its threads, and how events change it. Pure.
 
-import type { KeptMessage, Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame, ThreadSummary } from "../../index.js";
-import { isMentioned, isWrittenBy, unreadSince, type Limits, type Member, type Message, type Millis, type Note, type ReadingPosition } from "../model.js";
+import type { Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame } from "../../index.js";
+import type { Limits, Member, Message, Millis, Note, ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 import { behind, streamed, UNKNOWN } from "../messages/holes.js";
+import { later, NO_UNREAD, withDoubt } from "./counts.js";
 import { withNote } from "./members.js";
 import { successorOf } from "../../messages/ids.js";
 
@@ -13,8 +14,6 @@ const EXPIRED_KEPT_MS = 30 * 86_400_000;
 const ANNOUNCED_MAX = 100;
 /** The most reply threads of one conversation whose reading position is kept. */
 const POSITIONS_MAX = 20;
-/** The device id of imported messages, which never count as unread. */
-const IMPORT_DEVICE = "~import";
 
 function memberOf(participant: Participant): Member {
   return { id: participant.user_id, admin: participant.role === "admin", joined: Date.parse(participant.joined_at) };
@@ -22,7 +21,7 @@ function memberOf(participant: Participant): Member {
 
 export const isSameMembership = (a: Member, b: Member): boolean => a.id === b.id && a.joined === b.joined;
 
-function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "level" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "unreadFrom" | "deletedForMe"> {
+function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "level" | "archived" | "favourite" | "hidden" | "state" | "markedUnread" | "unreadFrom"> {
   return {
     mutedUntil: me.muted_until === null ? null : Date.parse(me.muted_until),
     level: me.notification_level ?? undefined,
@@ -32,7 +31,6 @@ function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "l
     state: me.state,
     markedUnread: me.marked_unread === true,
     ...(!me.marked_unread && { unreadFrom: undefined }),
-    deletedForMe: me.deleted_for_me ?? 0,
   };
 }
 
@@ -57,9 +55,10 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
   const hasEnded = (member: Member): boolean => ended.some((other) => isSameMembership(member, other));
   // A user who returns to a channel can read what was written meanwhile, but the stream does not deliver it.
   const missed = wire.channel && before?.left && newest > known ? [{ after: "", before: successorOf(newest) }] : [];
-  return {
+  const thread: StoredThread = {
     last: null,
     unread: 0,
+    tally: NO_UNREAD,
     read: "",
     marks: {},
     pins: [],
@@ -88,55 +87,11 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
     seq: Math.max(wire.last_seq, before?.seq ?? 0),
     newest: newest > known ? newest : known,
-    // The frames of the messages up to `newest` will not be counted.
-    doubts: (before?.doubts ?? 0) + (before === undefined || newest > known ? 1 : 0),
     holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
   };
-}
-
-/** Marks a thread as stale, because its frames do not determine its unread count or its settings. */
-export function withDoubt(thread: StoredThread): StoredThread {
-  return { ...thread, doubts: (thread.doubts ?? 0) + 1 };
-}
-
-export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined): StoredThread {
-  const thread = threadOf(wire, before);
-  const read = wire.last_read_msg_id ?? "";
-  // A read mark that is still under way is further on than what the cluster says.
-  const isAhead = thread.read > read;
-  if (isAhead) return thread;
-  // The server also counts the messages that were displayed here behind its marker.
-  const held = read < (thread.seen ?? "") ? (thread.held ?? 0) : 0;
-  // The server's count includes the mentions in followed reply threads.
-  const others = (wire.unread_mentions ?? 0) - mentionsInReplies(thread);
-  const hasMention = others > 0;
-  const mentionedUntil = hasMention ? thread.newest : "";
-  const orphanMention = hasMention && wire.unread_count > 0 ? (thread.orphanMention ?? "") : mentionedUntil;
-  const unread = Math.max(0, wire.unread_count - held);
-  // The server also reports a limit on followed replies, which does not affect a thread that is read to its end.
-  const unreadPartial = read < thread.newest && (thread.seen ?? "") < thread.newest ? wire.unread_partial : undefined;
-  return { ...withReadElsewhere(thread, read), read, held, unread, unreadPartial, mentionedUntil, orphanMention, orphanSource: others };
-}
-
-function mentionsInReplies({ followed = {} }: StoredThread): number {
-  return Object.values(followed).reduce((sum, { mentions }) => sum + mentions, 0);
-}
-
-/** Derives `mentioned` from the read markers. */
-export function withMentioned(thread: StoredThread): StoredThread {
-  const { mentionedUntil: before = "" } = thread;
-  const mentionedUntil = thread.unread > 0 && before > thread.read ? before : "";
-  const mentioned = mentionedUntil !== "" || (thread.orphanMention ?? "") > thread.read || mentionsInReplies(thread) > 0;
-  return mentionedUntil === before && mentioned === (thread.mentioned ?? false) ? thread : { ...thread, mentionedUntil, mentioned };
-}
-
-/** Counts the unread messages among the `recent` ones. Messages that were displayed are not unread, even if the read marker is before them. */
-export function withUnread(thread: StoredThread, recent: readonly KeptMessage[], me: string): StoredThread {
-  const since = unreadSince(thread, me);
-  const isEarlier = ({ createdAt, senderDeviceId }: KeptMessage): boolean => Date.parse(createdAt) < since || senderDeviceId === IMPORT_DEVICE;
-  const counted = recent.filter((kept) => kept.id > thread.read && !isWrittenBy({ ...kept, sender: kept.senderId }, me) && kept.kind !== "deleted" && kept.rootId === undefined && !isEarlier(kept));
-  const held = counted.filter(({ id }) => id <= (thread.seen ?? "")).length;
-  return { ...thread, held, unread: counted.length - held };
+  // A response has no position among the changes of the settings, so it may be older than they are.
+  const isCurrent = before && Object.entries(settingsOf(wire.me)).every(([name, value]) => before[name as keyof StoredThread] === value);
+  return withSettings(isCurrent && before.left === thread.left ? thread : withDoubt(thread), wire.me);
 }
 
 /** The fields that a message changes in a thread's preview. A reply does not replace a message of the conversation itself. */
@@ -146,7 +101,7 @@ function previewOf({ last, lastReply = "" }: StoredThread, message: Message): Pa
   return message.id > lastReply ? { lastReply: message.id } : {};
 }
 
-/** A message came out of the stream's order: as an answer, or because it changed. */
+/** Displays a new or changed message in the list, unless a later one is there. */
 export function withPreview(thread: StoredThread, message: Message): StoredThread {
   return (thread.last?.id ?? "") <= message.id ? { ...thread, ...previewOf(thread, message), active: Math.max(thread.active, message.at) } : thread;
 }
@@ -170,23 +125,14 @@ export function withExpiry(thread: StoredThread, id: string, at: Millis): Stored
   return { ...thread, expiring: { ...Object.fromEntries(kept), [id]: at } };
 }
 
-/** A message came in its place in the stream. */
-export function withMessage(thread: StoredThread, message: Message, me: string): StoredThread {
-  const isNews = message.id > thread.newest;
-  const isOwn = isWrittenBy(message, me);
-  const counts = isNews && !isOwn && message.id > thread.read && message.content !== "deleted" && message.rootId === undefined;
-  return {
-    ...thread,
-    newest: isNews ? message.id : thread.newest,
-    holes: streamed(thread.holes, message.id),
-    active: Math.max(thread.active, message.at),
-    unread: counts ? Math.min(thread.unread + 1, 999) : thread.unread,
-    ...(counts && isMentioned(message, me) && { mentionedUntil: message.id }),
-    ...previewOf(thread, message),
-    // The next message brings a thread back; no frame says so.
-    archived: thread.archived && (!isNews || (thread.mutedUntil ?? 0) > message.at),
-    hidden: thread.hidden && !isNews,
-  };
+/** Records the frame of a message. A new one ends the hiding and the archiving of the thread, which no frame reports. */
+export function withNewest(thread: StoredThread, id: string, at: Millis): StoredThread {
+  return id > thread.newest ? { ...thread, newest: id, archived: thread.archived && (thread.mutedUntil ?? 0) > at, hidden: false } : thread;
+}
+
+/** The stream has delivered a message, and so all earlier ones since its start. */
+export function withStreamed(thread: StoredThread, id: string): StoredThread {
+  return { ...thread, holes: streamed(thread.holes, id) };
 }
 
 /** Adds or replaces a member. A channel keeps only this user and the admins. */
@@ -281,14 +227,22 @@ export function withReadElsewhere(thread: StoredThread, read: string): StoredThr
 }
 
 export function withSettings(thread: StoredThread, me: MeFrame | OwnThreadSettings): StoredThread {
-  return { ...thread, ...settingsOf(me) };
+  // These two only grow, so a late response cannot lower them.
+  const deletedForMe = Math.max(me.deleted_for_me ?? 0, thread.deletedForMe ?? 0);
+  const cleared = Math.max(me.cleared_seq ?? 0, thread.cleared ?? 0);
+  const { last } = thread;
+  const history = cleared > (thread.cleared ?? 0) && {
+    ...{ cleared, last: last && last.seq > cleared ? last : null, pins: [], hasLoadedPins: false, followed: {} },
+    // The count that remains is requested, because every change of the settings puts the thread in doubt.
+    tally: NO_UNREAD,
+  };
+  return { ...thread, ...settingsOf(me), deletedForMe, ...history };
 }
 
 /** Somebody received or read everything up to a message. */
 export function withMark(thread: StoredThread, user: string, kind: "delivered" | "read", id: string): StoredThread {
   const before = thread.marks[user] ?? { delivered: "", read: "" };
-  const later = (mark: string): string => (mark > id ? mark : id);
-  const after = { delivered: later(before.delivered), read: kind === "read" ? later(before.read) : before.read };
+  const after = { delivered: later(before.delivered, id), read: kind === "read" ? later(before.read, id) : before.read };
   if (after.delivered === before.delivered && after.read === before.read) return thread;
   return { ...thread, marks: { ...thread.marks, [user]: after } };
 }

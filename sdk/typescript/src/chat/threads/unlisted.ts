@@ -1,6 +1,4 @@
-// Requests the threads that a complete list has omitted, or for which the encryption has reported different members. Loaded on demand.
-//
-// The server omits a thread that the user has left, but also one that the user has hidden or declined.
+// Requests the threads that the server has omitted from a list by id, to confirm that the user has left them. Loaded on demand.
 //
 // Invariant: `isUnlisted` is cleared only by a response about the thread, so the check continues after a failure or a restart.
 
@@ -35,6 +33,4 @@ async function check(engine: Engine, id: string): Promise<void> {
   if (thread.seq !== seq || thread.doubts !== doubts) throw new Error("the conversation changed during the request");
   const members = thread.members.filter((member) => member.id !== engine.user);
   await engine.commit({ ...(wire ? threadOf(wire, thread) : { ...thread, members, left: true }), isUnlisted: false });
-  // The response has overtaken the frames of some messages, so only the thread list can count them as unread.
-  if (engine.thread(id).newest !== thread.newest) engine.lists.start();
 }

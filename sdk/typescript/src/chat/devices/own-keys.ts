@@ -1,0 +1,56 @@
+// Decides when the device checks its published keys, and starts the work that needs them.
+//
+// Owns: the revision of the account at which the keys were last found to be current.
+// Must not know: how keys are published.
+
+import type { Engine } from "../engine.js";
+import { Retry } from "../retry.js";
+import { PUBLISHED } from "../storage/database.js";
+import type { Backup } from "./backup.js";
+
+export class OwnKeys {
+  /** Whether the server has the keys that this engine works with. */
+  isPublished = false;
+  /** The revision at which the published keys were last found to be current, and that of the check in progress. */
+  checked: string | undefined;
+  #checking: string | undefined;
+  #isDeferred = false;
+  readonly #restoring = new Retry(async () => {
+    if (await (await this.loadBackup())?.connected()) await this.engine.restored();
+  });
+
+  constructor(private readonly engine: Engine) {}
+
+  async loadBackup(): Promise<Backup | undefined> {
+    const { engine } = this;
+    return engine.backup ?? (engine.encryption && (await import("./backup.js")).backupOf(engine));
+  }
+
+  /** Returns whether a new connection checks the keys after `caught_up`, and only if the account has changed. */
+  defersCheck(): boolean {
+    return (this.#isDeferred = this.isPublished && this.engine.revisions.isSupported);
+  }
+
+  caughtUp(): void {
+    if (!this.#isDeferred) return;
+    const revision = this.engine.revisions.of("account");
+    if (revision && revision === this.checked) return this.#restoring.start();
+    [this.checked, this.#checking] = [undefined, revision];
+    this.engine.core.upkeep?.connected();
+  }
+
+  async published(): Promise<void> {
+    const { database, encryption, ownDevices, pending } = this.engine;
+    this.isPublished = true;
+    [this.checked, this.#checking] = [this.#checking, undefined];
+    ownDevices?.check();
+    if ((await database.value(PUBLISHED)) === undefined) await (await this.loadBackup())?.arrived();
+    await database.setValue(PUBLISHED, encryption?.isPersistent);
+    pending.run();
+    this.#restoring.start();
+  }
+
+  close(): void {
+    this.#restoring.close();
+  }
+}
