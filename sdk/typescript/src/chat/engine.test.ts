@@ -184,8 +184,8 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   const { engine, get, post } = place();
   const kept = (id: string, kind: string): KeptMessage => ({ id, kind, threadId: "t1", senderId: "ann", text: "", reactions: [] }) as unknown as KeptMessage;
   const unread = (): number => engine.thread("t1").unread;
-  const listed = async (unread_count: number): Promise<void> => {
-    get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_read_msg_id: null, unread_count }], next_cursor: null });
+  const listed = async (unread_count: number, last_msg_id = "m5"): Promise<void> => {
+    get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_msg_id, last_read_msg_id: null, unread_count }], next_cursor: null });
     await engine.lists.list();
   };
   Object.assign(engine.encryption!, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
@@ -195,25 +195,20 @@ test("a displayed message that cannot be decrypted is not unread, and is unread 
   expect(post).not.toHaveBeenCalled();
   await listed(2);
   expect(unread()).toBe(0);
-  await listed(3);
+  await listed(3, "m6");
   expect(unread()).toBe(1);
 
   Object.assign(engine.encryption!, { readUpTo: () => Promise.resolve("m5") });
   await engine.took({ messages: [kept("m4", "encrypted")], removed: [], recover: false });
-  expect(unread()).toBe(2);
+  expect(unread()).toBe(3);
 });
 
-test("a replayed message whose decryption is deferred is counted by the list", async () => {
-  const { engine, get } = place();
-  const listed = (more: object): unknown => get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_read_msg_id: null, ...more }], next_cursor: null });
-  listed({ unread_count: 0 });
-  goOnline(engine);
-  await vi.advanceTimersByTimeAsync(0);
-  await engine.took({ messages: [{ id: "m6", threadId: "t1", waits: true } as KeptMessage], removed: [], recover: false }, true);
-  Object.assign(engine.encryption!, { take: () => Promise.resolve({ messages: [], removed: [], recover: false }) });
-  listed({ last_msg_id: "m6", unread_count: 1 });
-  await engine.take({ t: "caught_up" } as LiveFrame);
-  await vi.advanceTimersByTimeAsync(0);
+test("a message whose decryption is deferred is counted by its frame", async () => {
+  const { engine } = place();
+  engine.set(threadOf(WIRE, undefined));
+  const messages = [{ id: "m6", threadId: "t1", waits: true } as KeptMessage];
+  Object.assign(engine.encryption!, { take: () => Promise.resolve({ messages, removed: [], recover: false }) });
+  await engine.take({ t: "msg", id: "m6", thread_id: "t1", sender_id: "ann", expires_at: null } as LiveFrame);
   expect(engine.thread("t1").unread).toBe(1);
 });
 

@@ -84,6 +84,8 @@ export class Engine {
   /** Publishes the waiting changes now. */
   readonly flush: () => void;
   readonly #changes: ChangeQueue;
+  /** The revision of the account at which the published keys were last found to be current. Clear it to force a check. */
+  checkedKeys: string | undefined;
   blocks: string[] = [];
   /** Why the key store could not be opened. The engine then runs without encryption. */
   keyStoreError: string | null = null;

@@ -84,7 +84,7 @@ test("a reconnect requests nothing, and a start with the cache requests the list
 
   group.remove(group.messages[0]!);
   await wake();
-  await expectRequests(...LISTS);
+  await expectRequests(`GET /v1/threads?ids=${group.id}&page_size=100`);
   await vi.waitFor(() => expect(chat.threads.value.get(group.id)?.unread).toBe(2));
 });
 

@@ -13,7 +13,7 @@ export interface ModelMessage {
   readonly sender: string;
   readonly at: number;
   readonly root: string | undefined;
-  mentions: boolean;
+  readonly mentions: boolean;
   deleted: boolean;
   edited: number | null;
 }
@@ -73,8 +73,8 @@ export class ModelThread {
     this.missed.push({ kind: "del", frame: () => frame });
   }
 
-  edit(message: ModelMessage, mentions: boolean): void {
-    Object.assign(message, { mentions, edited: this.model.tick() });
+  edit(message: ModelMessage): void {
+    message.edited = this.model.tick();
     const seq = ++this.seq;
     this.missed.push({ kind: "edit", frame: () => ({ ...this.wireMessage(message), t: "edit", seq }) });
   }
@@ -139,11 +139,13 @@ export class ModelThread {
     const last = this.messages.at(-1);
     const unread = this.#incoming(undefined, this.read);
     const inReplies = [...this.followed.keys()].reduce((sum, root) => sum + this.replyThread(root).unread_mentions, 0);
+    const unread_replies = [...this.followed].reduce((sum, [root, read]) => sum + this.#incoming(root, read).length, 0);
     return {
       ...{ id: this.id, type: this.type, encryption: "server", title: this.title, description: null, me: this.#settings() },
       ...{ created_at: iso(this.#created), updated_at: iso(Math.max(this.updated, this.active)), last_seq: this.seq },
       ...{ last_msg_id: last?.id ?? null, last_message: last ? this.wireMessage(last) : null, last_read_msg_id: this.read || null },
       ...{ unread_count: unread.length, unread_mentions: unread.filter(({ mentions }) => mentions).length + inReplies },
+      unread_replies,
       participants: this.members.map((user) => this.#member(user)),
     };
   }
@@ -258,6 +260,8 @@ export class AccountModel {
   }
 
   #page(query: URLSearchParams): object {
+    const ids = query.get("ids")?.split(",");
+    if (ids) return { threads: this.threads.filter(({ id }) => ids.includes(id)).map((thread) => thread.summary()), next_cursor: null };
     const wanted = query.get("state") ?? "accepted";
     const listed = this.threads.filter(({ state, hidden }) => state === wanted && !hidden).sort((a, b) => b.active - a.active);
     const start = Number(query.get("cursor"));

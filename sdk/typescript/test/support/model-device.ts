@@ -77,8 +77,9 @@ export class Device {
     return this.wake();
   }
 
-  /** Handles a `reload` frame. */
+  /** Handles a `reload` frame, which precedes the replay of a new connection. */
   async reload(branchedAt: number | null): Promise<void> {
+    this.engine.setConnection("offline");
     this.#position.reject("token", { branchedAt: branchedAt === null ? null : new Date(branchedAt).toISOString() });
     await this.#position.settle();
   }

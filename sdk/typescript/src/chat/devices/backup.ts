@@ -297,7 +297,7 @@ export class Backup {
   startOver(): Promise<void> {
     return this.restores.take(async () => {
       // The deletion cannot be undone, so it must not happen if the reset fails.
-      this.engine.ownKeys.checked = undefined;
+      this.engine.checkedKeys = undefined;
       await this.keep.resetAccountKey();
       await this.delete();
       await this.remember(undefined);

@@ -18,7 +18,7 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
     hasAccountKey: () => encryption.hasAccountKey(),
     async resetAccountKey() {
       // If the reset is interrupted, the next check of the keys completes it.
-      engine.ownKeys.checked = undefined;
+      engine.checkedKeys = undefined;
       await encryption.resetAccountKey();
       ownDevices.check();
       return null;

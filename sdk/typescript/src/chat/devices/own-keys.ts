@@ -1,6 +1,6 @@
 // Decides when the device checks its published keys, and starts the work that needs them.
 //
-// Owns: the revision of the account at which the keys were last found to be current.
+// Owns: `Engine.checkedKeys`.
 // Must not know: how keys are published.
 
 import type { Engine } from "../engine.js";
@@ -11,8 +11,7 @@ import type { Backup } from "./backup.js";
 export class OwnKeys {
   /** Whether the server has the keys that this engine works with. */
   isPublished = false;
-  /** The revision at which the published keys were last found to be current, and that of the check in progress. */
-  checked: string | undefined;
+  /** The revision of the account when the check in progress started. */
   #checking: string | undefined;
   #isDeferred = false;
   readonly #restoring = new Retry(async () => {
@@ -34,15 +33,15 @@ export class OwnKeys {
   caughtUp(): void {
     if (!this.#isDeferred) return;
     const revision = this.engine.revisions.of("account");
-    if (revision && revision === this.checked) return this.#restoring.start();
-    [this.checked, this.#checking] = [undefined, revision];
+    if (revision && revision === this.engine.checkedKeys) return this.#restoring.start();
+    [this.engine.checkedKeys, this.#checking] = [undefined, revision];
     this.engine.core.upkeep?.connected();
   }
 
   async published(): Promise<void> {
     const { database, encryption, ownDevices, pending } = this.engine;
     this.isPublished = true;
-    [this.checked, this.#checking] = [this.#checking, undefined];
+    [this.engine.checkedKeys, this.#checking] = [this.#checking, undefined];
     ownDevices?.check();
     if ((await database.value(PUBLISHED)) === undefined) await (await this.loadBackup())?.arrived();
     await database.setValue(PUBLISHED, encryption?.isPersistent);

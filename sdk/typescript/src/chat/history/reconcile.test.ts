@@ -78,7 +78,7 @@ describe.each([true, false])("with a known branch point: %s", (isKnown) => {
   test("a lost edit is undone, but a deleted message stays deleted", async () => {
     const { thread, device, lostIds, restore } = await synced();
     const [first, , third] = await device.texts(thread.id);
-    thread.edit(thread.messages[0]!, false);
+    thread.edit(thread.messages[0]!);
     thread.remove(thread.messages[1]!);
     const reaction = { t: "reaction", thread_id: thread.id, id: thread.messages[2]!.id, op: "added", emoji: "👍", by: "ben" };
     await device.wake();

@@ -6,7 +6,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { may } from "../model.js";
 import { syncReplyThread } from "../threads/followed.js";
 import { handlersOf } from "../tabs/handlers.js";
-import { summaryOf, threadOf, withMessage } from "../threads/threads.js";
+import { summaryOf } from "../threads/summaries.js";
+import { threadOf, withPreview } from "../threads/threads.js";
 import { engineOf } from "../../../test/support/engine.js";
 import { indexedDatabases } from "../../storage/indexeddb.js";
 
@@ -180,8 +181,8 @@ test("a page cannot send the account's token outside the API", async () => {
 test("an exchange of keys does not move an encrypted thread, but a message does, even if the list reported it first", () => {
   const message = (number: number, at: string) => ({ id: idOf(number), at: Date.parse(at), sender: "ben", content: "encrypted" }) as never;
   const later = "2026-01-02T00:00:00Z";
-  const before = withMessage(threadOf(wireThread("secret", {}), undefined), message(1, AT), "me");
+  const before = withPreview(threadOf(wireThread("secret", {}), undefined), message(1, AT));
   const listed = threadOf(wireThread("secret", { updated_at: later, last_msg_id: idOf(2) }), before);
   expect(listed.active).toBe(Date.parse(AT));
-  expect(withMessage(listed, message(2, later), "me").active).toBe(Date.parse(later));
+  expect(withPreview(listed, message(2, later)).active).toBe(Date.parse(later));
 });

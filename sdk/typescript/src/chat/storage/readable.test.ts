@@ -310,7 +310,7 @@ test("the rest of a backlog stays unread if its first messages are read while it
 
 test("a message stays unread if a page of replies follows it", async () => {
   const { engine, calls } = await start();
-  engine.set({ ...engine.thread("open"), newest: idOf(152), unread: 2 });
+  engine.set({ ...engine.thread("open"), newest: idOf(152), tally: { upTo: idOf(152), unread: 2, mentions: 0, arrivals: [] } });
   await takeFetched(engine, "open", Array.from({ length: 152 }, (_, index) => wireMessage("open", index + 1, "text", index < 2 ? {} : { root_id: idOf(1) })));
   await calls.read({ thread: "open", upTo: idOf(1) });
   expect(engine.thread("open").unread).toBe(1);

@@ -20,7 +20,10 @@ export function setFollowed(engine: Engine, id: string, root: string, state: Fol
   const entries = Object.entries(thread.followed ?? {}).filter(([other]) => other !== root);
   if (state !== undefined) entries.push([root, state]);
   const followed = Object.fromEntries(entries.sort(([, a], [, b]) => (a.last < b.last ? 1 : -1)).slice(0, KEPT_MAX));
-  engine.lists.update(id, () => ({ ...thread, followed }));
+  // The server's figures include the mentions of a reply thread before the device knows that the user follows it.
+  const added = state && state.last <= thread.tally.upTo ? state.mentions - (thread.followed?.[root]?.mentions ?? 0) : 0;
+  const tally = { ...thread.tally, mentions: Math.max(0, thread.tally.mentions - Math.max(0, added)) };
+  engine.lists.update(id, () => ({ ...thread, followed, tally }));
 }
 
 /** Applies a response or a `reply_thread` frame. `isCurrent` is set if nothing can have overtaken it. */
@@ -75,14 +78,12 @@ export async function countReply(engine: Engine, frame: MsgFrame, root: string, 
   const counts = { unread: unread + (deleted ? 0 : 1), mentions: (before?.mentions ?? 0) + (mentions ? 1 : 0) };
   const state = isOwn || id <= read ? { unread: 0, mentions: 0 } : { ...before, ...counts };
   setFollowed(engine, thread, root, { ...state, read: isOwn ? later(id, read) : read, last: id });
-  // The server's figures have this mention too.
-  if (mentions && id <= known.tally.upTo) await engine.lists.doubt(thread);
   if (before) return;
   // The frame may be a replay from before the user unfollowed.
   syncReplyThread(engine, root).catch((error: unknown) => {
     if (!isInaccessible(error)) return engine.lists.outdateFollowed();
     // The user cannot see the root, as after joining a group, and so cannot follow it.
     setFollowed(engine, thread, root, undefined);
-    engine.lists.update(thread, withDoubt);
+    engine.lists.update(thread, (it) => withDoubt(mentions ? withArrival(it, { id, mentions, root }) : it));
   });
 }

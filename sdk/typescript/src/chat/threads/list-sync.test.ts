@@ -46,7 +46,7 @@ function change(model: AccountModel, random: (below: number) => number, isOrdina
   const others = [
     () => message && thread.readUpTo(message.id),
     () => message && thread.remove(message),
-    () => message && thread.edit(message, random(2) === 0),
+    () => message && thread.edit(message),
     () => thread.configure({ favourite: random(2) === 0 }),
     () => thread.configure({ archivedAt: random(3) === 0 ? null : thread.seq }),
     () => thread.configure({ mutedUntil: random(3) === 0 ? null : model.tick() + random(60) * 1000 }),
@@ -201,9 +201,17 @@ test.each(["not_a_member", "not_found"] as const)("a new resume id marks an unli
   await device.expectCurrent();
 });
 
-test("unlisted threads that are hidden are not marked as left, and are requested four at a time", async () => {
+test("unlisted threads that are hidden are not marked as left, and are requested together", async () => {
   const { device, model } = await synced(20);
   for (const thread of model.threads) thread.hidden = true;
+  expect((await device.wakeWithNewId()).filter(isThreadRequest)).toEqual([]);
+  expect(device.engine.snapshot().threads.filter(({ hidden, left }) => hidden && !left)).toHaveLength(20);
+  expect(await device.wake()).toEqual([]);
+});
+
+test("the threads that the user has left are confirmed four at a time", async () => {
+  const { device, model } = await synced(20);
+  model.threads.length = 0;
   let [running, most] = [0, 0];
   device.beforeResponse = async (path) => {
     if (!isThreadRequest(path)) return;
@@ -212,7 +220,7 @@ test("unlisted threads that are hidden are not marked as left, and are requested
     running--;
   };
   await device.wakeWithNewId();
-  await vi.waitFor(() => expect(device.engine.snapshot().threads.filter(({ hidden, left }) => hidden && !left)).toHaveLength(20));
+  await vi.waitFor(() => expect(device.engine.snapshot().threads.filter(({ left }) => left)).toHaveLength(20));
   expect(most).toBe(4);
   expect(await device.wake()).toEqual([]);
 });
@@ -252,7 +260,7 @@ test.each([false, true])("a new resume id updates stored messages when they are 
   for (let count = 0; count < 250; count++) thread.send("ben");
   await device.wake();
   await device.texts(thread.id);
-  for (const index of [1, 240]) thread.edit(thread.messages[index]!, false);
+  for (const index of [1, 240]) thread.edit(thread.messages[index]!);
   for (const index of [2, 241]) thread.remove(thread.messages[index]!);
   thread.send("ben");
   thread.send("ben");
@@ -278,7 +286,7 @@ test("a page that was requested before the resume id changed is requested again"
   await device.wakeWithNewId();
   device.beforeResponse = async () => {
     device.beforeResponse = () => undefined;
-    thread.edit(thread.messages[0]!, false);
+    thread.edit(thread.messages[0]!);
     model.revisions!.resume_id = "2";
     await device.take([model.caughtUp()]);
   };
@@ -300,20 +308,39 @@ test("a complete list includes every page of message requests", async () => {
   expect(device.list().filter(({ state }) => state === "requested")).toHaveLength(230);
 });
 
-test("later pages of message requests are requested only while a stale request is unlisted", async () => {
+test("the threads that are in doubt after a replay are requested in batches of 100, wherever they are listed", async () => {
   const { device, model } = await synced();
   const requests = Array.from({ length: 230 }, () => model.create("GROUP", "requested"));
   for (const request of requests) request.send("ben");
+  await device.wakeWithNewId();
+  for (const request of requests.slice(0, 101)) request.remove(request.messages[0]!);
+  expect(await device.wake()).toEqual(["/v1/threads", "/v1/threads"]);
+  await device.expectCurrent();
+});
+
+test("a live deletion needs a request only if the server has counted the message", async () => {
+  const { device, model, thread } = await synced();
   await device.wake();
-  for (const [index, pages] of [
-    [100, 2],
-    [229, 1],
+  for (const [message, requests, unread] of [
+    [thread.send("ben"), [], 1],
+    [thread.messages[0]!, ["/v1/threads"], 0],
   ] as const) {
-    const request = requests[index]!;
-    request.remove(request.messages[0]!);
-    expect((await device.wake()).filter((path) => path === "/v1/threads")).toHaveLength(1 + pages);
-    expect(device.engine.thread(request.id).unread).toBe(0);
+    thread.remove({ ...message });
+    await device.take(model.replay().map((frame) => ((message.deleted = true), frame)));
+    await settle();
+    expect([device.requests, device.engine.thread(thread.id).unread]).toEqual([requests, unread]);
   }
+});
+
+test("a mention that overtakes the response of the list stays counted", async () => {
+  const { device, model, thread } = await synced();
+  device.beforeResponse = async () => {
+    device.beforeResponse = () => undefined;
+    thread.send("ben", { mentions: true });
+    await device.take(model.replay());
+  };
+  await device.engine.lists.list();
+  expect(device.engine.thread(thread.id)).toMatchObject({ unread: 2, mentioned: true });
 });
 
 test("every connection to a server without revisions requests the lists and the blocks", async () => {

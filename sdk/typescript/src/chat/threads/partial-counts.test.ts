@@ -5,7 +5,7 @@ import { engineOf } from "../../../test/support/engine.js";
 import type { LiveFrame } from "../../index.js";
 import { isUnread } from "../model.js";
 import { handlersOf } from "../tabs/handlers.js";
-import { summaryOf } from "./threads.js";
+import { summaryOf } from "./summaries.js";
 
 const AT = "2026-01-01T00:00:00Z";
 const idOf = (number: number): string => String(number).padStart(26, "0");

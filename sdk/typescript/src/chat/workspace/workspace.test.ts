@@ -4,7 +4,7 @@ import { MessengerError } from "../../index.js";
 import { SendingApi } from "../../realtime/sending.js";
 import { statusOf, type Message, type OwnSection } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
-import { withHole, withMessage, withPreview } from "../threads/threads.js";
+import { withHole, withPreview } from "../threads/threads.js";
 import { unnamed } from "../users/people.js";
 import { withEdit, type SectionEdit } from "./edits.js";
 import { workspaceHandlers } from "./handlers.js";
@@ -53,12 +53,11 @@ test("an edit keeps a concurrent change from another device, and the result is s
 });
 
 test("a reply does not replace the preview, and is not mistaken for missing history", () => {
-  const before = withMessage(thread("t"), message("1"), "me");
-  for (const after of [withMessage(before, message("2", { rootId: "1" }), "me"), withPreview(before, message("2", { rootId: "1" }))]) {
-    expect(after.last?.id).toBe("1");
-    expect(withHole(after, "2")).toBe(after);
-    expect(withMessage(after, message("3"), "me").last?.id).toBe("3");
-  }
+  const before = withPreview(thread("t"), message("1"));
+  const after = withPreview(before, message("2", { rootId: "1" }));
+  expect(after.last?.id).toBe("1");
+  expect(withHole(after, "2")).toBe(after);
+  expect(withPreview(after, message("3")).last?.id).toBe("3");
 });
 
 test.each([
