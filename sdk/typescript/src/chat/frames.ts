@@ -56,9 +56,16 @@ export class Frames {
       case "app_prompts":
       case "assistant":
         // These frames are not replayed, so a new connection would not help if the module cannot be loaded.
-        return engine.loadBots().then((bots) => bots.take(frame), () => undefined);
+        return engine.loadBots().then(
+          (bots) => bots.take(frame),
+          () => undefined,
+        );
       case "device":
-        if (frame.user_id === engine.user) engine.ownKeys.loadBackup().then((backup) => backup?.devicesChanged(), () => undefined);
+        if (frame.user_id === engine.user)
+          engine.ownKeys.loadBackup().then(
+            (backup) => backup?.devicesChanged(),
+            () => undefined,
+          );
         await engine.took(await engine.contents.take(frame));
         if (frame.user_id === engine.user && engine.ownKeys.isPublished) engine.ownDevices?.check();
         return;
@@ -85,7 +92,12 @@ export class Frames {
       case "read":
         return this.#marked(frame.thread_id, frame.by, frame.t, frame.t === "read" ? frame.up_to : frame.id);
       case "typing":
-        engine.push({ t: "typing", thread: frame.thread_id, user: frame.user_id, until: frame.ttl_s === 0 ? 0 : Date.now() + frame.ttl_s * 1000 });
+        engine.push({
+          t: "typing",
+          thread: frame.thread_id,
+          user: frame.user_id,
+          until: frame.ttl_s === 0 ? 0 : Date.now() + frame.ttl_s * 1000,
+        });
         return;
       case "presence":
         engine.people.seen(frame);
@@ -168,7 +180,9 @@ export class Frames {
   /** Fetches a thread, and leaves it to a complete list if the request fails. */
   #tryFetch(id: string): Promise<void> {
     const { engine } = this;
-    return engine.meet(id).catch((error: unknown) => (isOver(error) ? undefined : engine.lists.doubtAll().then(() => engine.lists.schedule())));
+    return engine
+      .meet(id)
+      .catch((error: unknown) => (isOver(error) ? undefined : engine.lists.doubtAll().then(() => engine.lists.schedule())));
   }
 
   #keepUnapplied(frame: ThreadFrame): void {

@@ -82,7 +82,13 @@ export const CALLS: { [N in CallName]: Use<N> | string } = {
       if (turn.chance(0.35)) return { thread: turn.thread(isDirect).id, change: { hidden: true } };
       const mutedUntil = turn.chance() ? Date.now() + 3_600_000 : null;
       const state = turn.chance(0.8) ? "accepted" : "declined";
-      const changes = [{ archived: turn.chance(0.7) }, { favourite: turn.chance() }, { mutedUntil }, { level: "mentions" }, { state }] as const;
+      const changes = [
+        { archived: turn.chance(0.7) },
+        { favourite: turn.chance() },
+        { mutedUntil },
+        { level: "mentions" },
+        { state },
+      ] as const;
       return { ...inThread(turn), change: turn.pick(changes) };
     },
   ],

@@ -69,7 +69,8 @@ export class World {
     const { thread } = await ann.chat.call("group", { key: "first", title: "Group", members, readable, signed: this.#random() < 0.5 });
     // Otherwise the threads start as message requests.
     if (this.#random() < 0.8)
-      for (const { chat } of [ben, cleo]) await chat.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { state: "accepted" } });
+      for (const { chat } of [ben, cleo])
+        await chat.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { state: "accepted" } });
     await ann.chat.call("direct", { user: ben.user, readable });
     const channel = { type: "CHANNEL", title: ben.user, participants: [ann.user], channel: { visibility: "public" } } as const;
     await ben.chat.api.post("/v1/threads", { body: { ...channel, participants: [...channel.participants] } });

@@ -22,12 +22,18 @@ export async function fetchThread(engine: Engine, id: string): Promise<void> {
 }
 
 /** Stores the last message of each readable thread, so that a new device has previews at once. */
-export async function takePreviews(engine: Engine, { threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] }): Promise<void> {
-  const messages = threads.flatMap(({ id, last_message: last }) => (last?.thread_id === id && engine.threads.get(id)?.readable ? [last] : []));
+export async function takePreviews(
+  engine: Engine,
+  { threads }: { threads: readonly Pick<ThreadPage["threads"][number], "id" | "last_message">[] },
+): Promise<void> {
+  const messages = threads.flatMap(({ id, last_message: last }) =>
+    last?.thread_id === id && engine.threads.get(id)?.readable ? [last] : [],
+  );
   if (messages.length === 0) return;
   // The stream may not have reached these messages yet, so the holes before them are recorded first.
   for (const { id, thread_id } of messages) engine.set(withHole(engine.thread(thread_id), id));
   await engine.save();
-  for (const kept of (await engine.contents.takeMessages(messages)).messages) engine.set(withPreview(engine.thread(kept.threadId), engine.shown(kept)));
+  for (const kept of (await engine.contents.takeMessages(messages)).messages)
+    engine.set(withPreview(engine.thread(kept.threadId), engine.shown(kept)));
   engine.people.want(messages.map((message) => message.sender_id));
 }

@@ -235,7 +235,8 @@ export class ListSync {
       const { threads } = await takePage(engine, { ids: batch.map(({ id }) => id).join() });
       for (const { id, doubts } of batch) {
         const thread = engine.thread(id);
-        if (thread.doubts === doubts && !threads.some((wire) => wire.id === id)) engine.set({ ...thread, doubts: 0, isUnlisted: !thread.left });
+        if (thread.doubts === doubts && !threads.some((wire) => wire.id === id))
+          engine.set({ ...thread, doubts: 0, isUnlisted: !thread.left });
       }
       await engine.save();
     }
@@ -246,7 +247,7 @@ export class ListSync {
     const { engine } = this;
     const unlisted = new Set(isComplete ? engine.threads.keys() : []);
     for (const list of [{}, { state: "requested" }] as const) {
-      for (let cursor: string | null = ""; cursor !== null; ) {
+      for (let cursor: string | null = ""; cursor !== null;) {
         const page = await takePage(engine, { ...list, ...(cursor && { cursor }) });
         onFirstPage?.();
         onFirstPage = undefined;

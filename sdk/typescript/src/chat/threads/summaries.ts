@@ -24,7 +24,9 @@ export function summaryOf(wire: ThreadSummary, before: StoredThread | undefined)
 function isAhead(wire: ThreadSummary, { read, isReadUntold, tally }: StoredThread, earlier: StoredThread | undefined): boolean {
   const newest = wire.last_msg_id ?? "";
   const isMarkerNew = isReadUntold || earlier?.isReadUntold || read !== earlier?.read;
-  return (isMarkerNew && read > (wire.last_read_msg_id ?? "") && read < newest) || (tally.upTo > newest && tally.upTo !== earlier?.tally.upTo);
+  return (
+    (isMarkerNew && read > (wire.last_read_msg_id ?? "") && read < newest) || (tally.upTo > newest && tally.upTo !== earlier?.tally.upTo)
+  );
 }
 
 /** Returns a page after applying it. `hasNews` is set unless the device knew the latest event of all its threads. */
