@@ -260,7 +260,7 @@ groups:
           description: "`messenger jobs dead` shows the errors. Run the jobs again with `messenger jobs retry`, or delete them with `messenger jobs drop`."
           runbook: docs/operating/jobs.md
       - alert: MessengerJobsLate
-        expr: max by (kind) (messenger_jobs_oldest_due_seconds{job="messenger", kind!="close_stream"}) > 600
+        expr: max by (kind) (messenger_jobs_oldest_due_seconds{job="messenger", kind!~"close_stream|scrub"}) > 600
         for: 5m
         labels:
           severity: warning

@@ -21,6 +21,7 @@ use crate::control::settings::OwnSettings;
 use crate::control::{file_claim, gauges, led};
 use crate::jobs::imports::AuditSlot;
 use crate::jobs::ldap::LdapParts;
+use crate::jobs::scrub::{self, ScrubberSlot};
 use messenger_backup::timelines::Location;
 use messenger_base::config::Config;
 use messenger_base::readiness::Readiness;
@@ -266,6 +267,7 @@ pub struct Node {
     pub(super) send_parts: crate::jobs::later::SendParts,
     pub(super) ldap_parts: LdapParts,
     pub(super) audit: AuditSlot,
+    pub(super) scrubber: ScrubberSlot,
     /// How much it takes on.
     pub limits: Limits,
     /// How it sends mail.
@@ -326,10 +328,11 @@ fn assemble(
     mailer.join(cross.clone());
     let mails = Mails { mailer: mailer.clone(), clock: clock.clone(), cross: cross.clone(), record: recorded.clone() };
     let (sessions, send_parts, ldap_parts) = (Arc::new(NodeSessions::default()), Arc::default(), LdapParts::default());
-    let (webhooks, audit) = (Webhooks::new(webhook_sender, mails.clone()), AuditSlot::default());
+    let (webhooks, audit, scrubber) =
+        (Webhooks::new(webhook_sender, mails.clone()), AuditSlot::default(), ScrubberSlot::default());
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
     let jobs = with_senders(jobs, config, &sessions, (mails, &pusher, &webhooks), media.clone(), &audit);
-    let jobs = crate::jobs::ldap::register(jobs, &cross, &ldap_parts);
+    let jobs = scrub::register(crate::jobs::ldap::register(jobs, &cross, &ldap_parts), &scrubber);
     let host = Host::new(HostParts {
         node: identity.node,
         store,
@@ -374,6 +377,7 @@ fn assemble(
         send_parts,
         ldap_parts,
         audit,
+        scrubber,
         replace_after: config.cluster.replace_after(),
         limits,
         mailer,

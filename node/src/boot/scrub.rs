@@ -1,6 +1,6 @@
 //! Start of a node's scrubber.
 //!
-//! Owns: its task.
+//! Owns: its task, and making it available to its jobs.
 //! Must not know: when a pass runs, or what it checks.
 
 use super::node::Node;
@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 pub(super) fn start(config: &Config, node: &Node, clock: Clock, stop: &CancellationToken) -> Opaque<Scrubber> {
     let scrubber =
         Opaque::new(Scrubber::new(config, node.host.clone(), node.router.clone(), node.media.clone(), clock));
-    let runner = scrubber.clone();
-    spawn(stop.clone().run_until_cancelled_owned(async move { runner.follow().await }));
+    let scheduler = node.scrubber.get_or_init(|| scrubber.clone()).clone();
+    spawn(stop.clone().run_until_cancelled_owned(async move { scheduler.follow().await }));
     scrubber
 }

@@ -17,6 +17,7 @@ pub(crate) mod later;
 pub(crate) mod ldap;
 mod messages;
 mod retention;
+pub(crate) mod scrub;
 mod streams;
 mod tasks;
 mod user_groups;
@@ -176,6 +177,6 @@ mod tests {
             (PathBuf::new(), &Arc::default()),
             &LinkPreviewsConfig::default(),
         );
-        drop(later::register(kinds, &Arc::default(), &Arc::default()));
+        drop(later::register(scrub::register(kinds, &Arc::default()), &Arc::default(), &Arc::default()));
     }
 }

@@ -5,8 +5,12 @@
 
 use crate::asset::{AssetId, KeptAsset};
 use crate::ids::{BackupId, IncarnationId, Millis};
+use crate::job::JobKind;
 use crate::wire::{Wire, WireError};
 use bytes::Bytes;
+
+/// The job that runs a slice of a pass. Its payload identifies the pass.
+pub const SCRUB: JobKind = JobKind::of("scrub");
 
 /// The maximum encoded length of a [`ScrubState`].
 pub const SCRUB_STATE_BYTES_MAX: usize = 64 << 10;

@@ -129,3 +129,56 @@ async fn the_budget_limits_reads_across_restarts_and_existence_is_still_checked(
     let second = scrub(&cluster, &["--now", "--quick"], 6);
     assert_eq!((number(&second["pass"], "bytes"), number(&second, "damaged_files")), (0, 1), "{second}");
 }
+
+/// The number of scrub jobs that wait or run.
+fn jobs(cluster: &Cluster) -> u64 {
+    let listed = parsed(&run(cluster, &["jobs", "list", "--output", "json"]));
+    let kinds = listed["kinds"].as_array().expect("a list");
+    kinds.iter().find(|row| row["kind"] == "scrub").map_or(0, |row| number(row, "waiting"))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pass_is_a_job_that_survives_a_restart_and_yields_to_a_new_pass() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 1 });
+    upload(&cluster.device(1, "ann", "phone"), &vec![1; 5 << 20]).await;
+    // One step of a full pass then takes longer than `scrub` waits, and a quick pass reads nothing.
+    configure(&cluster, "[scrub]\nbytes_per_second = 65536\nmonthly_bytes = 0");
+    cluster.does(1, &["scrub", "--now"]);
+    wait_for_metric(&cluster, "messenger_jobs_running{kind=\"scrub\"} 1");
+    configure(&cluster, "");
+    wait_for_metric(&cluster, "messenger_jobs_running{kind=\"scrub\"} 1");
+    assert_eq!(jobs(&cluster), 1);
+
+    let quick = scrub(&cluster, &["--now", "--quick"], 0);
+    assert_eq!(number(&quick["pass"], "bytes"), 0, "{quick}");
+    wait::until("no job is left", wait::PATIENCE, || (jobs(&cluster) == 0).then_some(()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_location_that_fails_is_retried_and_then_skipped() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 1 });
+    upload(&cluster.device(1, "ann", "phone"), b"original").await;
+    let file = tempfile::NamedTempFile::new().expect("a temporary file");
+    let place = file.path().join("backups");
+    configure(&cluster, &format!("[backup]\nplace = '{}'\nevery_seconds = 0\ncontinuous = false", place.display()));
+
+    let skipped = scrub(&cluster, &["--now"], 7);
+    assert!(text(&skipped, "error").starts_with("the backups were skipped"), "{skipped}");
+    assert_eq!((number(&skipped["pass"], "bytes"), &skipped["last_complete_at"]), (8, &Value::Null));
+    wait_for_metric(&cluster, "messenger_job_runs_total{kind=\"scrub\",outcome=\"failed\"} 4");
+}
+
+#[test]
+fn only_an_operator_starts_a_pass_until_a_restore_is_confirmed() {
+    let (size, backups) = (Size { nodes: 1, shards: 1 }, tempfile::tempdir().expect("a temporary directory"));
+    let [place, media] = ["backups", "media"].map(|name| backups.path().join(name).display().to_string());
+    let _made = Cluster::start(size).back_up(&place);
+    let cluster = Cluster::restored_with_media(size, &place, &media);
+    configure(&cluster, "[scrub]\nevery_seconds = 1");
+    let requested = scrub(&cluster, &["--now"], 0);
+    assert!(requested["last_complete_at"].is_string(), "{requested}");
+    assert_eq!(scrub(&cluster, &[], 0)["pass"], requested["pass"]);
+
+    cluster.confirm_restore();
+    cluster.status_when(1, "a scheduled pass starts", |status| status["scrub"]["pass"] != requested["pass"]);
+}

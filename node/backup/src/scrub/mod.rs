@@ -1,7 +1,8 @@
 //! The scrubber, which checks and repairs segments of cold history, files and backups.
 //!
-//! A *pass* is a series of steps of a [`check::Checker`]. The leader of the shard with the cluster's registries runs it, and stores
-//! its cursor and findings in that shard. Any node can report that state, or start a pass by replacing it.
+//! A *pass* is a series of steps of a [`check::Checker`]. Its cursor and findings are stored in the shard with the cluster's
+//! registries, and any node can report that state, or start a pass by replacing it. That shard's leader enqueues one `scrub` job after
+//! another until the pass has finished.
 //!
 //! Owns: reading and writing the state, and the use cases of operators.
 //! Must not know: what a step checks.
@@ -11,19 +12,22 @@ pub mod budget;
 pub mod check;
 pub mod findings;
 mod inventory;
+mod job;
 mod media;
 mod progress;
 mod restorable;
-mod runner;
+mod schedule;
 #[cfg(test)]
 mod tests;
 
 use crate::BackupStore;
 use crate::manifest::Origin;
+use job::PassCache;
 use messenger_base::auth::Clock;
 use messenger_base::config::{BackupConfig, Config, ScrubConfig};
 use messenger_base::operator_api::{ScrubActivity, ScrubStatus};
 use messenger_machine::rows::{self, scrub_state::ScrubStateKey, storage_inventory::StorageInventoryKey};
+use messenger_machine::tables::{TableError, Tables};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::request::CommandHeader;
@@ -37,8 +41,11 @@ use restorable::RestorableCache;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
+/// The time between two reads of the state from this node's replica.
+const TICK: Duration = Duration::from_secs(1);
 /// The deadline of one request to the shard.
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 /// How long the cluster status waits for the state.
@@ -58,14 +65,16 @@ pub struct Scrubber {
     media: Option<Media>,
     clock: Clock,
     restorable: RestorableCache,
+    cache: Mutex<Option<PassCache>>,
 }
 
 impl Scrubber {
-    /// Creates the scrubber of a node. It runs no pass until [`Self::follow`] is called.
+    /// Creates the scrubber of a node. It schedules no pass until [`Self::follow`] is called.
     #[must_use]
     pub fn new(config: &Config, host: Host, router: Router, media: Option<Media>, clock: Clock) -> Self {
         let (config, backup) = (config.scrub.clone(), config.backup.clone());
-        Self { config, backup, host, router: Arc::new(router), media, clock, restorable: RestorableCache::default() }
+        let (restorable, cache) = (RestorableCache::default(), Mutex::default());
+        Self { config, backup, host, router: Arc::new(router), media, clock, restorable, cache }
     }
 
     /// The current status.
@@ -108,7 +117,7 @@ impl Scrubber {
             if let Some(pass) = state.pass.as_mut().filter(|_| is_full) {
                 pass.cursor = check::full_pass().into();
             }
-            match self.save(&state).await {
+            match self.save(&state, REQUEST_WITHIN).await {
                 Ok(state) => {
                     return Ok(ScrubStatus {
                         restorable: self.newest_restorable().await,
@@ -152,6 +161,11 @@ impl Scrubber {
         self.host.shard(self.router.shard_of(registry_slot())).is_some_and(|replica| replica.leads())
     }
 
+    /// The interval of scheduled passes; 0 suspends them. On an unconfirmed timeline, only an operator's pass runs.
+    fn every_s(&self) -> u32 {
+        if self.host.record().borrow().is_unconfirmed() { 0 } else { self.config.every_seconds }
+    }
+
     fn is_unused(&self) -> bool {
         self.media.is_none() && self.backup.is_none()
     }
@@ -182,9 +196,10 @@ impl Scrubber {
         let state = match state {
             Some((state, inventory)) => {
                 let (now, used) = ((self.clock)(), state.budget.clone().unwrap_or_default());
-                let status = progress::status(state, inventory, every_seconds, now);
+                let status = progress::status(state, inventory, self.every_s(), now);
                 let expects_backups = self.backup.is_some() && self.router.has(Feature::BackupInventory);
                 return ScrubStatus {
+                    every_seconds,
                     budget: self.router.has(Feature::ScrubBudget).then(|| budget::status(&used, &self.config, now)),
                     backups: expects_backups.then(|| progress::expected_backups(inventory)),
                     ..status
@@ -207,22 +222,24 @@ impl Scrubber {
     }
 
     /// Reads this node's replica, if it has one. That needs no majority, and does not wake an idle shard.
-    async fn load_local(&self) -> Option<Stored> {
+    async fn read_local<T: Send + 'static>(&self, read: fn(&dyn Tables) -> Result<T, TableError>) -> Option<T> {
         let replica = self.host.shard(self.router.shard_of(registry_slot()))?;
-        let read = move || {
-            let state = rows::get(&replica.reader().view(), &ScrubStateKey).ok()?;
-            let inventory = rows::get(&replica.reader().view(), &StorageInventoryKey).ok()?;
-            Some((state.unwrap_or_default(), inventory.unwrap_or_default()))
-        };
-        let ((state, stored), incarnation) = (blocking::run(read).await.ok()??, self.origin().incarnation);
+        blocking::run(move || read(&replica.reader().view())).await.ok()?.ok()
+    }
+
+    async fn load_local(&self) -> Option<Stored> {
+        let rows = self
+            .read_local(|tables| Ok((rows::get(tables, &ScrubStateKey)?, rows::get(tables, &StorageInventoryKey)?)));
+        let ((state, stored), incarnation) = (rows.await?, self.origin().incarnation);
+        let (state, stored) = (state.unwrap_or_default(), stored.unwrap_or_default());
         Some((progress::of_cluster(state, incarnation), inventory::of_cluster(stored, incarnation)))
     }
 
     /// Stores and returns the next revision. After an error, the same call can be repeated.
-    async fn save(&self, state: &ScrubState) -> Result<ScrubState, Refusal> {
+    async fn save(&self, state: &ScrubState, within: Duration) -> Result<ScrubState, Refusal> {
         let next = ScrubState { revision: state.revision + 1, ..state.clone() };
         let save = SaveScrubState { state: Box::new(next.clone()) };
-        self.router.run(CommandHeader::INTERNAL, save, Instant::now() + REQUEST_WITHIN).await?;
+        self.router.run(CommandHeader::INTERNAL, save, Instant::now() + within).await?;
         Ok(next)
     }
 }

@@ -38,6 +38,12 @@ pub(super) fn running(state: &ScrubState, every_s: u32) -> Option<&ScrubPass> {
     state.pass.as_ref().filter(|pass| pass.finished_at.is_none() && (pass.is_requested || every_s > 0))
 }
 
+/// Identifies the latest pass in its jobs. The number alone would not, because a restored cluster counts from 1 again.
+pub(super) fn pass_id(state: &ScrubState) -> Bytes {
+    let started_at = state.pass.as_ref().map_or(0, |pass| pass.started_at.0);
+    [state.passes.to_be_bytes(), started_at.to_be_bytes()].concat().into()
+}
+
 fn seconds_since(time: Millis, now: Millis) -> u64 {
     now.0.saturating_sub(time.0) / 1_000
 }

@@ -25,7 +25,7 @@ use messenger_proto::{
 };
 
 /// The jobs that operators need in order to inspect the data and to repeat revocations. A new kind waits unless it is listed here.
-const NOT_POSTPONED: [JobKind; 18] = [
+const NOT_POSTPONED: [JobKind; 19] = [
     api_key::END_API_KEY,
     app::END_APP_GRANTS,
     asset::PROCESS_ASSET,
@@ -40,6 +40,7 @@ const NOT_POSTPONED: [JobKind; 18] = [
     guests::EXPIRE_GUEST,
     ldap::LDAP_SYNC,
     messenger_proto::provider_sessions::EXPIRE_SESSIONS,
+    messenger_proto::scrub::SCRUB,
     task::COMPLIANCE_EXPORT,
     task::THREAD_EXPORT,
     task::USER_BATCH,

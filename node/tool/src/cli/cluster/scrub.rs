@@ -138,7 +138,9 @@ fn budget_text(row: &ScrubBudgetRow) -> String {
 pub(in crate::cli) fn check_text(status: &ScrubStatus) -> String {
     let activity = match status.state {
         ScrubActivity::Unused => return "no file storage or backup location to check".to_owned(),
-        ScrubActivity::Inactive => return "not checked until the upgrade or restore is complete".to_owned(),
+        ScrubActivity::Inactive => {
+            return "not checked until the restore is complete".to_owned();
+        }
         ScrubActivity::Unknown => return "the result of the last check is unavailable".to_owned(),
         ScrubActivity::Running => "; a pass is running",
         ScrubActivity::Idle if status.every_seconds == 0 => "; scheduled checks are off",
