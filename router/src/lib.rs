@@ -10,7 +10,6 @@
 
 mod admission;
 mod attempts;
-mod backoff;
 mod directory;
 pub mod forward;
 mod grouped;

@@ -5,12 +5,11 @@
 //! Invariants: a call that may have had effects never ends as `unavailable` or `overloaded`; attempts are at most
 //! [`ATTEMPTS_MAX`], and but for redirects the third and later ones wait.
 
-use crate::backoff::Backoff;
 use crate::impact::Impact;
 use crate::route::RouteFeedback;
 use crate::transport::CallError;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::rpc::{CommandOutcome, RunOutcome, ShardCall, ShardOutcome};
+use messenger_proto::rpc::{Backoff, CommandOutcome, RunOutcome, ShardCall, ShardOutcome};
 use std::time::Duration;
 use tokio::time::Instant;
 

@@ -6,8 +6,8 @@
 //! (a pause of [`BACKOFF`] between questions, but for a few hints followed at once); every replica's turn comes, and that
 //! of every other node after it, since placement is intent and a group may still be elsewhere.
 
-use crate::backoff::Backoff;
 use messenger_proto::ids::NodeId;
+use messenger_proto::rpc::Backoff;
 use std::time::Duration;
 use tokio::time::Instant;
 

@@ -6,7 +6,6 @@
 //! the source that goes on; nothing is read ahead, so what a slow consumer has not taken waits at the source, which bounds
 //! it.
 
-use crate::backoff::Backoff;
 use crate::forward::Shared;
 use crate::interest::Unsent;
 use crate::metric_names as names;
@@ -18,6 +17,7 @@ use futures_util::stream::{self, BoxStream};
 use messenger_erased::{BoxFuture, Opaque, boxed};
 use messenger_proto::event::Event;
 use messenger_proto::ids::{NodeId, ShardId};
+use messenger_proto::rpc::Backoff;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

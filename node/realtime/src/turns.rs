@@ -7,12 +7,12 @@
 
 use messenger_admission::rates::{Priority, Rates, Turn};
 use messenger_proto::ids::UserId;
+use messenger_proto::rpc::Backoff;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// The time between the starts of the first two attempts, which doubles up to the maximum.
-const INTERVAL_MIN: Duration = Duration::from_millis(100);
-const INTERVAL_MAX: Duration = Duration::from_secs(5);
+/// The time between the starts of two attempts.
+const INTERVALS: Backoff = Backoff { min: Duration::from_millis(100), max: Duration::from_secs(5) };
 
 /// A device that has caught up takes precedence over those that are connecting.
 pub(crate) fn priority(is_live: bool) -> Priority {
@@ -25,15 +25,14 @@ pub(crate) async fn wait(rates: &Rates, priority: Priority, user: &UserId) -> Tu
 }
 
 async fn retry<T, E, F: Future<Output = Result<T, E>>>(attempt: impl Fn() -> F) -> T {
-    let mut interval = INTERVAL_MIN;
+    let mut failures = 0;
     loop {
         let started = Instant::now();
         if let Ok(turn) = attempt().await {
             return turn;
         }
-        let jittered = interval.mul_f64(rand::random_range(0.5..1.0));
-        sleep_until(started + jittered).await;
-        interval = (interval * 2).min(INTERVAL_MAX);
+        sleep_until(started + INTERVALS.nth(failures, rand::random())).await;
+        failures = failures.saturating_add(1);
     }
 }
 
@@ -49,7 +48,7 @@ mod tests {
             attempts.set(attempts.get() + 1);
             std::future::ready(Instant::now().checked_duration_since(end).ok_or(()))
         };
-        assert!(retry(attempt).await <= INTERVAL_MAX);
+        assert!(retry(attempt).await <= INTERVALS.max);
         assert!(attempts.get() <= 32, "{attempts:?}");
     }
 }

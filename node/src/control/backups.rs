@@ -13,6 +13,7 @@ use messenger_base::config::BackupConfig;
 use messenger_base::metric_names::{BACKUP_EVERY, BACKUP_FAILURES, BACKUP_LAST, BACKUP_LOG_GAP};
 use messenger_base::readiness::Readiness;
 use messenger_proto::ids::Millis;
+use messenger_proto::rpc::Backoff;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::Host;
@@ -97,7 +98,7 @@ impl Rule {
             return (most / 4).min(LOOKS_MAX);
         }
         self.failures += 1;
-        PAUSE.saturating_mul(1 << (self.failures - 1).min(10)).min(most)
+        Backoff { min: PAUSE, max: most }.step(self.failures - 1)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Peer protocol: the tonic service, its frames, and the calls between nodes.
 //!
 //! Owns: the tonic service, the frames of a link between two nodes, and the calls that travel in them.
-//! Must not know: sockets, retries, or how a call is carried out.
+//! Must not know: sockets, what is retried, or how a call is carried out.
 //! Invariants: every call carries the time it may still take; a receiver never works on one that has run out.
 
+mod backoff;
 mod connections;
 mod gossip;
 mod leases;
@@ -11,6 +12,7 @@ mod notices;
 mod revocations;
 mod witness;
 
+pub use self::backoff::Backoff;
 pub use self::connections::{CallEndpoint, Handover, LocateUser, PushFrame};
 pub use self::gossip::{GossipExchange, LedShard, NodeReport, Overload, ReportVersion};
 pub use self::leases::{LeaseOutcome, LeaseUpdate};

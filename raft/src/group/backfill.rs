@@ -13,14 +13,13 @@ use messenger_machine::tables::{TableError, Tables};
 use messenger_proto::command::Op;
 use messenger_proto::member_snapshot::{RefreshMembers, TellAccess};
 use messenger_proto::request::CommandHeader;
+use messenger_proto::rpc::Backoff;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks while there is something to do.
-const PAUSE: Duration = Duration::from_millis(50);
-/// The longest pause, where another node leads or the shard has taken nothing since.
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The time between two checks, which grows while this replica has nothing to do.
+const PAUSES: Backoff = Backoff { min: Duration::from_millis(50), max: Duration::from_secs(10) };
 /// With so many users to be told of, no more are queued.
 const QUEUE: usize = 256;
 /// For so long: some may have threads in a shard that does not answer, and others are not to wait for it.
@@ -37,7 +36,7 @@ pub async fn work(
 ) {
     let (reader, proposer, leads) = (&reader, &proposer, &leads);
     let pass = move |progress: Progress, op: Op| async move {
-        let (mut pause, mut queued) = (PAUSE, None::<Instant>);
+        let (mut idle_checks, mut queued) = (0_u32, None::<Instant>);
         loop {
             let is_full =
                 || messenger_machine::member_snapshots_due(&reader.view(), None, QUEUE).map(|due| due.len() == QUEUE);
@@ -55,8 +54,8 @@ pub async fn work(
                 }
                 Err(error) => return reader.fail("reading members to backfill", &error.to_string()),
             };
-            pause = if is_due { PAUSE } else { (pause * 2).min(PAUSE_MAX) };
-            sleep(pause).await;
+            idle_checks = if is_due { 0 } else { idle_checks.saturating_add(1) };
+            sleep(PAUSES.step(idle_checks)).await;
         }
     };
     let run = futures_util::future::join(
@@ -71,6 +70,6 @@ pub async fn work(
 async fn tell(proposer: &Proposer, op: Op) {
     let command = CommandHeader::INTERNAL.with(op);
     if !matches!(proposer.propose(&command).await, Ok(Proposed::Applied(Ok(_)))) {
-        sleep(PAUSE).await;
+        sleep(PAUSES.min).await;
     }
 }

@@ -6,6 +6,7 @@
 use super::discovery::DiscoveryConfig;
 use super::tls::PeerTls;
 use messenger_proto::limits::NODES_MAX;
+use messenger_proto::rpc::Backoff;
 use messenger_proto::version::Versions;
 use std::time::Duration;
 
@@ -30,10 +31,8 @@ pub struct TransportConfig {
     /// The interval between two checks of a link that opens on demand. It closes if it was not used in between. With `None`,
     /// all links stay open.
     pub idle_after: Option<Duration>,
-    /// The first wait before connecting again; doubles, with jitter.
-    pub backoff_min: Duration,
-    /// The longest such wait: a peer that is back is found within it.
-    pub backoff_max: Duration,
+    /// The delays between attempts to connect.
+    pub backoff: Backoff,
     /// Frames that wait to be sent, per lane.
     pub queued_frames: usize,
     /// Bytes that wait to be sent, per lane; at least `FRAME_MAX` (16 MiB).
@@ -91,8 +90,7 @@ impl Default for TransportConfig {
             keepalive_interval: Duration::from_secs(2),
             keepalive_timeout: Duration::from_secs(4),
             idle_after: Some(Duration::from_secs(20)),
-            backoff_min: Duration::from_millis(20),
-            backoff_max: Duration::from_millis(500),
+            backoff: Backoff { min: Duration::from_millis(20), max: Duration::from_millis(500) },
             queued_frames: 8_192,
             queued_bytes: 32 * 1024 * 1024,
             in_flight: 16_384,

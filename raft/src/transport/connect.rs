@@ -188,7 +188,7 @@ impl Keeper {
             failures = if failed.is_some() { failures.saturating_add(1) } else { 0 };
             self.report(&peer, failed.as_ref(), &mut said);
             self.judge(failed.as_ref(), &mut rival_since);
-            let pause = backoff(failures, self.shared.config.backoff_min, self.shared.config.backoff_max);
+            let pause = self.shared.config.backoff.nth(failures.saturating_sub(1), rand::random());
             tokio::select! {
                 () = self.stop.cancelled() => return,
                 changed = self.peer.changed() => if changed.is_err() { return },
@@ -407,12 +407,6 @@ async fn moved(mut listed: watch::Receiver<Peer>, then: &Peer, connected: Option
     }
 }
 
-/// The wait before the attempt after `failures`: doubling up to a bound, and less by up to half, at random.
-pub(super) fn backoff(failures: u32, min: Duration, max: Duration) -> Duration {
-    let longest = min.saturating_mul(1 << failures.saturating_sub(1).min(16)).min(max);
-    longest.mul_f64(rand::random_range(0.5..=1.0))
-}
-
 fn of_tls(cause: &(dyn std::error::Error + 'static)) -> bool {
     let inner = cause.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
     cause.is::<rustls::Error>() || inner.and_then(|inner| inner.downcast_ref::<rustls::Error>()).is_some()
@@ -481,17 +475,6 @@ mod tests {
         assert!(matches!(says(Status::unauthenticated("")), ConnectError::Refused(_)));
         for went in [Status::unavailable(""), Status::unknown("transport error"), Status::cancelled("")] {
             assert!(matches!(says(went), ConnectError::Dial(_)));
-        }
-    }
-
-    #[test]
-    fn the_backoff_doubles_within_its_bounds() {
-        let (min, max) = (Duration::from_millis(20), Duration::from_millis(500));
-        for (failures, longest) in [(0, 20), (1, 20), (2, 40), (3, 80), (5, 320), (6, 500), (100, 500)] {
-            for _ in 0..50 {
-                let wait = backoff(failures, min, max).as_millis();
-                assert!((longest / 2..=longest).contains(&wait), "{wait} after {failures}");
-            }
         }
     }
 }

@@ -15,6 +15,7 @@ use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::privacy::PresencePart;
 use messenger_proto::query::{BlocksAnswer, ThreadActivity};
+use messenger_proto::rpc::Backoff;
 use messenger_service::users::presence as use_cases;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -26,8 +27,8 @@ pub(super) const THREADS_MAX: usize = 128;
 pub(crate) const MEMBERS_MAX: usize = 1_000;
 /// How long one round of questions may take.
 const DEADLINE: Duration = Duration::from_secs(3);
-/// Between the first failure and the next try; doubled up to the second.
-const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// The delays between failed lookups.
+const RETRY: Backoff = Backoff { min: Duration::from_secs(1), max: Duration::from_secs(30) };
 /// Tries in which everybody's shard has to answer.
 const WHOLE_TRIES: u32 = 2;
 
@@ -51,7 +52,7 @@ pub(crate) async fn greet(
     mut prefetched: Option<Box<Prefetched>>,
     priority: Priority,
 ) -> Found {
-    let (mut pause, mut tries) = (PAUSE.0, 0);
+    let mut tries = 0;
     loop {
         {
             let _turn = node.turn(priority, &user).await;
@@ -66,8 +67,8 @@ pub(crate) async fn greet(
                 Err(refusal) => tracing::debug!(%refusal, "failed to send initial presence to a device"),
             }
         }
-        tokio::time::sleep(pause).await;
-        (pause, tries) = ((pause * 2).min(PAUSE.1), tries + 1);
+        tokio::time::sleep(RETRY.step(tries)).await;
+        tries += 1;
     }
 }
 
@@ -81,7 +82,7 @@ pub(crate) async fn complete(node: Realtime, user: UserId, threads: Vec<ThreadId
             return found;
         }
         drop(turn);
-        tokio::time::sleep(PAUSE.0).await;
+        tokio::time::sleep(RETRY.min).await;
     }
 }
 

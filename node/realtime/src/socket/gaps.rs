@@ -11,14 +11,14 @@ use messenger_admission::rates::Priority;
 use messenger_proto::cold::UpdateGap;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::query::{ResumeFrom, ResumeQuery};
+use messenger_proto::rpc::Backoff;
 use messenger_service::devices::sessions;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The pause before the first probe, which doubles up to the maximum.
-const PAUSE_MIN: Duration = Duration::from_secs(2);
-const PAUSE_MAX: Duration = Duration::from_mins(1);
+/// The pauses before probes.
+const PAUSES: Backoff = Backoff { min: Duration::from_secs(2), max: Duration::from_mins(1) };
 /// The maximum number of threads in one probe.
 const THREADS_MAX: usize = 64;
 
@@ -26,7 +26,7 @@ const THREADS_MAX: usize = 64;
 #[derive(Debug, Default)]
 pub(super) struct Gaps {
     threads: VecDeque<ThreadId>,
-    pause: Duration,
+    probes: u32,
     pub(super) is_probing: bool,
 }
 
@@ -45,10 +45,11 @@ impl Gaps {
             return None;
         }
         self.is_probing = true;
-        self.pause = (self.pause * 2).clamp(PAUSE_MIN, PAUSE_MAX);
+        let pause = PAUSES.step(self.probes);
+        self.probes = self.probes.saturating_add(1);
         self.threads.rotate_left(self.threads.len().min(THREADS_MAX));
         let threads = self.threads.iter().take(THREADS_MAX);
-        Some((self.pause, threads.map(|&thread| ResumeFrom { thread, position: None, unless_new: false }).collect()))
+        Some((pause, threads.map(|&thread| ResumeFrom { thread, position: None, unless_new: false }).collect()))
     }
 }
 
@@ -77,7 +78,7 @@ mod tests {
         };
         let mut gaps = Gaps::default();
         gaps.note(&[update(1, false), update(1, false), update(2, true)]);
-        for pause in [PAUSE_MIN, 2 * PAUSE_MIN] {
+        for pause in [PAUSES.min, 2 * PAUSES.min] {
             assert_eq!(gaps.next_probe().map(|(pause, threads)| (pause, threads.len())), Some((pause, 1)));
             assert!(gaps.next_probe().is_none());
             gaps.is_probing = false;

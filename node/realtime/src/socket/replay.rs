@@ -23,6 +23,7 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread, UserThread, UserThreadsAnswer};
+use messenger_proto::rpc::Backoff;
 use messenger_proto::slot::Slot;
 use messenger_router::Topic;
 use messenger_service::devices::sessions;
@@ -39,8 +40,8 @@ const BYTES: usize = 192 * 1024;
 const SHARD_BYTES: usize = 6 * 1024;
 /// How long one question may take.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Between the first failure and the next try; doubled up to the second.
-const RETRY: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(5));
+/// The delays between failed queries.
+const RETRY: Backoff = Backoff { min: Duration::from_millis(100), max: Duration::from_secs(5) };
 
 /// What was asked of one shard, and what it said.
 #[derive(Debug)]
@@ -361,11 +362,9 @@ impl Replay {
         if self.retry.is_some() {
             return;
         }
-        let pause = RETRY.0.saturating_mul(1 << self.failures.min(10)).min(RETRY.1);
+        // The jitter keeps sessions that failed together from retrying together.
+        self.retry = Some(now + RETRY.nth(self.failures, rand::random()));
         self.failures = self.failures.saturating_add(1);
-        // Sessions that failed together do not come back together.
-        let pause = pause.mul_f64(rand::random_range(0.5..1.0));
-        self.retry = Some(now + pause);
     }
 }
 
@@ -538,12 +537,12 @@ mod tests {
         assert_eq!((both.failures, both.parked.len()), (1, 2));
         // All threads of the stuck shard are asked again.
         replay.resumed(&mut session, unavailable(stuck), late);
-        replay.retry(&mut session, late + RETRY.1);
+        replay.retry(&mut session, late + RETRY.max);
         let threads: usize = std::iter::from_fn(|| {
-            let asked = replay.queries(shard_of, &mut session, late + RETRY.1);
+            let asked = replay.queries(shard_of, &mut session, late + RETRY.max);
             let count: usize = asked.iter().map(|(_, query)| query.threads.len()).sum();
             for asked in asked {
-                replay.resumed(&mut session, answered(asked), late + RETRY.1);
+                replay.resumed(&mut session, answered(asked), late + RETRY.max);
             }
             (count > 0).then_some(count)
         })
@@ -562,7 +561,7 @@ mod tests {
             let keeps = matches!(replay.admission, Admission::Admitted { .. });
             let thread = asked.1.threads[0].thread;
             replay.resumed(&mut session, answer(asked), now);
-            replay.retry(&mut session, now + RETRY.1);
+            replay.retry(&mut session, now + RETRY.max);
             if !session.is_behind() {
                 session.lost(thread);
             }

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use messenger_proto::job::{JOB_ERROR_MAX, JobId, JobKind, JobSubject};
+use messenger_proto::rpc::Backoff;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -42,14 +43,6 @@ impl Default for Policy {
             pause: Duration::from_secs(30),
             pause_max: Duration::from_hours(1),
         }
-    }
-}
-
-impl Policy {
-    /// How long to wait after the `nth` failure (from 1); `chance`, of `0.0..1.0`, spreads it over the upper half of its step.
-    fn pause_after(&self, nth: u32, chance: f64) -> Duration {
-        let step = self.pause.saturating_mul(1 << nth.saturating_sub(1).min(16)).min(self.pause_max);
-        step.mul_f64(0.5 + 0.5 * chance.clamp(0.0, 1.0))
     }
 }
 
@@ -104,7 +97,7 @@ impl Failure {
         let Self { mut why, again } = self;
         why.truncate(why.floor_char_boundary(JOB_ERROR_MAX));
         let nth = failures.saturating_add(1);
-        let pause = policy.pause_after(nth, chance);
+        let pause = Backoff { min: policy.pause, max: policy.pause_max }.nth(failures, chance);
         let pause = match again {
             _ if nth >= policy.attempts => None,
             Again::AfterPause => Some(pause),
@@ -208,7 +201,6 @@ impl Kinds {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proptest::prelude::*;
 
     const POLICY: Policy = Policy {
         concurrency: 1,
@@ -217,15 +209,6 @@ mod tests {
         pause: Duration::from_millis(100),
         pause_max: Duration::from_secs(1),
     };
-
-    proptest! {
-        #[test]
-        fn pauses_grow_within_their_bounds(nth in 1..u32::MAX, chance in 0.0_f64..1.0) {
-            let pause = POLICY.pause_after(nth, chance);
-            prop_assert!(pause >= POLICY.pause / 2 && pause <= POLICY.pause_max);
-            prop_assert!(POLICY.pause_after(nth + 1, chance) >= pause);
-        }
-    }
 
     #[test]
     fn a_job_dies_after_its_last_run_or_when_no_other_helps() {

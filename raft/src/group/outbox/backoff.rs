@@ -2,19 +2,18 @@
 //!
 //! Owns: for each shard that failed, when it may be tried again.
 //! Must not know: rows, how a shard is reached.
-//! Invariants: the pause doubles with every try that fails, up to [`PAUSE_MAX`], and one answer ends it; failures of
+//! Invariants: the pause doubles with every try that fails, up to the maximum of [`PAUSES`], and one answer ends it; failures of
 //! tries that were under way together count as one; a shard that is backing off is tried by one row at a time.
 
 use messenger_proto::ids::ShardId;
+use messenger_proto::rpc::Backoff;
 use std::collections::{HashMap, HashSet};
 use std::future::pending;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// Pause after a first failure.
-pub(super) const PAUSE_MIN: Duration = Duration::from_millis(20);
-/// Longest pause between two tries.
-pub(super) const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// The delays between failed attempts.
+pub(super) const PAUSES: Backoff = Backoff { min: Duration::from_millis(20), max: Duration::from_secs(1) };
 
 /// Where a row is to go; `None` while nobody knows.
 pub(super) type Target = Option<ShardId>;
@@ -31,15 +30,15 @@ pub(super) enum Turn {
 }
 
 #[derive(Debug)]
-struct Backoff {
+struct Failing {
     until: Instant,
-    pause: Duration,
+    failed_probes: u32,
     probing: bool,
 }
 
 /// How long to leave rows alone that can't go, if it took so long to read them all: most of the time is for something else.
 pub(super) fn patience(reading: Duration) -> Duration {
-    (reading * 4).max(PAUSE_MIN)
+    (reading * 4).max(PAUSES.min)
 }
 
 /// Resolves at a time; never without one.
@@ -52,7 +51,7 @@ pub(super) async fn at(time: Option<Instant>) {
 
 /// The shards that do not answer; as many as the cluster has at most.
 #[derive(Debug, Default)]
-pub(super) struct Backoffs(HashMap<Target, Backoff>);
+pub(super) struct Backoffs(HashMap<Target, Failing>);
 
 impl Backoffs {
     /// Whether a row for `target` may go.
@@ -73,11 +72,11 @@ impl Backoffs {
 
     /// A row did not arrive; `probe` tells whether it was the only one under way.
     pub(super) fn failed(&mut self, target: Target, probe: bool, now: Instant) {
-        let first = Backoff { until: now + PAUSE_MIN, pause: PAUSE_MIN, probing: false };
+        let first = Failing { until: now + PAUSES.min, failed_probes: 0, probing: false };
         let backoff = self.0.entry(target).or_insert(first);
         if probe {
-            backoff.pause = (backoff.pause * 2).min(PAUSE_MAX);
-            backoff.until = now + backoff.pause;
+            backoff.failed_probes = backoff.failed_probes.saturating_add(1);
+            backoff.until = now + PAUSES.step(backoff.failed_probes);
             backoff.probing = false;
         }
     }
@@ -153,7 +152,7 @@ mod tests {
         let (mut backoffs, now) = (Backoffs::default(), Instant::now());
         for _ in 0..4 {
             backoffs.has_split(ALIVE, now);
-            assert_eq!(backoffs.next(), Some(now + PAUSE_MIN));
+            assert_eq!(backoffs.next(), Some(now + PAUSES.min));
             backoffs.probing(ALIVE);
         }
     }
@@ -164,7 +163,7 @@ mod tests {
         for _ in 0..32 {
             backoffs.failed(DEAD, false, now);
         }
-        assert_eq!(backoffs.next(), Some(now + PAUSE_MIN));
+        assert_eq!(backoffs.next(), Some(now + PAUSES.min));
         backoffs.probing(DEAD);
         backoffs.failed(DEAD, false, now);
         assert_eq!(backoffs.next(), None, "a straggler does not end the probe");

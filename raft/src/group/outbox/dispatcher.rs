@@ -5,7 +5,7 @@
 //! Invariants: no row is under way twice; a shard that does not answer holds back only its own rows, and one of them at most is
 //! under way, in a place apart from the others'; what is held in memory is bounded, however many rows there are.
 
-use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
+use super::backoff::{Backoffs, PAUSES, Target, Turn, at, patience};
 use super::{CrossShard, Delivered, Outbox, Recorded, record};
 use crate::group::proposer::Proposer;
 
@@ -79,8 +79,8 @@ pub(super) struct Dispatcher<'a> {
     again: bool,
     /// No new pass before.
     not_before: Instant,
-    /// Grows while storage or the log take nothing.
-    pause: Duration,
+    /// Consecutive failures of storage or the log.
+    failures: u32,
     under_way: HashSet<Name>,
     /// Rows under way to shards that answer.
     plain: usize,
@@ -108,7 +108,7 @@ impl<'a> Dispatcher<'a> {
             pass: None,
             again: true,
             not_before: Instant::now(),
-            pause: PAUSE_MIN,
+            failures: 0,
             under_way: HashSet::new(),
             plain: 0,
             arrived: Vec::new(),
@@ -254,8 +254,8 @@ impl<'a> Dispatcher<'a> {
     /// Begins anew after a growing pause.
     fn back_off(&mut self, now: Instant) {
         self.again = true;
-        self.not_before = now + self.pause;
-        self.pause = (self.pause * 2).min(PAUSE_MAX);
+        self.not_before = now + PAUSES.step(self.failures);
+        self.failures = self.failures.saturating_add(1);
     }
 
     /// Marks all rows that may be sent as in flight, and groups them into calls.
@@ -312,7 +312,7 @@ impl<'a> Dispatcher<'a> {
             self.under_way.remove(&name(key));
         }
         match recorded {
-            Recorded::Yes => self.pause = PAUSE_MIN,
+            Recorded::Yes => self.failures = 0,
             // The current page may hold more of the child's rows. A new pass repeats only those that remain here.
             Recorded::Moved => (self.pass, self.again) = (None, true),
             Recorded::No => self.back_off(Instant::now()),

@@ -7,7 +7,7 @@
 //! answered with that one or a newer; what is noted is the version that was told, so a change meanwhile stays due; a
 //! shard that fails continues at the chunk that failed, and delays no user who has no thread there.
 
-use super::backoff::{Backoffs, PAUSE_MAX, PAUSE_MIN, Target, Turn, at, patience};
+use super::backoff::{Backoffs, PAUSES, Target, Turn, at, patience};
 use super::block_updates::DueAccounts;
 use super::{CrossShard, NotArrived, Outbox, Recorded, record};
 use crate::blocking;
@@ -102,8 +102,8 @@ pub(super) struct MemberUpdates<'a> {
     not_before: Instant,
     /// When the last one ended.
     ended: Instant,
-    /// Grows while the log takes nothing.
-    pause: Duration,
+    /// Consecutive failures to write to the log.
+    failures: u32,
     /// Passes that were begun.
     passes: u64,
     under_way: HashSet<UserId>,
@@ -130,7 +130,7 @@ impl<'a> MemberUpdates<'a> {
             again: true,
             not_before: Instant::now(),
             ended: Instant::now(),
-            pause: PAUSE_MIN,
+            failures: 0,
             passes: 0,
             under_way: HashSet::new(),
             probes: 0,
@@ -173,7 +173,7 @@ impl<'a> MemberUpdates<'a> {
         }
         // Whoever is to try a shard may be under way: it is not looked for all the time.
         let next = self.backoffs.next().filter(|_| self.probes < PROBES);
-        next.map(|next| next.max(self.not_before).max(self.ended + PAUSE_MIN))
+        next.map(|next| next.max(self.not_before).max(self.ended + PAUSES.min))
     }
 
     /// The next user of whom some shard can be told now.
@@ -257,7 +257,7 @@ impl<'a> MemberUpdates<'a> {
     /// Storage fails, which ends the node.
     fn fail(&mut self, error: &TableError) {
         self.outbox.reader.fail("reading the outbox", &error.to_string());
-        (self.pass, self.again, self.not_before) = (None, true, Instant::now() + PAUSE_MAX);
+        (self.pass, self.again, self.not_before) = (None, true, Instant::now() + PAUSES.max);
     }
 
     /// Reads the snapshot, and the threads in order of id. That blocks, because there may be a million.
@@ -335,13 +335,13 @@ impl<'a> MemberUpdates<'a> {
         // It may have changed meanwhile, and others may wait for a shard that answers again.
         self.again = true;
         if noted == Some(true) {
-            self.pause = PAUSE_MIN;
+            self.failures = 0;
             self.missing.remove(&user);
             return;
         }
         if noted == Some(false) {
-            self.not_before = Instant::now() + self.pause;
-            self.pause = (self.pause * 2).min(PAUSE_MAX);
+            self.not_before = Instant::now() + PAUSES.step(self.failures);
+            self.failures = self.failures.saturating_add(1);
         }
         self.note_missing(user, version, shards, reached);
     }

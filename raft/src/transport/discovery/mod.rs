@@ -14,22 +14,21 @@ mod probe;
 
 pub(super) use directory::Directory;
 
-use super::connect::{Shared, backoff};
+use super::connect::Shared;
 use super::identity::Peers;
 use super::links::Links;
 use directory::Source;
 use futures_util::future::join_all;
 use messenger_proto::ids::NodeId;
 use messenger_proto::limits::NODES_MAX;
-use messenger_proto::rpc::pb;
+use messenger_proto::rpc::{Backoff, pb};
 use probe::probe;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 /// The pause between rounds doubles within these bounds while they find nothing new.
-const PAUSE_MIN: Duration = Duration::from_millis(100);
-const PAUSE_MAX: Duration = Duration::from_secs(4);
+const PAUSES: Backoff = Backoff { min: Duration::from_millis(100), max: Duration::from_secs(4) };
 /// The rounds that a starting node waits for, if every one takes until its timeout.
 const FIRST_ROUNDS: u32 = 3;
 
@@ -82,12 +81,12 @@ pub(super) async fn run(links: Links) {
             quiet_rounds = quiet_rounds.saturating_add(1);
             shared.directory.searched.send_replace(true);
         }
-        sleep(PAUSE_MIN).await;
+        sleep(PAUSES.min).await;
         tokio::select! {
             biased;
             changed = peers.changed() => if changed.is_err() { return },
             _ = hints.changed() => {}
-            () = async { sleep(backoff(quiet_rounds, PAUSE_MIN, PAUSE_MAX)).await }, if is_needed => {}
+            () = async { sleep(PAUSES.nth(quiet_rounds.saturating_sub(1), rand::random())).await }, if is_needed => {}
         }
     }
 }
