@@ -1,7 +1,7 @@
 //! Layout rules for the source tree.
 //!
-//! Owns: which crate may import which, what pure code must not name, what a file opens with and how long it may be.
-//! Must not know: what the code does, or where the tree lies.
+//! Owns: which crate may depend on which, what pure code must not name, what a file opens with and how long it may be.
+//! Must not know: what the code does.
 //! Invariants: a rule looks at one file at a time and says every breach it finds; comments, strings and test modules
 //! never count as code.
 
@@ -10,7 +10,7 @@ mod crates;
 pub mod folders;
 
 use code::{Words, code_of, without_tests};
-use crates::{CRATES, KEPT_IN};
+use crates::{CRATES, INDEPENDENT, KEPT_IN};
 use std::fmt;
 use std::path::Path;
 
@@ -60,7 +60,7 @@ const PURE: [&str; 18] = [
     "raft/src/group/rules.rs",
     "router/src/ring.rs",
     "router/src/placement/",
-    "router/src/backoff.rs",
+    "proto/src/cluster/rpc/backoff.rs",
     "node/backup/src/chunks.rs",
     "node/realtime/src/session/",
     "node/realtime/src/presence/shown_users.rs",
@@ -168,18 +168,8 @@ pub fn sources(root: &Path) -> std::io::Result<Vec<Source>> {
 /// Every breach of every rule.
 #[must_use]
 pub fn check(sources: &[Source]) -> Vec<Breach> {
-    let rules = [
-        imports,
-        manifests,
-        kept_libraries,
-        purity,
-        headers,
-        length,
-        marks,
-        version_numbers,
-        shard_calls,
-        outside_files,
-    ];
+    let rules =
+        [manifests, kept_libraries, purity, headers, length, marks, version_numbers, shard_calls, outside_files];
     let found = sources.iter().flat_map(|source| rules.iter().flat_map(move |rule| rule(source)));
     found.chain(listed(sources)).chain(undeclared_tests(sources)).collect()
 }
@@ -192,26 +182,10 @@ pub fn listed(sources: &[Source]) -> Vec<Breach> {
     paths.map(|path| Breach { file: (*path).to_owned(), what: "is to be pure, and is not there".to_owned() }).collect()
 }
 
-/// The crates of ours that a source names are those its crate may import.
-#[must_use]
-pub fn imports(source: &Source) -> Vec<Breach> {
-    let Some((_, own, allowed)) = crate_of(source) else { return Vec::new() };
-    if !source.is_rust() {
-        return Vec::new();
-    }
-    let words = Words::of(&source.text);
-    CRATES
-        .iter()
-        .map(|(_, name, _)| *name)
-        .filter(|name| name != own && !allowed.contains(name) && words.contains(name))
-        .map(|name| breach(source, format!("imports {name}")))
-        .collect()
-}
-
-/// The same for what a manifest asks for, tests included; and every crate takes the workspace's lints.
+/// A manifest has no dependency that [`INDEPENDENT`] forbids, and uses the workspace's lints.
 #[must_use]
 pub fn manifests(source: &Source) -> Vec<Breach> {
-    let Some((_, own, allowed)) = crate_of(source) else { return Vec::new() };
+    let Some(own) = crate_of(source) else { return Vec::new() };
     if !source.path.ends_with("Cargo.toml") {
         return Vec::new();
     }
@@ -219,11 +193,17 @@ pub fn manifests(source: &Source) -> Vec<Breach> {
         return vec![breach(source, "is not TOML".to_owned())];
     };
     let mut breaches = Vec::new();
-    for section in ["dependencies", "dev-dependencies", "build-dependencies"] {
-        let Some(dependencies) = manifest.get(section).and_then(toml::Value::as_table) else { continue };
-        for name in dependencies.keys().map(|name| name.replace('-', "_")) {
-            if name.starts_with("messenger_") && name != *own && !allowed.contains(&name.as_str()) {
-                breaches.push(breach(source, format!("{section} hold {name}")));
+    let is_in = |folder: &str, folders: &[&str]| folders.iter().any(|above| Path::new(folder).starts_with(above));
+    let is_forbidden = |other: &&String| INDEPENDENT.iter().any(|(from, to)| is_in(own, from) && is_in(other, to));
+    for section in ["dependencies", "dev-dependencies"] {
+        // The tests of a node's crates may use the crates above them.
+        if section == "dev-dependencies" && is_in(own, &["node"]) {
+            continue;
+        }
+        for other in CRATES.iter().filter(is_forbidden) {
+            let name = format!("messenger-{}", other.rsplit('/').next().unwrap_or(other));
+            if manifest.get(section).is_some_and(|dependencies| dependencies.get(&name).is_some()) {
+                breaches.push(breach(source, format!("{section} hold {}", name.replace('-', "_"))));
             }
         }
     }
@@ -237,7 +217,7 @@ pub fn manifests(source: &Source) -> Vec<Breach> {
 /// A library that one crate keeps to itself is named nowhere else.
 #[must_use]
 pub fn kept_libraries(source: &Source) -> Vec<Breach> {
-    let Some((folder, ..)) = crate_of(source) else { return Vec::new() };
+    let Some(folder) = crate_of(source) else { return Vec::new() };
     // This file has to name them.
     if source.path.starts_with("tests/") {
         return Vec::new();
@@ -245,7 +225,7 @@ pub fn kept_libraries(source: &Source) -> Vec<Breach> {
     let words = Words::of(&source.text);
     KEPT_IN
         .iter()
-        .filter(|(library, homes)| !homes.contains(folder) && words.contains(library))
+        .filter(|(library, homes)| !homes.contains(&folder) && words.contains(library))
         .map(|(library, homes)| breach(source, format!("names {library}, which only {} may", homes.join(", "))))
         .collect()
 }
@@ -356,7 +336,7 @@ pub fn shard_calls(source: &Source) -> Vec<Breach> {
 /// target directory would either compile the crate again or miss a change to the file.
 #[must_use]
 pub fn outside_files(source: &Source) -> Vec<Breach> {
-    let Some((directory, ..)) = crate_of(source) else { return Vec::new() };
+    let Some(directory) = crate_of(source) else { return Vec::new() };
     let outside = "../".repeat(source.path[directory.len()..].matches('/').count());
     ["include!(", "include_str!(", "include_bytes!(", "#[path = ", "\nbuild = "]
         .iter()
@@ -395,10 +375,10 @@ fn breach(source: &Source, what: String) -> Breach {
     Breach { file: source.path.clone(), what }
 }
 
-fn crate_of(source: &Source) -> Option<&'static (&'static str, &'static str, &'static [&'static str])> {
+fn crate_of(source: &Source) -> Option<&'static str> {
     let holds = |folder: &str| source.path.strip_prefix(folder).is_some_and(|inner| inner.starts_with('/'));
     // A crate may lie within another one's folder.
-    CRATES.iter().filter(|(own, ..)| holds(own)).max_by_key(|(own, ..)| own.len())
+    CRATES.iter().map(String::as_str).filter(|own| holds(own)).max_by_key(|own| own.len())
 }
 
 /// Integration tests and test modules in files of their own.

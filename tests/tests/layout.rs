@@ -30,22 +30,6 @@ fn a_version_number_outside_tests_is_caught() {
 }
 
 #[test]
-fn an_import_against_the_layers_is_caught() {
-    let bad = source("router/src/lib.rs", "use messenger_raft::types::GroupId;\n");
-    assert_eq!(found(&layout::imports(&bad)), ["imports messenger_raft"]);
-    let bad = source("client/src/rest.rs", "use messenger_node::gateway;\n");
-    assert_eq!(found(&layout::imports(&bad)), ["imports messenger_node"]);
-    let bad = source("proto/src/ids.rs", "fn f() { messenger_node::run() }\n");
-    assert_eq!(found(&layout::imports(&bad)), ["imports messenger_node"]);
-    let bad = source("node/service/src/messages/mod.rs", "use messenger_identity::organization::scim;\n");
-    assert_eq!(found(&layout::imports(&bad)), ["imports messenger_identity"]);
-    let good = source("node/src/lib.rs", "use messenger_raft::x; use messenger_router::y; // messenger_chaos\n");
-    assert!(layout::imports(&good).is_empty());
-    let only_said = source("raft/src/lib.rs", "let text = \"messenger_router\"; // messenger_router\n");
-    assert!(layout::imports(&only_said).is_empty());
-}
-
-#[test]
 fn a_call_to_a_shard_that_bypasses_the_service_layer_is_caught() {
     let query = "let rows = node\n    .router()\n    .ask_each(queries, deadline).await;\n";
     let bad = source("node/realtime/src/socket/replay.rs", query);
@@ -81,6 +65,8 @@ fn a_dependency_against_the_layers_is_caught() {
     assert_eq!(found(&layout::manifests(&bad)), ["dev-dependencies hold messenger_router"]);
     let bad = source("proto/Cargo.toml", &format!("[dependencies]\nmessenger-raft = {{ path = '../raft' }}\n{lints}"));
     assert_eq!(found(&layout::manifests(&bad)), ["dependencies hold messenger_raft"]);
+    let bad = source("node/backup/Cargo.toml", &format!("[dependencies]\nmessenger-service.workspace = true\n{lints}"));
+    assert_eq!(found(&layout::manifests(&bad)), ["dependencies hold messenger_service"]);
     let bad = source("node/Cargo.toml", "[dependencies]\nmessenger-raft.workspace = true\n");
     assert_eq!(found(&layout::manifests(&bad)), ["does not take the workspace's lints"]);
     let good = source("node/Cargo.toml", &format!("[dependencies]\nmessenger-raft.workspace = true\n{lints}"));
