@@ -269,7 +269,7 @@ crate::wire_struct! {
         9 => ttl_s: Option<u32>,
         /// A ciphertext for each device, in place of one for all.
         10 => envelopes: Option<Envelopes>,
-        /// Those of the attachments that the cluster keeps; since version 7.
+        /// The attachments that the cluster stores.
         11 => assets: Vec<AssetId>,
         /// One of them is missing: only a repeat of what was sent is answered.
         12 => lacks_asset: bool,

@@ -186,7 +186,7 @@ impl JobSubject {
 }
 
 crate::wire_struct! {
-    /// Leaves work to be done in the shard that owns the subject. This and all else about jobs is since version 7.
+    /// Enqueues a job in the shard that owns its subject.
     pub struct NewJob {
         1 => kind: JobKind,
         2 => subject: JobSubject,

@@ -78,7 +78,7 @@ fn row(listed: ListedAccount) -> AccountRow {
         role: account.role().as_str().to_owned(),
         is_guest: account.is_guest,
         guest_expires_at: account.guest_expires_at().map(Rfc3339),
-        can_sign_in: Some(account.has_sign_in_method()),
+        can_sign_in: account.has_sign_in_method(),
         deactivated_at: profile.deactivated_at.map(Rfc3339),
         email: account.email,
         email_verified: account.email_verified,

@@ -93,7 +93,7 @@ pub(super) async fn known(State(context): State<Opaque<AdminContext>>) -> Result
     json(&RestoreKnown {
         encryption_key_ids,
         backup_id: backup.map(|backup| backup.to_string()),
-        cluster_id: Some(record.cluster.to_string()),
+        cluster_id: record.cluster.to_string(),
         note: Some(record.restore_note.unwrap_or_default()),
     })
 }

@@ -2,7 +2,6 @@
 //!
 //! Owns: the types and settings that every other crate of the node shares.
 //! Must not know: use cases, routes, sockets or start-up.
-//! Invariants: modules import each other only as `tests/src/layout/modules.rs` allows.
 
 #![forbid(unsafe_code)]
 

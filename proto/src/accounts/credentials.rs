@@ -2,8 +2,8 @@
 //!
 //! Owns: the [`Issuer`] that such a credential records, the [`Standing`] of an account, and whether the one is valid under the other.
 //! Must not know: which events change a standing, or where a credential is stored.
-//! Invariants: generations only increase, so a credential that has ended never becomes valid again. Neither an issuer nor a
-//! standing is stored before version 9. A credential without an issuer has generation 0 and an unknown device.
+//! Invariants: generations only increase, so a credential that has ended never becomes valid again. A credential without an
+//! issuer has generation 0 and an unknown device.
 
 use crate::accounts::{Account, LinkedIdentity, NameId, ServerRole};
 use crate::ids::{DeviceId, Millis, UserId};

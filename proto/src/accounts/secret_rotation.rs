@@ -50,7 +50,7 @@ pub fn current(secrets: &[SigningSecret], now: Millis) -> Option<&SigningSecret>
 }
 
 /// The keys of short-lived credentials that do not depend on built-in accounts: interaction tokens, upload URLs and Socket Mode
-/// URLs. The cluster secret is their key until a signing secret is created under version 10.
+/// URLs. The cluster secret is their key until a signing secret that signs tickets is created.
 #[derive(Debug, Clone)]
 pub struct TicketKeys {
     /// The key of new tickets.

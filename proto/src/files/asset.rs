@@ -2,7 +2,7 @@
 //!
 //! Owns: what is kept of an asset, the commands and questions about assets, and how many and how large there may be.
 //! Must not know: an asset's bytes, which lie in an object store, or what is in them.
-//! Invariants: an asset lies in the shard of who uploaded it, which its id names. All of this is since version 7.
+//! Invariants: an asset lies in the shard of who uploaded it, which its id names.
 
 use crate::ids::{InvalidId, MessageId, Millis, ThreadId, UserId};
 use crate::job::JobKind;

@@ -104,7 +104,7 @@ crate::wire_struct! {
         2 => run: u64,
         3 => messages: Vec<ImportedMessage>,
         /// Devices receive the messages neither live nor in a replay, and they never count as unread. [`AnnounceImport`] notifies the
-        /// devices instead. Every import since version 9 sets it.
+        /// devices instead. Every new import sets it.
         50 => quiet: bool,
     }
 }

@@ -53,7 +53,7 @@ crate::wire_struct! {
     pub struct Keyword {
         /// As the user wrote it.
         1 => text: String,
-        /// The [`term`] of its longest word, which is normalized from version 10.
+        /// The [`term`] of its longest word, which the service layer normalizes.
         2 => term: u64,
     }
 }

@@ -114,7 +114,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// To a user's shard: replaces the preferences of version 7, and ignores the others. See also
+    /// To a user's shard: replaces the basic preferences, and ignores the others. See also
     /// [`crate::message_filter::UpdatePushPreferences`].
     pub struct SetPushPreferences { 1 => user: UserId, 2 => preferences: PushPreferences }
 }

@@ -2,7 +2,7 @@
 //!
 //! Owns: the queries, their answers, and the order of results.
 //! Must not know: the query syntax, the index, or how a score is computed.
-//! Invariants: the queries exist since version 8. A [`Rank`] depends only on the query and on one message, so ranks from
+//! Invariants: a [`Rank`] depends only on the query and on one message, so ranks from
 //! different shards and pages are comparable. An answer contains no rank of a message that the viewer cannot read.
 
 use crate::ids::{DeviceId, MessageId, ThreadId, UserId};

@@ -54,8 +54,7 @@ crate::wire_struct! {
         1 => text: String,
         /// The words as version 7 folds them; up to [`NAME_WORDS_MAX`] are used.
         2 => words: Vec<NameWord>,
-        /// The other search terms, such as those that start inside a word; up to [`NAME_PARTS_MAX`] are used. Stored from
-        /// version 8.
+        /// The other search terms, such as those that start inside a word; up to [`NAME_PARTS_MAX`] are used.
         3 => parts: Vec<NameWord>,
     }
 }

@@ -1,4 +1,4 @@
-{{/* `helm upgrade --reuse-values` omits the defaults of values that were added after 0.3.0, so templates must tolerate their absence. */}}
+{{/* `helm upgrade --reuse-values` omits the defaults of values that the installed chart lacks, so templates must tolerate their absence. */}}
 
 {{- define "messenger.labels" -}}
 app.kubernetes.io/name: messenger

@@ -31,8 +31,7 @@ pub struct AccountRow {
     pub email_verified: bool,
     /// `user`, `moderator` or `admin`.
     pub role: String,
-    /// Whether it is a bot. Releases before 0.4.0 omit it.
-    #[serde(default)]
+    /// Whether it is a bot.
     pub is_bot: bool,
     /// Whether it is a service account. Absent if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -47,9 +46,8 @@ pub struct AccountRow {
     pub created_at: Rfc3339,
     /// Whether an operator or a moderator keeps it out.
     pub suspended: bool,
-    /// Whether the account has a password or a linked sign-in provider. Releases before 0.3.0 omit it.
-    #[serde(default)]
-    pub can_sign_in: Option<bool>,
+    /// Whether the account has a password or a linked sign-in provider.
+    pub can_sign_in: bool,
     /// When the account was deactivated. Absent for an active account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deactivated_at: Option<Rfc3339>,

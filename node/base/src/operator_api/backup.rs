@@ -110,8 +110,7 @@ pub struct RestoreBegun {
     pub nodes: usize,
     /// All of it was taken in before: there is nothing left to do.
     pub restored: bool,
-    /// Whether an operator has yet to confirm this restore. Earlier releases omit it.
-    #[serde(default)]
+    /// Whether an operator has yet to confirm this restore.
     pub unconfirmed: bool,
     /// Why the old cluster is not fenced from file storage or the backup location.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -130,12 +129,11 @@ pub struct RestoreConfirmed {
 pub struct RestoreKnown {
     /// The ULID of the backup that the cluster began with, or is to go on with; `None` where there is none.
     pub backup_id: Option<String>,
-    /// The ids of this node's keys for authenticator secrets. `None` without accounts, and from earlier releases.
+    /// The ids of this node's keys for authenticator secrets. `None` without accounts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption_key_ids: Option<Vec<u64>>,
-    /// The cluster's own id. Releases up to 0.3.0 omit it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cluster_id: Option<String>,
+    /// The cluster's own id.
+    pub cluster_id: String,
     /// The text of the last `POST /admin/restore/note`, which is empty before the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,

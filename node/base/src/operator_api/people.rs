@@ -25,7 +25,7 @@ pub struct PersonRow {
     pub email: Option<String>,
     /// Whether it signs in at the cluster itself.
     pub has_account: bool,
-    /// `user`, `moderator` or `admin`. It is absent without an account, and older releases omit it and the following fields.
+    /// `user`, `moderator` or `admin`. It is absent without an account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
     /// Whether the account is neither suspended nor deactivated.

@@ -21,10 +21,10 @@ pub struct ClusterStatus {
     pub nodes: Vec<NodeRow>,
     /// The group that keeps the cluster's record.
     pub meta: MetaRow,
-    /// How many failures the cluster survives now. Earlier releases omit it.
+    /// How many failures the cluster survives now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundancy: Option<RedundancyRow>,
-    /// The condition of files, cold history and backups. Earlier releases omit it.
+    /// The condition of files, cold history and backups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scrub: Option<ScrubStatus>,
     /// The results of recent email, if the cluster has used a mail server.

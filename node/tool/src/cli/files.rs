@@ -167,7 +167,7 @@ async fn own_backup(store: &BackupStore, args: &RestoreArgs) -> Result<Manifest,
     }
     let known: RestoreKnown =
         AdminPool::new(&args.admin).await?.json(&Call::new(Method::GET, "/admin/restore")).await?;
-    let newest = match store.newest(|backup| Some(backup.cluster_id.to_string()) == known.cluster_id).await? {
+    let newest = match store.newest(|backup| backup.cluster_id.to_string() == known.cluster_id).await? {
         None => store.newest(|_| true).await?,
         own => own,
     };

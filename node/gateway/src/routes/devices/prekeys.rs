@@ -175,7 +175,7 @@ pub(crate) async fn take(
         Ok(()) => hand_out(&state, &taker, user.clone(), device.clone(), key.as_ref()).await,
         Err(error) => Err(error),
     };
-    // Clients of 0.1.0 ask for the keys of each device that they see listed, also of those that have none.
+    // A client may request the keys of every listed device, including those that have none.
     if is_charged && is_not_found(&handed) && state.rates().forgive_target(&taker, &user) {
         return handed;
     }

@@ -293,7 +293,7 @@ async fn begin(
 /// The cluster id is what keeps the old nodes out. With the same id, they could make the new nodes exit as stale copies.
 async fn require_new_id(manifest: &Manifest, admin: &AdminArgs) -> Result<(), CliError> {
     let known: RestoreKnown = insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?;
-    if known.cluster_id != Some(manifest.cluster_id.to_string()) {
+    if known.cluster_id != manifest.cluster_id.to_string() {
         return Ok(());
     }
     let why =

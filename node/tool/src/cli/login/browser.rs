@@ -79,8 +79,7 @@ async fn answer(mut connection: TcpStream) -> std::io::Result<Option<Returned>> 
 /// What a request says: its first line is as `GET /?code=…&state=… HTTP/1.1`.
 fn read(head: &str) -> Option<Returned> {
     let target = head.strip_prefix("GET /?")?.split_whitespace().next()?;
-    let pairs = target.split('&').filter_map(|pair| pair.split_once('='));
-    let mut said: BTreeMap<&str, String> = pairs.map(|(name, value)| (name, decoded(value))).collect();
+    let mut said: BTreeMap<String, String> = form_urlencoded::parse(target.as_bytes()).into_owned().collect();
     if let Some(error) = said.remove("error") {
         // One of a few words (RFC 6749, section 4.1.2.1), if it is the provider that speaks.
         return Some(Returned::Refused(
@@ -88,17 +87,6 @@ fn read(head: &str) -> Option<Returned> {
         ));
     }
     Some(Returned::Code { code: said.remove("code")?, state: said.remove("state")?, iss: said.remove("iss") })
-}
-
-fn decoded(value: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), value.as_bytes());
-    while let [first, after @ ..] = rest {
-        let hex = |digits: &[u8]| u8::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok();
-        let escaped = (*first == b'%').then(|| after.get(..2).and_then(hex)).flatten();
-        bytes.push(escaped.unwrap_or(if *first == b'+' { b' ' } else { *first }));
-        rest = if escaped.is_some() { &after[2..] } else { after };
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 #[cfg(test)]

@@ -209,7 +209,7 @@ impl LocalNode {
             let page: AccountList =
                 self.admin.ask(&Call::new(Method::GET, query.of("/admin/accounts"))).await?.read()?;
             for account in page.accounts.iter().filter(|account| account.role == "admin") {
-                if account.can_sign_in != Some(false) {
+                if account.can_sign_in {
                     return Ok(None);
                 }
                 if account.username.as_ref().is_some_and(|name| name.to_lowercase() == username.to_lowercase()) {
