@@ -15,6 +15,7 @@ const at = (id) => document.getElementById(id);
 const ring = new Ring(at("ring"), at("shard"));
 const past = Array(REMEMBERED).fill(null);
 let [asked, timer] = [0, 0];
+let latest = null; // The last overview.
 
 /** Shows one of the two: the door, or what is behind it. */
 const open = (let_in) => {
@@ -27,7 +28,11 @@ const open = (let_in) => {
   at("leave").hidden = !let_in || sessionStorage.getItem(KEY) === null;
 };
 
+const timeOf = (overview) => new Date(overview.at).toLocaleTimeString();
+
 const draw = (overview) => {
+  latest = overview;
+  at("console").classList.remove("unknown");
   past.push(overview.live);
   past.shift();
   for (const part of ["verdict", "nodes", "moves", "threads"]) show(at(part), view[part](overview));
@@ -37,9 +42,22 @@ const draw = (overview) => {
   if (at("all").open) show(at("shards"), view.shards(overview));
   const serious = overview.troubles.filter((trouble) => trouble.level !== "note").length;
   document.title = serious ? `(${serious}) Messenger` : "Messenger";
-  const time = new Date(overview.at).toLocaleTimeString();
-  show(at("as-of"), `${time}, reported by node ${overview.answered_by}`);
+  show(at("as-of"), `${timeOf(overview)}, reported by node ${overview.answered_by}`);
   at("as-of").className = "";
+};
+
+/** Withdraws everything that the last overview reported, because none of it is known to be true any longer. */
+const drawUnknown = (status) => {
+  past.push(null);
+  past.shift();
+  const node = latest ? `Node ${latest.answered_by}, which serves this page,` : "The node that serves this page";
+  const what = `${node} ${status ? `responds with status ${status}` : "is not responding"}`;
+  show(at("verdict"), view.unknown(what, latest && timeOf(latest)), latest ? view.otherConsoles(latest) : []);
+  at("console").classList.add("unknown");
+  if (at("door").hidden && at("webhooks").hidden) at("console").hidden = false;
+  document.title = "(?) Messenger";
+  at("as-of").className = "wrong";
+  show(at("as-of"), what);
 };
 
 const refuse = async (answer) => {
@@ -48,6 +66,8 @@ const refuse = async (answer) => {
   if (answer.status === 401) sessionStorage.removeItem(KEY);
   show(at("refused"), tried || answer.status !== 401 ? `${problem.title ?? answer.status}: ${problem.detail ?? ""}` : "");
   open(false);
+  document.title = "Messenger";
+  show(at("as-of"));
   at("credential").focus();
 };
 
@@ -56,21 +76,19 @@ const look = async () => {
   const turn = ++asked;
   const credential = sessionStorage.getItem(KEY);
   const headers = credential === null ? {} : { authorization: `Bearer ${credential}` };
+  let status = 0;
   try {
     const answer = await fetch("v1/cluster/overview", { headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
     if (turn !== asked) return;
     if (!answer.ok && answer.status < 500) return await refuse(answer);
-    if (!answer.ok) throw new Error(answer.status);
+    if (!answer.ok) throw new Error((status = answer.status));
     const overview = await answer.json();
     if (turn !== asked) return;
     open(true);
     draw(overview);
   } catch {
     if (turn !== asked) return;
-    past.push(null);
-    past.shift();
-    at("as-of").className = "wrong";
-    show(at("as-of"), "This node is not responding, so the data shown is stale. Try another node.");
+    drawUnknown(status);
   }
   timer = setTimeout(look, EVERY_MS);
 };

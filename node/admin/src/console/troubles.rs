@@ -61,17 +61,32 @@ fn ids<'a>(shards: impl Iterator<Item = &'a ShardRow>) -> Vec<u64> {
     shards.map(|shard| shard.id.into()).collect()
 }
 
+/// Whether a group's leader responded. Followers continue to name a dead leader until an election starts.
+fn is_led(cluster: &ClusterStatus, leader: Option<u64>) -> bool {
+    let is_up = |node: &NodeRow| !matches!(node.state, NodeStanding::Unreachable | NodeStanding::Absent);
+    cluster.nodes.iter().any(|node| Some(node.id) == leader && is_up(node))
+}
+
+/// What a fault of a node means for the shards that it leads.
+fn leadership(cluster: &ClusterStatus, node: &NodeRow) -> String {
+    match cluster.shards.iter().filter(|shard| shard.leader == Some(node.id)).count() {
+        0 => "The node leads no shards.".to_owned(),
+        led => format!("No other node has taken over {led} of its shards."),
+    }
+}
+
 fn leaders(cluster: &ClusterStatus) -> Vec<Trouble> {
     let mut found = Vec::new();
-    let lost = ids(cluster.shards.iter().filter(|shard| shard.leader.is_none()));
+    let lost = ids(cluster.shards.iter().filter(|shard| !is_led(cluster, shard.leader)));
     if !lost.is_empty() {
         let advice = "Data on these shards cannot be read or written. If this persists, a majority of the replicas is \
                       down: start the nodes that hold them (docs/troubleshooting/lost-quorum.md).";
         found.push(trouble(Level::Bad, named("No leader for shard", &lost), advice));
     }
-    if cluster.meta.leader.is_none() {
-        let advice = "Messaging continues, but nodes cannot join or leave and shards cannot move \
-                      (docs/troubleshooting/lost-quorum.md).";
+    if !is_led(cluster, cluster.meta.leader) {
+        let subject = if lost.is_empty() { "Messaging continues, but nodes" } else { "Nodes" };
+        let advice =
+            format!("{subject} cannot join or leave and shards cannot move (docs/troubleshooting/lost-quorum.md).");
         found.push(trouble(Level::Bad, "The meta group has no leader", advice));
     }
     found
@@ -93,8 +108,10 @@ fn of_node(cluster: &ClusterStatus, node: &NodeRow) -> Option<Trouble> {
             Some(trouble(Level::Bad, format!("Node {id} is unreachable"), advice))
         }
         NodeStanding::Absent => {
-            let advice = "Its replicas are rebuilt on other nodes. Restart the node, or remove it with messenger \
-                          cluster remove.";
+            let advice = format!(
+                "{held} of its replicas have not been rebuilt on other nodes. Restart the node, or remove it with \
+                 messenger cluster remove."
+            );
             Some(trouble(Level::Warn, format!("Node {id} is marked absent"), advice))
         }
         NodeStanding::Starting => {
@@ -134,15 +151,17 @@ fn disks(cluster: &ClusterStatus, now: &Sample) -> Vec<Trouble> {
     let of = |node: &NodeRow| {
         let free = now.get(&NodeId(node.id)).and_then(|stats| stats.disk_free_bytes);
         if node.disk_stalled {
-            let advice = "Other nodes take over leadership. Find out what is blocking the disk \
-                          (docs/troubleshooting/disk-stalled.md).";
+            let advice = format!(
+                "{} Find out what is blocking the disk (docs/troubleshooting/disk-stalled.md).",
+                leadership(cluster, node)
+            );
             return Some(trouble(Level::Bad, format!("The disk of node {} is stalled", node.id), advice));
         }
         let left = free.map_or_else(String::new, |free| format!(", {} left", megabytes(free)));
         if node.short_of_disk {
             let led = cluster.shards.iter().filter(|shard| shard.leader == Some(node.id)).count();
             let advice = match led {
-                0 => "The node rejects writes, and other nodes take over leadership. Free disk space \
+                0 => "The node rejects writes and leads no shards. Free disk space \
                       (docs/troubleshooting/disk-full.md)."
                     .to_owned(),
                 _ => format!(
@@ -164,8 +183,10 @@ fn disks(cluster: &ClusterStatus, now: &Sample) -> Vec<Trouble> {
 fn clocks(cluster: &ClusterStatus) -> impl Iterator<Item = Trouble> {
     let off = cluster.nodes.iter().filter(|node| node.clock_off);
     off.map(|node| {
-        let advice = "Other nodes take over leadership. Correct the clock and keep it synchronized \
-                      (docs/troubleshooting/wrong-clock.md).";
+        let advice = format!(
+            "{} Correct the clock and keep it synchronized (docs/troubleshooting/wrong-clock.md).",
+            leadership(cluster, node)
+        );
         trouble(Level::Bad, format!("The clock of node {} is out of sync with the majority", node.id), advice)
     })
 }
@@ -388,6 +409,26 @@ mod tests {
         one(Level::Warn, "Node 1 is not ready yet: GET /readyz on h:1", |cluster, _, _| {
             cluster.nodes[0].state = NodeStanding::Starting;
         });
+    }
+
+    #[test]
+    fn messaging_continues_only_while_every_shard_has_a_leader_that_responds() {
+        let continues = |change: fn(&mut ClusterStatus)| {
+            let found = told(|cluster, _, _| {
+                cluster.meta.leader = None;
+                change(cluster);
+            });
+            found.iter().any(|(_, text)| text.contains("Messaging continues"))
+        };
+        assert!(continues(|_| {}));
+        assert!(!continues(|cluster| cluster.shards[3].leader = None));
+        assert!(!continues(|cluster| cluster.nodes[0].state = NodeStanding::Unreachable));
+    }
+
+    #[test]
+    fn a_faulty_node_that_still_leads_is_not_reported_as_replaced() {
+        let found = told(|cluster, _, _| (cluster.nodes[0].disk_stalled, cluster.nodes[0].clock_off) = (true, true));
+        assert_eq!(found.iter().filter(|(_, text)| text.contains("No other node has taken over 12")).count(), 2);
     }
 
     #[test]

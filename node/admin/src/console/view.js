@@ -48,6 +48,21 @@ export const verdict = ({ troubles, cluster }) => {
   ];
 };
 
+/** Replaces the verdict while the node that serves the page returns no overview. `since` is the time of its last one, if any. */
+export const unknown = (what, since) => [
+  html("h2", { class: "wrong" }, html("i", { "aria-hidden": "true" }, "?"), "Cluster state is unknown"),
+  html("ul", {},
+    html("li", { class: "bad" }, html("i", { "aria-hidden": "true" }, MARKS.bad),
+      html("div", {}, html("strong", {}, what),
+        html("p", {}, since ? `Its last report was at ${since}. ` : "", "This page keeps trying. Open the console of another node, or run messenger cluster status.")))),
+];
+
+/** Links to the consoles of the nodes other than the one that reported the overview. */
+export const otherConsoles = ({ cluster, answered_by: own }) => {
+  const others = cluster.nodes.filter((node) => node.state !== "removed" && node.id !== own);
+  return others.map((node) => html("p", {}, `Node ${node.id}: `, elsewhere(node)));
+};
+
 /** The last values as a line over a surface, from nothing to the highest. */
 const line = (values) => {
   const from = values.findIndex((value) => value !== null);
