@@ -67,6 +67,7 @@ define_replies! {
     727 => GroupsFollowed(crate::group_sync::GroupsFollowed),
     728 => GroupRoleSet(crate::group_sync::GroupRoleSet),
     70 => Report(ReportReply),
+    2470 [AuditSearch] => Deleted(crate::moderation::DeletedMessage),
     95 => Loaded(Loaded),
     1884 => OpenedSegment(crate::cold::OpenedSegment),
     110 => Profile(ProfileReply),

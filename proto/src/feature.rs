@@ -65,6 +65,10 @@ features! {
         KeyDelivery: "A maximum age keeps a group's key messages until the messages that need them are erased, and a user's devices are notified of each other's verifications.",
         MutualGroups: "Mutual contacts are counted only through the groups of the user who searches.",
         MessageAuthors: "A report records the author of its message, and moderators can revoke any incoming webhook.",
+        UserHolds: "A legal hold can cover all present and future one-to-one threads of a user.",
+        AuditSearch: "Admins can search the audit log, and the record of a deletion names the message's author and thread.",
+        WorkspaceName: "The workspace's name is a setting of the cluster, which does not depend on a channel.",
+        ClearedPosition: "Every node reports up to which message hiding a thread has cleared it.",
         PartialCounts: "Unread counts that stopped at a limit are marked as partial on every node.",
     }
 }

@@ -62,7 +62,7 @@ pub use messages::{
     replies, unread, unread_messages,
 };
 pub use messages::{link_previews, message_update, polls, system_messages, url_text};
-pub use moderation::{administration, audit, compliance, preserved, retention};
+pub use moderation::{administration, audit, compliance, preserved, retention, user_holds, workspace};
 pub use notifications::mail_ledger;
 pub use notifications::{decision, digest, keywords, mail, message_filter, push, wake};
 pub use organization::guests;

@@ -130,6 +130,8 @@ shard_wide! {
     moderation::ReportsQuery,
     crate::retention::OverdueThreadsQuery,
     crate::retention::LegalHoldsQuery,
+    crate::user_holds::UserHoldsQuery,
+    crate::user_holds::HeldPairsQuery,
     job::JobCountsQuery,
     job::DeadJobsQuery,
     job::WaitingJobsQuery,

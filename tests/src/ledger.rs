@@ -251,7 +251,8 @@ impl Watch {
         let cached = answer.header("cache-control").unwrap_or_default();
         let open = self.ledger.described.find(method, path).is_some_and(|operation| operation.is_open);
         let is_file = answer.header("accept-ranges").is_some();
-        let may_be: &[&str] = if path.starts_with("/v1/admin/legal-holds/") && *method == Method::GET {
+        let is_audited = ["/v1/admin/legal-holds/", "/v1/admin/reports/"].iter().any(|start| path.starts_with(start));
+        let may_be: &[&str] = if is_audited && *method == Method::GET {
             &["no-store"]
         } else if is_file {
             &["private, max-age=31536000, immutable"]

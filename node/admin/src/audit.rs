@@ -14,14 +14,13 @@ use axum::http::Uri;
 use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Role;
-use messenger_base::operator_api::{AuditEnd, AuditRecords};
+use messenger_base::operator_api::AuditRecords;
 use messenger_erased::Opaque;
 use messenger_gateway::routing::get;
-use messenger_proto::audit::{AuditPage, AuditPart, AuditQuery};
+use messenger_proto::audit::AuditQuery;
 use messenger_proto::ids::{Millis, NodeId, UserId};
-use messenger_proto::rpc::NodeCall;
 use messenger_proto::wire::Wire;
-use messenger_service::moderation::audit::{Position, merge};
+use messenger_service::moderation::audit::{Position, cluster};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -34,14 +33,6 @@ pub(super) const ROUTES: &[Route] =
 const ADDRESS_MAX: usize = 64;
 /// What is taken of a user's id or name at most, likewise.
 const USER_MAX: usize = 256;
-
-/// Nodes' clocks differ by less, in ms: a list shows what any of them recorded before it was begun.
-const CLOCKS_DIFFER: u64 = 1_000;
-
-fn end(node: NodeId, part: &AuditPart) -> AuditEnd {
-    let log = if part.refused { "refused" } else { "writes" };
-    AuditEnd { node: node.0, log: log.to_owned(), n: part.head, chain: part.chain.clone() }
-}
 
 /// Where a page begins: which filters it is of, and how far each node was seen.
 #[derive(Serialize, Deserialize)]
@@ -72,16 +63,13 @@ fn query(asked: &mut Asked) -> AuditQuery {
     AuditQuery {
         since: asked.time("since").unwrap_or_default(),
         until: asked.time("until").unwrap_or(Millis(u64::MAX)),
-        user: None,
         device: asked.id("device"),
         thread: asked.id("thread_id"),
         message: asked.id("message_id"),
         address: asked.take("address", "must be a single address", short(ADDRESS_MAX)),
         status: asked.take("status", "must be a single status", |text| text.parse().ok()),
         trace: asked.take("trace_id", "must be a single trace id", short(32)),
-        writes_after: 0,
-        refused_after: 0,
-        limit: 0,
+        ..AuditQuery::default()
     }
 }
 
@@ -100,24 +88,17 @@ pub(super) async fn page(State(context): State<Opaque<AdminContext>>, uri: Uri) 
     if place.as_ref().is_some_and(|place| place.of != of) {
         return Err(ApiError::field("cursor", "was issued for different filters").into());
     }
-    let begun = context.now().0.saturating_add(CLOCKS_DIFFER);
+    let begun = context.now().0.saturating_add(cluster::CLOCKS_DIFFER_MS);
     let until = place.as_ref().map_or(begun, |place| place.until).min(query.until.0);
-    let query = AuditQuery { until: Millis(until), ..query };
+    let query = AuditQuery { until: Millis(until), limit, ..query };
     let seen: Position = place.into_iter().flat_map(|place| place.seen).map(|(node, at)| (NodeId(node), at)).collect();
-    let ask = |node: NodeId| {
-        let [writes_after, refused_after] = seen.get(&node).copied().unwrap_or_default();
-        NodeCall::Audit(AuditQuery { writes_after, refused_after, limit, ..query.clone() })
-    };
-    let (pages, silent) = context.ask_all::<AuditPage>(ask).await;
-    let parts: Vec<_> =
-        pages.into_iter().flat_map(|(node, page)| page.parts.into_iter().map(move |part| (node, part))).collect();
-    let ends = parts.iter().map(|(node, part)| end(*node, part)).collect();
-    let (records, seen, more) = merge(parts, seen, limit as usize);
-    let place = Place { of, until, seen: seen.into_iter().map(|(node, at)| (node.0, at)).collect() };
+    let record = context.record.borrow().clone();
+    let page = cluster::page(&context.transport, &record, &query, seen).await;
+    let place = |seen: Position| Place { of, until, seen: seen.into_iter().map(|(node, at)| (node.0, at)).collect() };
     json(&AuditRecords {
-        records: records.into_iter().filter_map(|(.., line)| RawValue::from_string(line.json).ok()).collect(),
-        next_cursor: more.then(|| cursor(&place)),
-        unanswered: silent.into_iter().map(|node| node.0).collect(),
-        ends,
+        records: page.records.into_iter().filter_map(|json| RawValue::from_string(json).ok()).collect(),
+        next_cursor: page.next.map(|seen| cursor(&place(seen))),
+        unanswered: page.unanswered.into_iter().map(|node| node.0).collect(),
+        ends: page.ends,
     })
 }

@@ -34,6 +34,7 @@ use messenger_base::auth::Clock;
 use messenger_base::auth::Identity;
 use messenger_base::config::{McpConfig, ThreadsConfig};
 use messenger_base::readiness::Phase;
+use messenger_base::rpc::transport::NodeTransport;
 use messenger_erased::Opaque;
 use messenger_identity::accounts::Accounts;
 use messenger_identity::accounts::flows::AccountContext;
@@ -120,6 +121,7 @@ struct Inner {
     metrics: GatewayMetrics,
     compressor: Compressor,
     events: OnceLock<Box<dyn EventSource>>,
+    peers: OnceLock<NodeTransport>,
     interactions: Interactions,
     mcp: arc_swap::ArcSwap<McpConfig>,
 }
@@ -143,6 +145,7 @@ impl GatewayState {
             metrics,
             compressor: Compressor::new(),
             events: OnceLock::new(),
+            peers: OnceLock::new(),
             interactions,
             mcp: arc_swap::ArcSwap::default(),
         }))
@@ -197,6 +200,18 @@ impl GatewayState {
     fn events(&self) -> Result<&dyn EventSource, ApiError> {
         let detail = "The node does not serve events yet. Retry, or use another node.";
         self.0.events.get().map(|source| &**source).ok_or_else(|| ApiError::new(ErrorCode::Unavailable, detail))
+    }
+
+    /// Sets the transport to the other nodes, whose audit logs admins search. Only the first call has an effect.
+    pub fn connect(&self, transport: NodeTransport) {
+        self.0.peers.get_or_init(|| transport);
+    }
+
+    /// The transport, and the record that lists the nodes.
+    fn peers(&self) -> Result<(&NodeTransport, Arc<ClusterState>), ApiError> {
+        let detail = "The node is not connected to the cluster yet. Retry, or use another node.";
+        let transport = self.0.peers.get().ok_or_else(|| ApiError::new(ErrorCode::Unavailable, detail))?;
+        Ok((transport, Arc::clone(&self.0.parts.cluster.borrow())))
     }
 
     /// Applies the `[mcp]` settings to the requests that follow.

@@ -321,6 +321,7 @@ impl Shared {
             pusher: node.pusher.clone(),
             webhook_sender: node.webhooks.sender().clone(),
         });
+        gateway.connect(node.transport.clone());
         let connections = gateway.interactions().connections().clone();
         connections.connect(node.transport.clone());
         spawn(stop.clone().run_until_cancelled_owned(connections.serve_as_standby()));

@@ -8,6 +8,7 @@ use crate::ids::{DeviceId, MessageId, Millis, ThreadId, UserId};
 
 crate::wire_struct! {
     /// Which records are asked for; what is `None` does not matter. Answer: [`AuditPage`].
+    #[derive(Default)]
     pub struct AuditQuery {
         1 => since: Millis,
         /// Exclusive.
@@ -27,6 +28,13 @@ crate::wire_struct! {
         11 => refused_after: u64,
         /// Of each log, at most.
         12 => limit: u32,
+        /// Read from the end of each log. All record numbers and times in the response, and the two positions above, are then
+        /// subtracted from `u64::MAX`, so that they still increase in the order of reading. The JSON is unchanged.
+        13 [AuditSearch] => newest_first: bool,
+        /// Unless empty, a record must match one of these: `METHOD route` or `METHOD route detail`. A route can end in `*`.
+        14 [AuditSearch] => actions: Vec<String>,
+        /// Read only the log of rejected writes, or only the other.
+        15 [AuditSearch] => refused: Option<bool>,
     }
 }
 

@@ -45,7 +45,7 @@ crate::wire_struct! {
     pub struct JoinedThreads {
         /// Fewer than [`JOINED_THREADS_MAX`] only if no more follow.
         1 => threads: Vec<ThreadId>,
-        /// The user was deleted, which erases the list.
+        /// The user was deleted, which erases the list, except for the threads that a legal hold on the user retains.
         2 => is_deleted: bool,
     }
 }

@@ -9,6 +9,8 @@ pub mod audit;
 pub mod compliance;
 pub mod preserved;
 pub mod retention;
+pub mod user_holds;
+pub mod workspace;
 
 use crate::ids::{DeviceId, MessageId, Millis, ReportId, Seq, ThreadId, UserId};
 use crate::incoming_webhook::{PostingWebhook, is_webhook_id};
@@ -166,6 +168,11 @@ crate::wire_struct! {
         /// Absent in the command, and in a stored report until a moderator resolves it.
         45 => resolution: Option<crate::administration::ReportResolution>,
     }
+}
+
+crate::wire_struct! {
+    /// The thread and the sender of a message that was deleted, for the audit log.
+    pub struct DeletedMessage { 1 => thread: ThreadId, 2 => sender: UserId }
 }
 
 crate::wire_struct! {

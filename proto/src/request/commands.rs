@@ -26,7 +26,7 @@ macro_rules! command_table {
             };
             12 => EditMessage(EditMessage) -> MessageReply, Core, message, $crate::weight::of_edit;
             2120 => UpdateMessage($crate::message_update::UpdateMessage) -> MessageReply, Core, message, $crate::message_update::UpdateMessage::weight;
-            13 => DeleteMessage(DeleteMessage) -> Done, Core, message;
+            13 => DeleteMessage(DeleteMessage) -> Option<$crate::moderation::DeletedMessage>, Core, message;
             2101 => DeleteSystemMessage($crate::system_messages::DeleteSystemMessage) -> Done, Core, message;
             14 => React(React) -> Option<MessageReply>, Core, message;
             15 => Pin(PinMessage) -> Option<PinsReply>, Core, thread;
@@ -238,6 +238,8 @@ macro_rules! command_table {
             349 => EraseOldMessages($crate::retention::EraseOldMessages) -> $crate::retention::RetentionProgress, Core, thread;
             350 => ContinueRetention($crate::retention::ContinueRetention) -> Done, Core, webhooks;
             351 => SetLegalHold($crate::retention::SetLegalHold) -> Done, Core, thread, |op| of_text(op.reason.as_ref());
+            2470 => SetUserHold($crate::user_holds::SetUserHold) -> Done, UserHolds, user, |op| of_text(op.reason.as_ref());
+            2471 => SetWorkspaceName($crate::workspace::SetWorkspaceName) -> Done, WorkspaceName, webhooks, |op| of_text(op.name.as_ref());
             580 => ErasePreserved($crate::preserved::ErasePreserved) -> $crate::retention::RetentionProgress, Core, thread;
             720 => CreateUserGroup($crate::user_groups::CreateUserGroup) -> Option<$crate::user_groups::MembersChanged>, Core, webhooks, |op| op.fields.weight();
             721 => UpdateUserGroup($crate::user_groups::UpdateUserGroup) -> Option<$crate::user_groups::MembersChanged>, Core, webhooks, |op| op.change.weight();

@@ -139,6 +139,9 @@ macro_rules! query_table {
             983 => ThreadRetention($crate::retention::ThreadRetentionQuery) -> ThreadRetention($crate::retention::MaxAgeSetting), Core, thread;
             984 => Erasable($crate::retention::ErasableQuery) -> Erasable($crate::retention::Erasable), Core, for_shard;
             346 => LegalHolds($crate::retention::LegalHoldsQuery) -> LegalHolds($crate::retention::LegalHolds), Core, for_shard;
+            2470 => UserHolds($crate::user_holds::UserHoldsQuery) -> UserHolds($crate::user_holds::UserHolds), UserHolds, for_shard;
+            2471 => HeldPairs($crate::user_holds::HeldPairsQuery) -> HeldPairs($crate::user_holds::HeldPairs), UserHolds, for_shard;
+            2472 => Workspace($crate::workspace::WorkspaceQuery) -> Workspace($crate::workspace::Workspace), WorkspaceName, webhooks;
             580 => PreservedVersions($crate::preserved::PreservedVersionsQuery) -> PreservedVersions($crate::preserved::PreservedVersions), Core, thread;
             581 => PreservedFile($crate::preserved::PreservedFileQuery) -> PreservedFile($crate::preserved::PreservedFile), Core, thread;
             780 => JoinedThreads($crate::compliance::JoinedThreadsQuery) -> JoinedThreads($crate::compliance::JoinedThreads), Core, user;

@@ -55,7 +55,7 @@ crate::wire_struct! {
         /// The number of messages that the member deleted for themselves.
         41 => deleted_for_me: u64,
         /// Hiding the thread has removed the events up to this one from the member's history.
-        42 [Compatible] => cleared: Seq,
+        42 [ClearedPosition] => cleared: Seq,
         /// The thread's own notification level.
         600 => level: Option<Level>,
     }

@@ -41,6 +41,8 @@ crate::wire_struct! {
         600 => filter: Option<Box<crate::message_filter::MessageFilter>>,
         /// The user's threads must report their activity to the user's shard.
         50 => is_tracked: bool,
+        /// The user's one-to-one threads are under a legal hold.
+        2470 [UserHolds] => is_held: bool,
     }
 }
 

@@ -20,6 +20,7 @@ use messenger_proto::feature::Feature;
 use messenger_proto::job::{JobCounts, JobCountsQuery, JobSubject, WaitingJob, WaitingJobsQuery};
 use messenger_proto::later::{LaterRef, SCHEDULED_MESSAGE};
 use messenger_proto::retention::{ClusterRetentionQuery, LegalHoldsQuery};
+use messenger_proto::user_holds::UserHoldsQuery;
 use messenger_proto::wire::Wire;
 
 /// The number of legal holds and of scheduled messages that are listed for each shard.
@@ -61,6 +62,11 @@ pub(super) async fn preview(State(context): State<Opaque<AdminContext>>, _: Name
     }
     for (_, holds) in router.ask_all(&LegalHoldsQuery { after: None, limit: LISTED_MAX }, deadline).await {
         preview.held_threads.extend(holds?.threads.iter().map(|held| held.thread.to_string()));
+    }
+    if record.version.has(Feature::UserHolds) {
+        for (_, holds) in router.ask_all(&UserHoldsQuery { after: None, limit: LISTED_MAX }, deadline).await {
+            preview.held_users.extend(holds?.users.iter().map(|held| held.user.to_string()));
+        }
     }
     let retention = router.ask(ClusterRetentionQuery {}, deadline).await?;
     preview.max_age_seconds = retention.pending.map(|pending| pending.seconds).or(retention.seconds);

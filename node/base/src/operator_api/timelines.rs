@@ -107,6 +107,9 @@ pub struct ConfirmationPreview {
     pub max_age_seconds: Option<u32>,
     /// The threads under a legal hold, up to 100 in each shard.
     pub held_threads: Vec<String>,
+    /// The users whose one-to-one threads are under a legal hold, up to 100 in each shard.
+    #[serde(default)]
+    pub held_users: Vec<String>,
 }
 
 /// The postponed jobs of one kind.

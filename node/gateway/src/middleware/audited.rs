@@ -9,7 +9,7 @@
 use crate::GatewayState;
 use crate::routes::devices::prekeys::TAKEN_AT;
 use crate::routes::fits;
-use crate::routes::respond::REPLAYED;
+use crate::routes::respond::{REPLAYED, no_content};
 use axum::extract::Request;
 use axum::http::{HeaderMap, Method, header};
 use axum::response::Response;
@@ -19,6 +19,7 @@ use messenger_base::api::trace::TraceId;
 use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{MessageId, NodeId, ReportId, ShardId, ThreadId};
+use messenger_proto::moderation::DeletedMessage;
 use messenger_proto::user_groups::GroupId;
 use messenger_service::moderation::audit::{Audit, Ending, Kind, Payload, Record, Target};
 use std::net::IpAddr;
@@ -57,6 +58,15 @@ pub(crate) struct Told {
     pub(crate) recipients: Option<u32>,
 }
 
+/// The response to the deletion of a message. It adds the message's thread and sender to the record.
+pub(crate) fn deleted(message: Option<DeletedMessage>) -> Response {
+    let mut response = no_content();
+    if let Some(message) = message {
+        response.extensions_mut().insert(message);
+    }
+    response
+}
+
 impl Gathered {
     /// Where the request comes from.
     pub(crate) fn address(&self) -> Option<IpAddr> {
@@ -86,7 +96,7 @@ impl Gathered {
         }
     }
 
-    /// Adds the user, device, report and detail of `target` to the record.
+    /// Adds the thread, user, device, report and detail of `target` to the record.
     pub(crate) fn describe(&self, target: Target) {
         let _ = self.0.described.set(target);
     }
@@ -173,6 +183,9 @@ impl Audited {
     /// It was answered; `code` is that of a refusal.
     pub(crate) fn answered(mut self, response: &mut Response, code: Option<ErrorCode>) {
         self.ended = true;
+        if let Some(message) = response.extensions_mut().remove::<DeletedMessage>() {
+            let _ = self.parts.described.set(message.into());
+        }
         let sent = self.parts.sent.get().filter(|_| response.status().is_success()).cloned();
         let told = sent.or_else(|| response.extensions_mut().remove::<Told>()).unwrap_or_default();
         let ending = Ending {
@@ -208,7 +221,7 @@ impl Audited {
             trace: self.trace,
             payload: self.parts.payload.get().copied(),
             target: Target {
-                thread: thread.or(created.thread),
+                thread: thread.or(created.thread).or(described.thread),
                 message: target.message.or(told.message),
                 user: target.user.or(described.user),
                 device: target.device.or(described.device),

@@ -42,6 +42,7 @@ const SIGN_IN: &[&str] = &[
 /// Whether an operation sets legal holds or maximum ages, and returns no message.
 pub(super) fn repairs_retention(operation: &Operation) -> bool {
     matches!(operation.path, "/v1/admin/legal-holds" | "/v1/admin/legal-holds/{thread_id}")
+        || matches!(operation.path, "/v1/admin/user-holds" | "/v1/admin/user-holds/{user_id}")
         || operation.path.starts_with("/v1/admin/retention")
 }
 

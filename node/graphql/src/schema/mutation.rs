@@ -84,8 +84,11 @@ impl Mutation {
     /// The sender can delete a message within the conversation's time limit (15 minutes by default), and a group admin at any time.
     async fn delete_message(&self, ctx: &Context<'_>, id: ID) -> Result<DeleteMessagePayload, Failure> {
         let work = async {
-            messages::delete(Run::of(ctx).actor(), parse_id("id", &id)?).await?;
-            Ok(Applied::new(id.clone(), 204, false))
+            let deleted = messages::delete(Run::of(ctx).actor(), parse_id("id", &id)?).await?;
+            Ok(Applied {
+                created: deleted.map(Target::from).unwrap_or_default(),
+                ..Applied::new(id.clone(), 204, false)
+            })
         };
         Ok(mutate(ctx, of_message(&id), work).await?.into())
     }

@@ -100,7 +100,7 @@ pub(super) struct Applied<T> {
     pub(super) value: T,
     /// As REST would have responded.
     pub(super) ending: Ending,
-    /// The thread or message that it created.
+    /// The thread or message that it created, or the thread and sender of the message that it deleted.
     pub(super) created: Target,
 }
 
@@ -141,6 +141,7 @@ pub(super) async fn mutate<T>(
         pending.end(run.api.gateway.now(), ending, |record| {
             record.target.thread = record.target.thread.or(created.thread);
             record.target.message = record.target.message.or(created.message);
+            record.target.user = record.target.user.take().or(created.user);
         });
     };
     let outcome = if is_aborted {

@@ -39,6 +39,7 @@ use messenger_proto::emoji::Emoji;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
 use messenger_proto::model::{ContentType, Message, Recipient};
+use messenger_proto::moderation::DeletedMessage;
 use messenger_proto::query::{HistoryQuery, HistoryRange, MessageQuery, MessagesAnswer, RecipientsQuery};
 use messenger_proto::replies::SendExtras;
 use messenger_proto::request::{CommandHeader, Replied};
@@ -317,30 +318,25 @@ pub async fn edits(actor: Actor<'_>, id: MessageId) -> Result<EditsAnswer, Refus
     actor.ask(EditsQuery { id, viewer, device }).await
 }
 
-/// Takes away what a message says.
+/// Deletes a message, and returns its thread and sender if the cluster's version reports them.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn delete(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
-    if system_messages::authorize_change(actor, id).await? {
-        return system_messages::delete(actor, id).await;
+pub async fn delete(actor: Actor<'_>, id: MessageId) -> Result<Option<DeletedMessage>, Refusal> {
+    if let Some(Message { thread, sender, .. }) = system_messages::authorize_change(actor, id).await? {
+        system_messages::delete(actor, id).await?;
+        return Ok(Some(DeletedMessage { thread, sender }));
     }
     let cluster_limits = thread_limits::for_command(actor).await?;
-    actor
-        .do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: false, cluster_limits })
-        .await
-        .map(drop)
+    actor.do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: false, cluster_limits }).await
 }
 
-/// Takes away what a message says, in whatever thread it is. Whoever calls it has seen that the actor moderates.
+/// [`delete`] in any thread. The caller has checked that the actor is a moderator.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn moderate(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
-    actor
-        .do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: true, cluster_limits: None })
-        .await
-        .map(drop)
+pub async fn moderate(actor: Actor<'_>, id: MessageId) -> Result<Option<DeletedMessage>, Refusal> {
+    actor.do_once(DeleteMessage { id, actor: actor.identity.user.clone(), moderates: true, cluster_limits: None }).await
 }
 
 /// Puts an emoji on a message, and gives the message.

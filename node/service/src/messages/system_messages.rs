@@ -47,15 +47,13 @@ pub async fn own(actor: Actor<'_>, id: MessageId) -> Result<Option<Message>, Ref
     Ok(found.message.map(|message| *message))
 }
 
-/// Authorizes a change of a message. Returns true if it is one of the actor's system messages, and false if the ordinary rules apply.
-pub(super) async fn authorize_change(actor: Actor<'_>, id: MessageId) -> Result<bool, Refusal> {
-    if own(actor, id).await?.is_none() {
-        return check_ordinary(actor).map(|()| false);
-    }
-    actor.refuse_guest().await.map(|()| true)
+/// Authorizes a change of a message. Returns it if it is one of the actor's system messages, and `None` if the ordinary rules apply.
+pub(super) async fn authorize_change(actor: Actor<'_>, id: MessageId) -> Result<Option<Message>, Refusal> {
+    let Some(message) = own(actor, id).await? else { return check_ordinary(actor).map(|()| None) };
+    actor.refuse_guest().await.map(|()| Some(message))
 }
 
-/// Deletes a message for which [`authorize_change`] returned true.
+/// Deletes a message that [`authorize_change`] returned.
 pub(super) async fn delete(actor: Actor<'_>, id: MessageId) -> Result<(), Refusal> {
     actor.do_once(DeleteSystemMessage { id, sender: actor.identity.user.clone() }).await.map(drop)
 }

@@ -55,7 +55,7 @@ pub async fn update(
     id: MessageId,
     MessageUpdate { edit, metadata, if_match }: MessageUpdate,
 ) -> Result<Message, Refusal> {
-    let is_system = system_messages::authorize_change(actor, id).await?;
+    let is_system = system_messages::authorize_change(actor, id).await?.is_some();
     let edit = match edit {
         Some(edit) if !is_system && metadata.is_none() && if_match.is_none() => {
             return Box::pin(edit_within(actor, hook, id, edit, Window::Normal)).await;

@@ -6,6 +6,8 @@
 pub mod administration;
 pub mod audit;
 pub mod compliance;
+pub mod report_context;
 pub mod reports;
 pub mod retention;
 pub mod retention_preview;
+pub mod user_holds;

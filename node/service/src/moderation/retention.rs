@@ -93,7 +93,7 @@ pub async fn set_for_thread(
 
 /// Rejects a change that can cause erasure while the timeline is unconfirmed, because the caller may have been dismissed since its
 /// branch point.
-fn check_erases_nothing(actor: &Actor<'_>, can_erase: bool) -> Result<(), Refusal> {
+pub(super) fn check_erases_nothing(actor: &Actor<'_>, can_erase: bool) -> Result<(), Refusal> {
     if can_erase && actor.router.unconfirmed_since().is_some() {
         let detail = "Until an operator confirms the timeline, you can only place holds and remove maximum ages.";
         return Err(Refusal::new(ErrorCode::Forbidden, detail));

@@ -12,6 +12,7 @@ use super::rule::Rule;
 use super::step::{Step, Stop};
 use super::tables::{Direction, TableError, Tables};
 use crate::devices::access;
+use crate::moderation::user_holds;
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::{activity_reports, member_snapshot, succession};
@@ -100,7 +101,10 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
             joined.insert(*thread);
         }
     }
-    joined.into_iter().try_for_each(|thread| succession::ensure(step, thread))?;
+    for thread in joined {
+        succession::ensure(step, thread)?;
+        user_holds::resume_erasure(step, thread, command)?;
+    }
     Ok(Outcome::done(None))
 }
 

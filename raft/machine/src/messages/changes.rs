@@ -41,10 +41,12 @@ use messenger_proto::command::{
 };
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Deleted, Edited, Event, Reacted, Subject, ThreadEvent, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::link_previews::CurrentPreviews;
 use messenger_proto::model::{DeletionReason, Role};
+use messenger_proto::moderation::DeletedMessage;
 
 impl Rule for EditMessage {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
@@ -187,6 +189,7 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
         (DeletionReason::Moderator, Ok(()))
     };
     let is_over = row.meta.deleted || disappear::is_over(row.expires_at, step.now);
+    let deleted = DeletedMessage { thread: key.thread, sender: row.meta.sender.clone() };
     match in_time {
         // It says nothing any more, and is as good as deleted.
         Err(_) if is_over => {}
@@ -194,7 +197,11 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
         Ok(()) if row.meta.deleted => stay_deleted(step, key, &row, reason)?,
         Ok(()) => take_away(step, key, row, reason)?,
     }
-    Ok(Outcome::done(None))
+    if !step.has(Feature::AuditSearch) {
+        return Ok(Outcome::done(None));
+    }
+    // A repeat finds the message deleted and has the same reply, so the command is not remembered.
+    Ok(Outcome { reply: Reply { replayed: false, body: ReplyBody::Deleted(deleted), barrier: None }, reference: None })
 }
 
 /// Refuses whoever may not delete what others wrote. Admins of a group may, however long ago that was.

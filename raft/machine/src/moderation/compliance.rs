@@ -18,6 +18,7 @@ use crate::messages::rows::message_version::MessageVersionKey;
 use crate::messages::rows::vote::VoteKey;
 use crate::messages::{disappear, edit_history};
 use crate::moderation::rows::preserved_version::PreservedVersionKey;
+use crate::moderation::user_holds;
 use crate::threads::rows::former_thread::FormerThreadKey;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::{MemberKey, MemberRow, SeqRange};
@@ -57,7 +58,9 @@ impl Lookup for JoinedThreadsQuery {
         let former = rows::collect::<FormerThreadKey>(tables, &former, Direction::Forward, JOINED_THREADS_MAX)?;
         let mut threads: Vec<ThreadId> = current.iter().map(|(key, _)| key.thread).collect();
         threads.extend(former.iter().map(|(key, _)| key.thread));
+        threads.extend(user_holds::retained(tables, &self.user, self.after, JOINED_THREADS_MAX)?);
         threads.sort_unstable();
+        threads.dedup();
         threads.truncate(JOINED_THREADS_MAX);
         Ok(JoinedThreads { threads, is_deleted: deletion::is_deleted(tables, &self.user)? })
     }

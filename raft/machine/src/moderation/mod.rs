@@ -14,3 +14,5 @@ pub(crate) mod rows;
 pub(crate) mod suspension;
 #[cfg(test)]
 pub(crate) mod tests;
+pub(crate) mod user_holds;
+pub(crate) mod workspace;

@@ -23,6 +23,7 @@ use crate::messages::rows::message::{EditRecord, MessageKey, MessageRow};
 use crate::messages::rows::message_version::MessageVersionKey;
 use crate::moderation::retention;
 use crate::moderation::rows::preserved_version::PreservedVersionKey;
+use crate::moderation::user_holds::may_be_held;
 use crate::threads::thread_policy::is_held;
 use bytes::Bytes;
 use messenger_proto::command::{Command, Reply, ReplyBody};
@@ -61,7 +62,7 @@ fn vacant_key(
 
 /// Whether a thread is held, or may have had a hold that a restore lost.
 fn preserves(step: &Step<'_>, thread: ThreadId) -> Result<bool, TableError> {
-    Ok(confirmation::is_waiting(&step.shard) || is_held(&step.rows, thread)?)
+    Ok(confirmation::is_waiting(&step.shard) || may_be_held(step, thread)?)
 }
 
 fn store(step: &mut Step<'_>, key: PreservedVersionKey, version: &PreservedVersion) -> Result<(), Stop> {
@@ -179,7 +180,7 @@ pub(crate) fn schedule_erasure(step: &mut Step<'_>, thread: ThreadId, command: C
 impl Rule for ErasePreserved {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         confirmation::require_confirmed(step)?;
-        let (versions, more) = if is_held(&step.rows, self.thread)? {
+        let (versions, more) = if may_be_held(step, self.thread)? {
             (Batch::new(), false)
         } else {
             batch(&step.rows, &of_thread(self.thread), retention::BATCH_MAX)?

@@ -9,7 +9,7 @@
 use super::rows::cluster_retention::{ClusterRetentionKey, ClusterRetentionRow};
 use super::rows::legal_hold::LegalHoldKey;
 use super::rows::thread_retention::ThreadRetentionKey;
-use super::{preserved, retention_delay};
+use super::{preserved, retention_delay, user_holds};
 use crate::cluster::confirmation;
 use crate::cold::Outlines;
 use crate::engine::apply::Outcome;
@@ -183,7 +183,7 @@ impl Rule for EraseOldMessages {
         let own = own_max_age(step, thread)?;
         let mut more = false;
         let max_age_s = own.into_iter().chain(self.cluster_max_age_s).min();
-        if let (Some(max_age_s), false) = (max_age_s, thread_policy::is_held(&step.rows, thread)?) {
+        if let (Some(max_age_s), false) = (max_age_s, user_holds::may_be_held(step, thread)?) {
             let mut messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX + 1)?;
             let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
@@ -285,10 +285,21 @@ impl Lookup for OverdueThreadsQuery {
     }
 }
 
+/// Schedules the erasure that a hold has postponed.
+pub(super) fn resume(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<(), Stop> {
+    preserved::schedule_erasure(step, thread, command)?;
+    // The thread's job added no successor during the hold.
+    if own_max_age(step, thread)?.is_some() {
+        schedule_thread(step, thread, step.now, command)?;
+    }
+    Ok(())
+}
+
 impl Rule for SetLegalHold {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let thread = self.thread;
-        let own = own_max_age(step, thread)?;
+        // This rejects a thread that does not exist.
+        step.head(thread)?;
         if self.reason.as_ref().is_some_and(|reason| reason.len() > HOLD_REASON_MAX) {
             return refuse_field("reason", "is too long");
         }
@@ -300,11 +311,7 @@ impl Rule for SetLegalHold {
             }
             (Some(_), false) => {
                 step.delete(&key);
-                preserved::schedule_erasure(step, thread, command.id)?;
-                // The thread's job added no successor during the hold.
-                if own.is_some() {
-                    schedule_thread(step, thread, step.now, command.id)?;
-                }
+                resume(step, thread, command.id)?;
             }
             (None, false) => {}
         }

@@ -22,6 +22,7 @@ use crate::engine::rows::shard::ShardKey;
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::moderation::user_holds;
 use crate::notifications::push;
 use crate::notifications::{subscribers, wake};
 use crate::threads::list::threads_of;
@@ -59,6 +60,8 @@ pub(crate) enum Change {
     Filter,
     /// Whether the user's threads report their activity.
     Tracking,
+    /// Whether the user's one-to-one threads are under a legal hold.
+    Hold,
 }
 
 /// Counts a change, and has the user's threads told; the answer waits for what is returned.
@@ -76,10 +79,12 @@ pub(crate) fn changed(step: &mut Step<'_>, user: &UserId, change: Change) -> Res
         | Change::ReadReceipts
         | Change::Commands
         | Change::Filter
-        | Change::Tracking => {}
+        | Change::Tracking
+        | Change::Hold => {}
     }
     step.put(&key, &row);
-    if row.threads == 0 && !begun::any(&step.rows, user)? {
+    if row.threads == 0 && !begun::any(&step.rows, user)? && !rows::any(&step.rows, &user_holds::retained_range(user))?
+    {
         return Ok(None);
     }
     let due = MemberSnapshotDueKey { user: user.clone() };
@@ -126,16 +131,19 @@ pub fn member_snapshot_of(tables: &dyn Tables, user: &UserId) -> Result<MemberSn
         has_commands: rows::get(tables, &rows::bot_commands::BotCommandsKey { user: user.clone() })?.is_some(),
         filter: push::preferences(tables, user)?.filter,
         is_tracked: row.is_tracked,
+        is_held: user_holds::is_user_held(tables, user)?,
     })
 }
 
-/// The threads that are to be told of a user: those that its index names, and those it is about to make.
+/// The threads that are to be told of a user: those that its index names, those it is about to make, and those that a
+/// legal hold retains.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn threads_told(tables: &dyn Tables, user: &UserId) -> Result<Vec<ThreadId>, TableError> {
     let mut threads = threads_of(tables, user)?;
     threads.extend(begun::of(tables, user)?);
+    threads.extend(user_holds::retained(tables, user, None, usize::MAX)?);
     Ok(threads)
 }
 
@@ -316,6 +324,7 @@ fn take(
     if snapshot.is_tracked != was_tracked {
         activity_reports::set_tracked(step, (thread, user), snapshot.is_tracked)?;
     }
+    user_holds::update_member(step, (thread, user), snapshot.is_held, command)?;
     subscribers::reindex(step, thread, user, known.as_ref().map_or(&[][..], |row| &row.keywords))?;
     access::learn(step, user, snapshot)?;
     access::told(step, thread, user)?;

@@ -15,6 +15,7 @@ use crate::engine::rows;
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{TableError, Tables};
 use crate::messages::rows::event::{EventKey, EventRow};
+use crate::moderation::rows::held_members::HeldMembersKey;
 use crate::moderation::rows::legal_hold::LegalHoldKey;
 use crate::threads::view::View;
 use crate::users::blocks;
@@ -128,9 +129,10 @@ pub(crate) fn permits_edit(step: &Step<'_>, thread: ThreadId, op: &EditMessage) 
     permits_message(step, thread, &member, op.envelopes.as_ref())
 }
 
-/// Whether a thread is under a legal hold.
+/// Whether a thread is under a legal hold: its own, or that of a member of a one-to-one thread.
 pub(crate) fn is_held(tables: &dyn Tables, thread: ThreadId) -> Result<bool, TableError> {
-    Ok(rows::get(tables, &LegalHoldKey { thread })?.is_some())
+    Ok(rows::get(tables, &LegalHoldKey { thread })?.is_some()
+        || rows::get(tables, &HeldMembersKey { thread })?.is_some())
 }
 
 /// Stores a change of the policy and reports it. A change that has no effect writes nothing, and returns false.

@@ -27,6 +27,7 @@ use crate::messages::rows::activity::Feed;
 use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::messages::rows::message::MessageKey;
 use crate::messages::rows::position::PositionKey;
+use crate::moderation::user_holds;
 use crate::threads::forget_picture;
 use crate::threads::rows::former_thread::FormerThreadKey;
 use crate::threads::rows::head::{HeadKey, HeadRow};
@@ -67,7 +68,8 @@ fn answer(body: ReplyBody, barrier: Option<OutboxBarrier>) -> Outcome {
     Outcome { reply: Reply { replayed: false, body, barrier }, reference: None }
 }
 
-fn leave_work(step: &mut Step<'_>, user: &UserId, command: CommandId) -> Result<(), Stop> {
+/// Adds the job that erases what remains of a deleted user.
+pub(crate) fn leave_work(step: &mut Step<'_>, user: &UserId, command: CommandId) -> Result<(), Stop> {
     let subject = user.clone().into();
     jobs::add(step, NewJob { kind: ERASE_USER, subject, due: step.now, payload: Bytes::new() }, command)
 }
@@ -132,7 +134,11 @@ impl Rule for EraseUser {
         let mut more = !(row.names.is_empty() && threads.is_empty() && barrier.is_none());
         if !more {
             // Who is about to make a thread has it told of the deletion, so that goes last as well.
-            more = erase(step, of_user::later(&self.user), ROWS_MAX)?;
+            let mut ranges = of_user::later(&self.user);
+            if !user_holds::is_user_held(&step.rows, &self.user)? {
+                ranges.push(user_holds::retained_range(&self.user));
+            }
+            more = erase(step, ranges, ROWS_MAX)?;
         }
         tell(step, &self.user);
         let left = LeftToErase { names: row.names, threads, messages: row.messages, more };
@@ -153,7 +159,10 @@ fn threads(tables: &dyn Tables, user: &UserId) -> Result<Vec<ThreadId>, TableErr
 /// A thread knows the user no longer.
 fn forget(step: &mut Step<'_>, user: &UserId, thread: ThreadId) -> Result<(), TableError> {
     let there = UserThreadKey { user: user.clone(), thread };
-    if step.get(&there)?.is_some() {
+    if let Some(entry) = step.get(&there)? {
+        if !entry.channel {
+            user_holds::retain(step, user, thread)?;
+        }
         step.delete(&there);
         count(step, user, |threads| threads.saturating_sub(1))?;
     }

@@ -271,6 +271,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/audit": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Search the audit log
+         * @description Returns the records of all nodes, newest first. A request examines a bounded part of each log, so a page can be short or empty without being the last.
+         */
+        get: operations["listAuditRecords"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/bots": {
         parameters: {
             query?: never;
@@ -740,6 +760,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/reports/{user_id}/{report_id}/context": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Retrieve the thread and message of a report
+         * @description For admins and moderators, who need not be participants. `user_id` is the reporter.
+         */
+        get: operations["getReportContext"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/reports/{user_id}/{report_id}/files/{asset_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Download a file of a reported message
+         * @description For admins and moderators. Returns an attachment of the `message` of `getReportContext`, as `downloadAsset` does.
+         */
+        get: operations["downloadReportedFile"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/reports/{user_id}/{report_id}/resolution": {
         parameters: {
             query?: never;
@@ -1099,6 +1159,67 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/admin/user-holds": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the legal holds on users */
+        get: operations["listUserHolds"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/user-holds/{user_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Place a legal hold on a user's one-to-one threads
+         * @description Has the effect of `placeLegalHold` in every one-to-one thread that the user has or later gets, for the messages of both participants. The hold continues if the account is deleted. No one is notified. Placing the hold again replaces its reason.
+         */
+        put: operations["placeUserHold"];
+        post?: never;
+        /**
+         * Release the legal hold on a user
+         * @description Has the effect of `releaseLegalHold` in each of the threads that no other hold covers.
+         */
+        delete: operations["releaseUserHold"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/user-holds/{user_id}/threads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the threads that a user's hold covers
+         * @description Read what a thread preserves with `listPreservedMessages`. Without a hold, the list is empty.
+         */
+        get: operations["listUserHoldThreads"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/admin/users": {
         parameters: {
             query?: never;
@@ -1424,6 +1545,26 @@ export interface paths {
          * @description For a user who has lost them. Also deletes the recovery codes, and signs the user out on all devices.
          */
         delete: operations["resetTwoFactor"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/admin/workspace": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Name the workspace
+         * @description Every user can read the name. An absent or blank name removes it.
+         */
+        put: operations["setWorkspace"];
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -2892,7 +3033,7 @@ export interface paths {
         put?: never;
         /**
          * Report a message, thread or user
-         * @description You can report a thread that you participate in, a message in such a thread, or a user who shares a thread with you. Operators see who sent the message, when, and in which thread. They do not see its content, unless the note quotes it. Reports are kept for 90 days, up to the latest 100 per user.
+         * @description You can report a thread that you participate in, a message in such a thread, or a user who shares a thread with you. Moderators see who sent the message, when, and in which thread. They can read it only if the server can, and until it is deleted. Reports are kept for 90 days, up to the latest 100 per user.
          */
         post: operations["report"];
         delete?: never;
@@ -4988,6 +5129,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/workspace": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Retrieve the workspace */
+        get: operations["getWorkspace"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -5373,6 +5531,54 @@ export interface components {
             change_id: number | null;
             /** @description The identity. */
             link: components["schemas"]["AccountLink"];
+        };
+        /**
+         * @description A kind of request: `administration` for changes by admins, moderators and operators, `access` for their reads, `deletions` of messages, and `sign_ins` with sign-outs and changes of credentials.
+         * @enum {string}
+         */
+        AuditCategory: "administration" | "access" | "deletions" | "sign_ins";
+        /**
+         * @description `rejected` if the request certainly had no effect, and otherwise `accepted`.
+         * @enum {string}
+         */
+        AuditOutcome: "accepted" | "rejected";
+        /** @description One request, or a count of requests that have no record. Fields that do not apply are null. */
+        AuditRecord: {
+            acted_by: string | null;
+            address: string | null;
+            at: components["schemas"]["Time"];
+            code: string | null;
+            count: number | null;
+            detail: string | null;
+            device_id: string | null;
+            /** @description `request`, `frame` or `operator`. For a count: `lost`, or `refused` for rejected requests beyond the rate that is recorded. */
+            kind: string;
+            message_id: string | null;
+            method: string | null;
+            /**
+             * Format: int64
+             * @description The node that handled the request.
+             */
+            node: number;
+            operator: string | null;
+            report_id: string | null;
+            route: string | null;
+            status: number | null;
+            target_device_id: string | null;
+            target_user_id: string | null;
+            thread_id: string | null;
+            trace_id: string | null;
+            user_id: string | null;
+            webhook_id: string | null;
+        };
+        /** @description A page of audit records. */
+        AuditRecordPage: {
+            /** @description False if no responding node keeps an audit log. */
+            enabled: boolean;
+            next_cursor: components["schemas"]["Cursor"];
+            records: components["schemas"]["AuditRecord"][];
+            /** @description The nodes that did not respond, and whose records are missing from this page. */
+            unavailable_nodes: number[];
         };
         /** @description The token in an `auth` frame was accepted. The connection stays open until that token expires. */
         AuthenticatedFrame: {
@@ -8021,6 +8227,10 @@ export interface components {
             name: string;
             role?: ("user" | "moderator" | "admin") | null;
         };
+        /** @description A legal hold on a user. */
+        NewUserHold: {
+            reason?: string | null;
+        };
         /** @description Your vote in a poll. */
         NewVote: {
             /** @description The indexes of the chosen options, starting at 0. */
@@ -8036,6 +8246,10 @@ export interface components {
             listener?: boolean | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
+        };
+        /** @description The workspace's settings. */
+        NewWorkspace: {
+            name?: string | null;
         };
         /** @description The push address of a device. */
         NotificationDevice: {
@@ -8930,6 +9144,26 @@ export interface components {
         /** @description A stored report. */
         Report: {
             report_id: components["schemas"]["ReportId"];
+        };
+        /** @description The thread and the message that a report names. */
+        ReportContext: {
+            /** @description The current version. Omitted if the thread is end-to-end encrypted, or if the message was deleted or has expired. */
+            message?: components["schemas"]["Message"];
+            /** @description The version at the time of the report. Present only with `message`, if that was edited since. */
+            reported_message?: components["schemas"]["Message"];
+            /** @description Omitted in the report of a user. */
+            thread?: components["schemas"]["ReportedThread"];
+        };
+        /** @description The thread of a report. */
+        ReportedThread: {
+            description: string | null;
+            /** @enum {string} */
+            encryption: "e2e" | "server";
+            /** @description The two participants of a one-to-one thread. Otherwise empty. */
+            participant_ids: components["schemas"]["UserId"][];
+            title: string | null;
+            /** @enum {string} */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
         };
         /** @description A report id (a ULID). */
         ReportId: string;
@@ -10100,6 +10334,31 @@ export interface components {
             next_cursor: components["schemas"]["Cursor"];
             user_groups: components["schemas"]["UserGroup"][];
         };
+        /** @description A user whose one-to-one threads are under a legal hold. */
+        UserHold: {
+            created_at: components["schemas"]["Time"];
+            placed_by: components["schemas"]["UserId"];
+            reason: string | null;
+            user_id: components["schemas"]["UserId"];
+        };
+        /** @description A page of holds on users. */
+        UserHoldPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            user_holds: components["schemas"]["UserHold"][];
+        };
+        /** @description A one-to-one thread that a user's hold covers. */
+        UserHoldThread: {
+            created_at: components["schemas"]["Time"];
+            /** @enum {string} */
+            encryption: "e2e" | "server";
+            participant_ids: components["schemas"]["UserId"][];
+            thread_id: components["schemas"]["ThreadId"];
+        };
+        /** @description A page of the threads that a user's hold covers. */
+        UserHoldThreadPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            threads: components["schemas"]["UserHoldThread"][];
+        };
         /** @description An opaque user id. */
         UserId: string;
         /** @description The devices and prekey bundles of one user. */
@@ -10299,6 +10558,10 @@ export interface components {
             dead_letters?: boolean | null;
             since?: string | null;
         };
+        /** @description The workspace that the cluster hosts. */
+        Workspace: {
+            name: string | null;
+        };
     };
     responses: never;
     parameters: never;
@@ -10374,6 +10637,10 @@ export type AssetLinks = components['schemas']['AssetLinks'];
 export type AssistantFrame = components['schemas']['AssistantFrame'];
 export type Attachment = components['schemas']['Attachment'];
 export type AttributedLink = components['schemas']['AttributedLink'];
+export type AuditCategory = components['schemas']['AuditCategory'];
+export type AuditOutcome = components['schemas']['AuditOutcome'];
+export type AuditRecord = components['schemas']['AuditRecord'];
+export type AuditRecordPage = components['schemas']['AuditRecordPage'];
 export type AuthenticatedFrame = components['schemas']['AuthenticatedFrame'];
 export type AuthFrame = components['schemas']['AuthFrame'];
 export type AuthorType = components['schemas']['AuthorType'];
@@ -10614,8 +10881,10 @@ export type NewThread = components['schemas']['NewThread'];
 export type NewThreadExport = components['schemas']['NewThreadExport'];
 export type NewThreadInvite = components['schemas']['NewThreadInvite'];
 export type NewUserGroup = components['schemas']['NewUserGroup'];
+export type NewUserHold = components['schemas']['NewUserHold'];
 export type NewVote = components['schemas']['NewVote'];
 export type NewWebhook = components['schemas']['NewWebhook'];
+export type NewWorkspace = components['schemas']['NewWorkspace'];
 export type NotificationDevice = components['schemas']['NotificationDevice'];
 export type NotificationLevels = components['schemas']['NotificationLevels'];
 export type NotificationLevelsChange = components['schemas']['NotificationLevelsChange'];
@@ -10704,6 +10973,8 @@ export type ReplyThreadChange = components['schemas']['ReplyThreadChange'];
 export type ReplyThreadFrame = components['schemas']['ReplyThreadFrame'];
 export type ReplyThreadPage = components['schemas']['ReplyThreadPage'];
 export type Report = components['schemas']['Report'];
+export type ReportContext = components['schemas']['ReportContext'];
+export type ReportedThread = components['schemas']['ReportedThread'];
 export type ReportId = components['schemas']['ReportId'];
 export type Resetting = components['schemas']['Resetting'];
 export type RetentionPreview = components['schemas']['RetentionPreview'];
@@ -10794,6 +11065,10 @@ export type UserGroupChannel = components['schemas']['UserGroupChannel'];
 export type UserGroupMemberPage = components['schemas']['UserGroupMemberPage'];
 export type UserGroupMembersChange = components['schemas']['UserGroupMembersChange'];
 export type UserGroupPage = components['schemas']['UserGroupPage'];
+export type UserHold = components['schemas']['UserHold'];
+export type UserHoldPage = components['schemas']['UserHoldPage'];
+export type UserHoldThread = components['schemas']['UserHoldThread'];
+export type UserHoldThreadPage = components['schemas']['UserHoldThreadPage'];
 export type UserId = components['schemas']['UserId'];
 export type UserKeys = components['schemas']['UserKeys'];
 export type UserPage = components['schemas']['UserPage'];
@@ -10812,6 +11087,7 @@ export type WebhookLoggedRequest = components['schemas']['WebhookLoggedRequest']
 export type WebhookLoggedResponse = components['schemas']['WebhookLoggedResponse'];
 export type WebhookQueueStatus = components['schemas']['WebhookQueueStatus'];
 export type WebhookReplay = components['schemas']['WebhookReplay'];
+export type Workspace = components['schemas']['Workspace'];
 export type HeaderAllow = components['headers']['Allow'];
 export type HeaderCacheControl = components['headers']['Cache-Control'];
 export type HeaderETag = components['headers']['ETag'];
@@ -11114,6 +11390,45 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["AccessChangePage"];
+                };
+            };
+        };
+    };
+    listAuditRecords: {
+        parameters: {
+            query?: {
+                /** @description Return only this kind of request. */
+                category?: components["schemas"]["AuditCategory"];
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description Return only requests that concern this message. */
+                message_id?: components["schemas"]["MessageId"];
+                /** @description Return only requests with this outcome. */
+                outcome?: components["schemas"]["AuditOutcome"];
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description Return only records from this time on. */
+                since?: components["schemas"]["Time"];
+                /** @description Return only requests that concern this thread. */
+                thread_id?: components["schemas"]["ThreadId"];
+                /** @description Return only records before this time. */
+                until?: components["schemas"]["Time"];
+                /** @description Return only requests that this user made, or that concern this user. */
+                user_id?: components["schemas"]["UserId"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of records. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AuditRecordPage"];
                 };
             };
         };
@@ -11881,6 +12196,66 @@ export interface operations {
             };
         };
     };
+    getReportContext: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The report id. */
+                report_id: string;
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The current state of what was reported. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ReportContext"];
+                };
+            };
+        };
+    };
+    downloadReportedFile: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */
+                "If-None-Match"?: string;
+            };
+            path: {
+                /** @description The file id. */
+                asset_id: string;
+                /** @description The report id. */
+                report_id: string;
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The file. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description The requested range of the file. */
+            206: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     resolveReport: {
         parameters: {
             query?: never;
@@ -12475,6 +12850,110 @@ export interface operations {
             };
         };
     };
+    listUserHolds: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of holds, in no particular order. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserHoldPage"];
+                };
+            };
+        };
+    };
+    placeUserHold: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "reason": "Case 2031-17"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewUserHold"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    releaseUserHold: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listUserHoldThreads: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The user id, or `me` for the authenticated user. */
+                user_id: components["schemas"]["UserRef"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of threads, in no particular order. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UserHoldThreadPage"];
+                };
+            };
+        };
+    };
     listAccounts: {
         parameters: {
             query?: {
@@ -12999,6 +13478,33 @@ export interface operations {
             cookie?: never;
         };
         requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    setWorkspace: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "Acme"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewWorkspace"];
+            };
+        };
         responses: {
             /** @description The request succeeded. */
             204: {
@@ -15502,6 +16008,8 @@ export interface operations {
             query?: {
                 /** @description The `next_cursor` value from the previous page. */
                 cursor?: string;
+                /** @description Up to 100 thread ids, separated by commas. Returns these threads in the order requested, including hidden threads and message requests, and omits those that you cannot view. The other parameters then have no effect. */
+                ids?: string;
                 /** @description Lists only threads whose metadata has this key with the value `metadata_value`. */
                 metadata_key?: string;
                 /** @description Required with `metadata_key`. Matches an equal string, and a number or boolean that is written this way. */
@@ -15510,8 +16018,6 @@ export interface operations {
                 page_size?: number;
                 /** @description `requested` lists message requests: threads that users you do not know added you to and that you have not accepted. They appear only in this list. */
                 state?: "accepted" | "requested";
-                /** @description Up to 100 thread ids, separated by commas. Returns these threads in the order requested, including hidden threads and message requests, and omits those that you cannot view. The other parameters then have no effect. */
-                ids?: string;
                 /** @description Lists only threads of this type. */
                 type?: "1_TO_1" | "GROUP" | "CHANNEL";
             };
@@ -19100,6 +19606,26 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["QueuedDelivery"];
+                };
+            };
+        };
+    };
+    getWorkspace: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The workspace. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Workspace"];
                 };
             };
         };

@@ -21,6 +21,7 @@ mod later;
 mod mail;
 mod notifications;
 mod organization;
+mod oversight;
 mod polls;
 mod profiles;
 mod readable;
@@ -372,6 +373,7 @@ async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_i
     tasks::all(&scene).await;
     imports::all(&scene).await;
     admin::all(&scene).await;
+    oversight::all(&scene).await;
     organization::all(&scene).await;
     twice::sending(&scene).await;
     twice::every_post(&scene).await;

@@ -4,6 +4,7 @@
 //! Must not know: who may change a message, and until when; the thread's shard does.
 
 use crate::GatewayState;
+use crate::middleware::audited;
 use crate::parse::body::read_with;
 use crate::parse::envelopes::{MAY_DIFFER, MessageChange, allow_mismatch};
 use crate::parse::extract::{Caller, MessagePath, ReactionPath, idempotency_key};
@@ -134,8 +135,7 @@ pub(crate) async fn delete(
     path: MessagePath,
 ) -> Result<Response, ApiError> {
     let id = path.id()?;
-    messages::delete(state.actor(&actor), id).await?;
-    Ok(no_content())
+    Ok(audited::deleted(messages::delete(state.actor(&actor), id).await?))
 }
 
 /// `POST /v1/messages/{id}/reactions`

@@ -14,6 +14,7 @@ pub(crate) mod retention_preview;
 use super::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, Programs, READ, Shape, Verb, WRITE, success};
 use super::respond::{json, no_content};
 use crate::GatewayState;
+use crate::middleware::audited;
 use crate::middleware::programs::is_moderation_key;
 use crate::parse::cursor::{CursorSeal, List, NextCursor};
 use crate::parse::extract::{Caller, MessagePath, Params, ThreadPath, UserPath};
@@ -216,6 +217,5 @@ async fn delete(
 ) -> Result<Response, ApiError> {
     let id = path.id()?;
     check_moderator(&state, &who).await?;
-    messages::moderate(state.actor(&who), id).await?;
-    Ok(no_content())
+    Ok(audited::deleted(messages::moderate(state.actor(&who), id).await?))
 }

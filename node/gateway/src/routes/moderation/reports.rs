@@ -38,8 +38,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     tag: "users",
     summary: "Report a message, thread or user",
     about: "You can report a thread that you participate in, a message in such a thread, or a user who shares a \
-        thread with you. Operators see who sent the message, when, and in which thread. They do not see its content, \
-        unless the note quotes it. Reports are kept for 90 days, up to the latest 100 per user.",
+        thread with you. Moderators see who sent the message, when, and in which thread. They can read it only if the \
+        server can, and until it is deleted. Reports are kept for 90 days, up to the latest 100 per user.",
     key: Key::Honoured,
     body: body::<NewReport>(|| json!({ "message_id": A_MESSAGE, "reason": "spam", "note": "Sells watches." })),
     successes: &[success::<View>(202, "The report was stored.")],

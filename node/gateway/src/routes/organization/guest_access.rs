@@ -68,7 +68,7 @@ const OWN: &[&str] = &[
     "beginExport", "downloadExport", "getTask", "cancelTask", "downloadTaskOutput",
     "uploadAsset", "createUpload", "markInboxSeen", "snoozeReminder", "deleteReminder", "updateScheduledMessage",
     "cancelScheduledMessage",
-    "getCapabilities", "listCustomEmoji", "downloadCustomEmoji",
+    "getCapabilities", "getWorkspace", "listCustomEmoji", "downloadCustomEmoji",
 ];
 
 /// The operations that are [`GuestAccess::Scoped`].

@@ -1,6 +1,6 @@
 //! Use cases of a cluster's admins and moderators.
 //!
-//! Owns: lists that span all shards, storage use, report resolutions and custom emoji.
+//! Owns: lists that span all shards, storage use, report resolutions, custom emoji and the workspace's name.
 //! Must not know: HTTP; who may call them. The caller checks the role.
 //! Invariants: a page costs a bounded number of queries, so it can be short or empty without being the last.
 
@@ -13,10 +13,12 @@ use messenger_proto::api_key::{ApiKeyPlace, ApiKeysQuery, ListedApiKey};
 use messenger_proto::asset::AssetRoomQuery;
 use messenger_proto::custom_emoji::{CustomEmoji, CustomEmojiQuery, EmojiImage, EmojiImageQuery, SetCustomEmoji};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ReportId, ShardId, UserId};
 use messenger_proto::private_data::DataName;
 use messenger_proto::request::{CommandHeader, Operation, Routed, ShardQuery};
 use messenger_proto::wire::Wire;
+use messenger_proto::workspace::{SetWorkspaceName, Workspace, WorkspaceQuery};
 use messenger_router::Router;
 use messenger_storage::media::pictures;
 use tokio::time::Instant;
@@ -140,6 +142,22 @@ pub async fn storage_of(actor: Actor<'_>, user: &UserId) -> Result<u64, Refusal>
 /// [`ErrorCode::NotFound`]; the shard's refusal.
 pub async fn resolve_report(actor: Actor<'_>, reporter: UserId, id: ReportId, resolved: bool) -> Result<(), Refusal> {
     run(actor, ResolveReport { reporter, id, by: resolved.then(|| actor.identity.user.clone()) }).await
+}
+
+/// The workspace's settings.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn workspace(actor: Actor<'_>) -> Result<Workspace, Refusal> {
+    if actor.router.has(Feature::WorkspaceName) { actor.ask(WorkspaceQuery {}).await } else { Ok(Workspace::default()) }
+}
+
+/// Sets or removes the workspace's name.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn set_workspace_name(actor: Actor<'_>, name: Option<String>) -> Result<(), Refusal> {
+    run(actor, SetWorkspaceName { name }).await
 }
 
 /// All custom emoji.

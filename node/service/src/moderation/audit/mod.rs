@@ -2,14 +2,16 @@
 //!
 //! Owns: the records of writes, how they come into files, how those are read and checked; counts by sender, by thread and of
 //! how long messages take.
-//! Must not know: routes and frames, who may read the log, other nodes.
+//! Must not know: routes and frames, who may read the log.
 //! Invariants: noting a write takes no lock and waits for nobody: it is put on a bounded queue, behind which one thread per
 //! node renders, chains and writes. What does not fit is counted, and the log says how much that was. An answer does not
 //! wait for its record: `kill -9` loses what came within the last [`writer::GATHER`] and what the thread was about to hand
 //! to the system, at most [`WRITES_QUEUED`] records; what was handed over survives it. A loss of power loses up to
 //! [`writer::SYNC_EVERY`] more. Failing to write stops nobody's work.
 
+mod backward;
 mod busiest;
+pub mod cluster;
 pub mod log;
 pub mod read;
 pub mod record;
@@ -187,7 +189,9 @@ impl Audit {
         let part = |(stream, (head, chain)): (Stream, (u64, Chain))| {
             read::part(dir, stream, query).map(|part| read::with_head(part, head, chain))
         };
-        let parts = Stream::ALL.into_iter().zip(ends).map(part).collect::<io::Result<_>>()?;
+        let is_wanted = |stream: Stream| query.refused.is_none_or(|refused| refused == (stream == Stream::Refused));
+        let logs = Stream::ALL.into_iter().zip(ends).filter(|(stream, _)| is_wanted(*stream));
+        let parts = logs.map(part).collect::<io::Result<_>>()?;
         Ok(AuditPage { parts })
     }
 

@@ -6,6 +6,7 @@
 //! time as far as it goes, and what it leaves out is on a later one: a place in each log stands for what was seen of it, so
 //! that nothing is left out or shown twice, however late it is written.
 
+use super::backward;
 use super::record::{Chain, without_body_hash};
 use super::segment::{self, Head, Stream};
 use messenger_proto::audit::{AuditLine, AuditPart, AuditQuery};
@@ -41,12 +42,30 @@ struct Seen<'a> {
     #[serde(borrow)]
     trace_id: Option<&'a str>,
     status: Option<u32>,
+    #[serde(borrow)]
+    method: Option<&'a str>,
+    #[serde(borrow)]
+    route: Option<&'a str>,
+    detail: Option<String>,
+}
+
+impl Seen<'_> {
+    /// See [`AuditQuery::actions`].
+    fn is_action(&self, pattern: &str) -> bool {
+        let Some(wanted) = self.method.and_then(|method| pattern.strip_prefix(method)?.strip_prefix(' ')) else {
+            return false;
+        };
+        let (wanted, detail) = wanted.split_once(' ').map_or((wanted, None), |(route, detail)| (route, Some(detail)));
+        let route = self.route.unwrap_or_default();
+        wanted.strip_suffix('*').map_or(route == wanted, |prefix| route.starts_with(prefix))
+            && (detail.is_none() || detail == self.detail.as_deref())
+    }
 }
 
 fn fits(query: &AuditQuery, line: &[u8]) -> bool {
-    let AuditQuery { user, device, thread, message, address, status, trace, .. } = query;
+    let AuditQuery { user, device, thread, message, address, status, trace, actions, .. } = query;
     let unasked = user.is_none() && device.is_none() && thread.is_none() && message.is_none();
-    if unasked && address.is_none() && status.is_none() && trace.is_none() {
+    if unasked && address.is_none() && status.is_none() && trace.is_none() && actions.is_empty() {
         return true;
     }
     let Ok(seen) = serde_json::from_slice::<Seen>(line) else { return false };
@@ -61,6 +80,7 @@ fn fits(query: &AuditQuery, line: &[u8]) -> bool {
         && same(address.as_deref(), seen.address)
         && same(trace.as_deref(), seen.trace_id)
         && status.is_none_or(|status| seen.status == Some(status))
+        && (actions.is_empty() || actions.iter().any(|pattern| seen.is_action(pattern)))
 }
 
 /// Answers from one log.
@@ -75,6 +95,11 @@ pub fn part(dir: &Path, stream: Stream, query: &AuditQuery) -> io::Result<AuditP
     let refused = stream == Stream::Refused;
     let part = AuditPart { refused, lines: Vec::new(), to: after, reached: None, head: 0, chain: String::new() };
     let mut scan = Scan { query, part, after, bytes: 0, limit: query.limit.clamp(1, LIMIT_MAX) as usize };
+    if query.newest_first {
+        let is_skipped = |head: &Head| head.n >= u64::MAX - after || head.at() >= query.until;
+        backward::lines(dir, stream, is_skipped, |line| scan.line(line) == Flow::More)?;
+        return Ok(scan.part);
+    }
     for number in beginning(dir, stream, after, query.since)? {
         let file = match File::open(segment::path(dir, stream, number)) {
             // It went meanwhile.
@@ -141,12 +166,16 @@ impl Scan<'_> {
 
     fn line(&mut self, line: &[u8]) -> Flow {
         let Some(head) = Head::of(line) else { return Flow::More };
-        if head.n <= self.after {
+        let AuditQuery { since, until, newest_first, .. } = *self.query;
+        let written_at = head.at();
+        let ordered = |value: u64| if newest_first { u64::MAX - value } else { value };
+        let (n, at) = (ordered(head.n), Millis(ordered(written_at.0)));
+        if n <= self.after {
             return Flow::More;
         }
         self.bytes += line.len() as u64;
-        let at = head.at();
-        if at >= self.query.until {
+        let is_past_end = if newest_first { written_at < since } else { written_at >= until };
+        if is_past_end {
             return Flow::Enough;
         }
         // There is more, and this is the first of it.
@@ -154,12 +183,12 @@ impl Scan<'_> {
             self.part.reached = Some(self.part.reached.unwrap_or(at).min(at));
             return Flow::Enough;
         }
-        self.part.to = head.n;
-        if at >= self.query.since
+        self.part.to = n;
+        if (since..until).contains(&written_at)
             && fits(self.query, line)
             && let Ok(json) = std::str::from_utf8(line)
         {
-            self.part.lines.push(AuditLine { n: head.n, at, json: without_body_hash(json) });
+            self.part.lines.push(AuditLine { n, at, json: without_body_hash(json) });
         }
         Flow::More
     }

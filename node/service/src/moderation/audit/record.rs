@@ -11,6 +11,7 @@ use messenger_base::api::trace::TraceId;
 use messenger_base::auth::{Holder, Identity};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, NodeId, ReportId, ShardId, ThreadId, UserId};
+use messenger_proto::moderation::DeletedMessage;
 use messenger_proto::webhook::WebhookId;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -76,6 +77,12 @@ pub struct Target {
     pub webhook: Option<WebhookId>,
     /// What an admin changed, such as `role=moderator`. It is short, and contains no secrets or free text.
     pub detail: Option<String>,
+}
+
+impl From<DeletedMessage> for Target {
+    fn from(DeletedMessage { thread, sender }: DeletedMessage) -> Self {
+        Self { thread: Some(thread), user: Some(sender), ..Self::default() }
+    }
 }
 
 /// How a write ended.

@@ -21,20 +21,7 @@ fn clock() -> Clock {
 }
 
 fn everything() -> AuditQuery {
-    AuditQuery {
-        since: Millis(0),
-        until: Millis(u64::MAX),
-        user: None,
-        device: None,
-        thread: None,
-        message: None,
-        address: None,
-        status: None,
-        trace: None,
-        writes_after: 0,
-        refused_after: 0,
-        limit: 200,
-    }
+    AuditQuery { until: Millis(u64::MAX), limit: 200, ..AuditQuery::default() }
 }
 
 fn refused(user: &str) -> Record {
@@ -201,5 +188,37 @@ proptest! {
         all.sort();
         prop_assert!(got.windows(2).all(|pair| pair[0].0 <= pair[1].0), "in order of time");
         prop_assert_eq!(sorted, all);
+    }
+}
+
+#[test]
+fn newest_first_returns_the_same_records_in_reverse() {
+    let data = tempfile::tempdir().unwrap();
+    // Each start begins a segment, and each segment has several blocks.
+    for start in 0..3 {
+        let audit = Audit::start(parts(data.path()), clock()).unwrap();
+        for n in start * 700..(start + 1) * 700 {
+            let (method, route) = if n % 7 == 0 { ("DELETE", "/v1/admin/users") } else { ("POST", "/v1/threads") };
+            audit.note(Record { at: Millis(NOW.0 + n), method, route, ..record("ann") });
+        }
+        audit.note(refused("ben"));
+        audit.close();
+    }
+    let audit = Audit::start(parts(data.path()), clock()).unwrap();
+    let accepted = AuditQuery { refused: Some(false), user: Some(UserId::new("ann").unwrap()), ..everything() };
+    let by_action = |action: &str| AuditQuery { actions: vec![action.to_owned()], ..accepted.clone() };
+    for (query, count) in [
+        (accepted.clone(), 2_100),
+        (AuditQuery { since: Millis(NOW.0 + 650), until: Millis(NOW.0 + 1_001), ..accepted.clone() }, 351),
+        (by_action("DELETE /v1/admin/*"), 300),
+        (by_action("DELETE /v1/admin/users"), 300),
+        (by_action("DELETE /v1/admin"), 0),
+        (AuditQuery { refused: Some(true), actions: vec!["POST *".to_owned()], ..everything() }, 3),
+    ] {
+        let json = |query: &AuditQuery| pages(&audit, query, 170).into_iter().map(|line| line.json).collect::<Vec<_>>();
+        let mut expected = json(&query);
+        expected.reverse();
+        assert_eq!(expected.len(), count, "{query:?}");
+        assert_eq!(json(&AuditQuery { newest_first: true, ..query }), expected);
     }
 }

@@ -202,6 +202,9 @@ fn review_text(preview: &ConfirmationPreview, restored: &[Restored]) -> String {
         "  Erasure resumes, except in {} held threads. Later holds are lost.",
         preview.held_threads.len()
     );
+    if !preview.held_users.is_empty() {
+        let _ = writeln!(text, "  The one-to-one threads of {} users stay held too.", preview.held_users.len());
+    }
     for PostponedJobs { kind, waiting } in &preview.jobs {
         let _ = writeln!(text, "  {kind}: {} ({waiting} waiting)", effect_of(kind));
         if kind == SCHEDULED_MESSAGE.as_str() {

@@ -89,6 +89,9 @@ families! {
     account: AccountKey,
     profile: ProfileKey,
     deleted_user: DeletedUserKey,
+    // A legal hold outlives the account.
+    user_hold: UserHoldKey,
+    retained_thread: RetainedThreadKey,
     // Its assets go with the last messages that name them, and groups that show them.
     asset_room: AssetRoomKey,
 }

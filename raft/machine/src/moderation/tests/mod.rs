@@ -6,3 +6,4 @@ pub(crate) mod preserved;
 pub(crate) mod reports;
 pub(crate) mod retention;
 pub(crate) mod suspension;
+pub(crate) mod user_holds;

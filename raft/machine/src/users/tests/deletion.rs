@@ -105,7 +105,7 @@ pub(crate) fn settle_outbox(shard: &mut Shard) {
 }
 
 /// Tells ann's threads what is due.
-fn tell_threads(shard: &mut Shard) {
+pub(crate) fn tell_threads(shard: &mut Shard) {
     let (ann, threads) = (user("ann"), threads_told(&shard.tables, &user("ann")).unwrap());
     let snapshot = member_snapshot_of(&shard.tables, &ann).unwrap();
     let version = snapshot.version;
@@ -123,7 +123,7 @@ fn left_to_erase(shard: &mut Shard, released: Vec<NameId>, left: Vec<ThreadId>) 
 }
 
 /// Does what is left to do, as the job does. How many steps it took.
-fn finish(shard: &mut Shard) -> usize {
+pub(crate) fn finish(shard: &mut Shard) -> usize {
     let (mut released, mut left) = (Vec::new(), Vec::new());
     for steps in 1.. {
         let (next, waits) = left_to_erase(shard, released, left);

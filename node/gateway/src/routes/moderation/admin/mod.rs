@@ -6,17 +6,21 @@
 //! both scopes is admitted, so no API key or app has these rights. The exception is [`ModeratorOrKey`].
 
 pub(crate) mod access_changes;
+pub(crate) mod audit;
 pub(crate) mod claims;
 pub(crate) mod compliance;
 pub(crate) mod integrations;
 pub(crate) mod invites;
 pub(crate) mod keys;
 pub(crate) mod link_requests;
+pub(crate) mod report_context;
 pub(crate) mod reports;
 pub(crate) mod service_accounts;
 pub(crate) mod storage;
+pub(crate) mod user_holds;
 pub(crate) mod users;
 pub(crate) mod values;
+pub(crate) mod workspace;
 
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
