@@ -14,6 +14,7 @@ import { preference } from "./state/preferences";
 import { deleteShares } from "./state/share";
 import { finish, takeReturn } from "./state/sign-in";
 import { account, signedOut } from "./state/store";
+import { followWorkspaceName } from "./state/workspace";
 import { App } from "./ui/app";
 import { listenForShortcuts } from "./ui/conversation/extras";
 
@@ -33,6 +34,7 @@ effect(() => {
 });
 deleteShares("expired");
 countInTitle();
+followWorkspaceName();
 keepWoken();
 hearWorker();
 listenForShortcuts();

@@ -70,6 +70,7 @@ test("administration", async (steps) => {
     await root.getByRole("searchbox", { name: "Search channels" }).fill("img");
     await button(root, `Manage: ${HOSTILE}`).click();
     await root.getByRole("menuitem", { name: "Archive" }).click();
+    await confirm(root, "Archive for everyone");
     await item(root, "All channels", "Private").getByText("Archived").waitFor();
     await root.getByRole("searchbox", { name: "Search channels" }).fill("");
     await button(root, "Manage: general").click();
@@ -203,8 +204,9 @@ test("administration", async (steps) => {
     await asMallory("POST", "/v1/assets", Buffer.alloc(300_000, 1));
     await open(root, "Storage");
     await item(root, "Highest storage use", "Mallory").waitFor();
-    await button(root, "Release hold: general").waitFor();
     await lookAtBothSizes(root, "storage");
+    await open(root, "Legal holds");
+    await button(root, "Release hold: general").waitFor();
   });
 
   await steps.test("an admin changes a role, resets a password and deletes an account", async () => {

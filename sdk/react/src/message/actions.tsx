@@ -13,6 +13,8 @@ export interface MessageHandlers {
   onShowDetails?: ((message: Message) => void) | undefined;
   onShowEdits?: ((message: Message) => void) | undefined;
   onSelectMessage?: ((message: Message) => void) | undefined;
+  /** Deletes a message with a moderator's rights, after the user has confirmed it. It is offered where **Delete** is not. */
+  onModerate?: ((message: Message) => void) | undefined;
   /** Changes the entries of a message's menu. `null` is a separator. */
   messageMenu?: ((message: Message, items: (MenuItem | null)[]) => (MenuItem | null)[]) | undefined;
 }
@@ -25,8 +27,8 @@ export interface MessageActions extends MessageHandlers {
   jump(id: string): void;
 }
 
-export function handlersIn({ onForward, onShowDetails, onShowEdits, messageMenu }: MessageHandlers): MessageHandlers {
-  return { onForward, onShowDetails, onShowEdits, messageMenu };
+export function handlersIn({ onForward, onShowDetails, onShowEdits, onModerate, messageMenu }: MessageHandlers): MessageHandlers {
+  return { onForward, onShowDetails, onShowEdits, onModerate, messageMenu };
 }
 
 export const canReact = (thread: Thread, message: Message): boolean =>

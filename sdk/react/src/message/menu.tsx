@@ -86,7 +86,11 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
   const remove = (): void => ask(ui, wordsOf(t).deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
   const words = stringsOf(t, actionStrings);
   const canMark = !thread.left && thread.state === "accepted" && message.rootId === undefined;
-  const report = (): void => withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }), fail);
+  const report = (): void =>
+    withLazy(extrasChunk, ({ openReport }) => openReport(ui, { message: message.id }, thread.readable === true), fail);
+  const canModerate = actions.onModerate !== undefined && !canDelete(ui, thread, message);
+  const moderate = (): void =>
+    ask(ui, words.moderateAsk(ui.authorOf(message)), words.moderateHint, t.delete, () => actions.onModerate?.(message));
   const items: (MenuItem | null | false)[] = [
     canReply && { icon: "reply", label: t.reply, run: () => actions.reply?.(message) },
     canReply && { icon: "thread", label: t.replyInThread, run: () => actions.openReplies?.(message.rootId ?? message.id) },
@@ -113,10 +117,11 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     select,
     info,
     ...shortcutItems(ui, thread, message.id),
-    (hide !== false || canDelete(ui, thread, message)) && null,
+    (hide !== false || canModerate || canDelete(ui, thread, message)) && null,
     !thread.left && message.sender !== me && { icon: moreIcons.flag, label: words.report, danger: true, run: report },
     hide,
     canDelete(ui, thread, message) && { icon: moreIcons.trash, label: t.delete, danger: true, run: remove },
+    canModerate && { icon: moreIcons.shield, label: words.moderate, danger: true, run: moderate },
   ];
   return items.filter((item) => item !== false);
 }

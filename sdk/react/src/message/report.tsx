@@ -10,7 +10,7 @@ const NOTE_MAX = 300;
 
 type Subject = { message: string } | { thread: string } | { user: string };
 
-function Report({ subject }: { subject: Subject }): ReactElement {
+function Report({ subject, isReadable }: { subject: Subject; isReadable: boolean }): ReactElement {
   const { chat, t, dialogs, closeDialog, notify, explain } = useUi();
   const words = stringsOf(t, actions);
   const name = useId();
@@ -41,7 +41,7 @@ function Report({ subject }: { subject: Subject }): ReactElement {
     <Dialog title={words.report} footer={footer}>
       <div className="stack">
         <p className="quiet small">
-          {words.reportHint} {"message" in subject && words.reportOmitsText}
+          {words.reportHint} {"message" in subject && (isReadable ? words.reportShowsText : words.reportOmitsText)}
         </p>
         <div role="radiogroup" aria-label={words.reportReason}>
           {Object.entries(words.reasons).map(([value, label]) => (
@@ -72,6 +72,7 @@ function Report({ subject }: { subject: Subject }): ReactElement {
   );
 }
 
-export function openReport(ui: Ui, subject: Subject): void {
-  ui.openDialog(<Report subject={subject} />);
+/** `isReadable` is true for a message that the server can read, and that moderators will therefore see. */
+export function openReport(ui: Ui, subject: Subject, isReadable = false): void {
+  ui.openDialog(<Report subject={subject} isReadable={isReadable} />);
 }

@@ -1,6 +1,9 @@
 /** Administration of a cluster: accounts, invites, reports, channels, API keys and storage. */
 import type { Api } from "../api.js";
+import type { ReportContext } from "../generated/schema.js";
 import { call, pageOf, route } from "./json-calls.js";
+
+export type { ReportContext };
 
 export type ServerRole = "user" | "moderator" | "admin";
 export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim";
@@ -297,6 +300,22 @@ export class Administration {
   /** Lists reports, oldest first. Moderators and API keys with the `moderation` scope can call it. */
   reports(status?: "open" | "resolved", cursor: string | null = null): Promise<AdminPage<AbuseReport>> {
     return this.#page("/v1/moderation/reports", "reports", cursor, { status });
+  }
+
+  /** Returns the reported thread, and the message if the server can read it. API keys cannot call it. Each request is audited. */
+  reportContext({ reporter, report_id }: Pick<AbuseReport, "reporter" | "report_id">): Promise<ReportContext> {
+    return call(this.#api, "GET", route`/v1/admin/reports/${reporter}/${report_id}/context`);
+  }
+
+  /** Downloads an attachment of the message that `reportContext` returns. */
+  reportedFile({ reporter, report_id }: Pick<AbuseReport, "reporter" | "report_id">, fileId: string): Promise<Blob> {
+    const path = { user_id: reporter, report_id, asset_id: fileId };
+    return this.#api.download("/v1/admin/reports/{user_id}/{report_id}/files/{asset_id}", { path });
+  }
+
+  /** Names the workspace. Every user can read the name with `GET /v1/workspace`. */
+  setWorkspaceName(name: string | null): Promise<undefined> {
+    return call(this.#api, "PUT", "/v1/admin/workspace", { name });
   }
 
   /** Moderators and API keys with the `moderation` scope can call it. */

@@ -6,6 +6,7 @@ export * from "./retention.js";
 export * from "./access-changes.js";
 export * from "./link-requests.js";
 export * from "./admin.js";
+export * from "./audit.js";
 export * from "./compliance.js";
 export * from "./directories.js";
 export * from "./imported-people.js";

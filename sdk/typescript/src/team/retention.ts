@@ -7,10 +7,21 @@ import type {
   PreservedMessage,
   RetentionPreview,
   ThreadRetention,
+  UserHold,
+  UserHoldThread,
 } from "../generated/schema.js";
 import { call, items, route } from "./json-calls.js";
 
-export type { ClusterRetention, LegalHold, PendingRetention, PreservedMessage, RetentionPreview, ThreadRetention };
+export type {
+  ClusterRetention,
+  LegalHold,
+  PendingRetention,
+  PreservedMessage,
+  RetentionPreview,
+  ThreadRetention,
+  UserHold,
+  UserHoldThread,
+};
 
 export class Retention {
   readonly #api: Api;
@@ -81,6 +92,25 @@ export class Retention {
   /** Also erases the preserved messages and their files. */
   releaseHold(threadId: string): Promise<void> {
     return call(this.#api, "DELETE", route`/v1/admin/legal-holds/${threadId}`);
+  }
+
+  userHolds(): AsyncGenerator<UserHold, void> {
+    return items(this.#api, "/v1/admin/user-holds", "user_holds");
+  }
+
+  /** Holds every one-to-one thread that a user has or later gets, also after the account is deleted. */
+  placeUserHold(userId: string, reason?: string): Promise<void> {
+    return call(this.#api, "PUT", route`/v1/admin/user-holds/${userId}`, { reason });
+  }
+
+  /** The threads that a user's hold covers. Read each with `preserved`. */
+  userHoldThreads(userId: string): AsyncGenerator<UserHoldThread, void> {
+    return items(this.#api, route`/v1/admin/user-holds/${userId}/threads`, "threads");
+  }
+
+  /** Also erases the preserved messages of the threads that no other hold covers. */
+  releaseUserHold(userId: string): Promise<void> {
+    return call(this.#api, "DELETE", route`/v1/admin/user-holds/${userId}`);
   }
 
   #preview(path: string, seconds: number): Promise<RetentionPreview> {

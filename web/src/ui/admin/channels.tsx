@@ -13,7 +13,9 @@ import { ask, openDialog, openMenu, type MenuItem } from "../shared/dialog";
 import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
+import { archiveChannel, askToArchive } from "../team/archive";
 import { ListEnd, usePaged, useSettled } from "../team/loading";
+import { keepName } from "../team/workspace-name";
 import { ChannelRetention } from "./channel-retention";
 import { act, admin, SearchField } from "./parts";
 
@@ -43,7 +45,10 @@ function NewChannel({ onCreated }: { onCreated(): void }): JSX.Element {
 
 function menuOf(channel: ManagedChannel, reload: () => void): (MenuItem | null)[] {
   const { id, title } = channel;
-  const change = (body: Settings) => (): void => act(rest("PATCH", "/v1/channels/{id}", { path: { id }, body }), reload);
+  const update = (body: Settings): Promise<undefined> => rest("PATCH", "/v1/channels/{id}", { path: { id }, body });
+  const change = (body: Settings) => (): void => act(update(body), reload);
+  const removeDefault = (): void => act(keepName().then(() => update({ default: false })), reload);
+  const archive = (): void => askToArchive(channel.default, () => act(archiveChannel(id, channel.default), reload));
   const open = async (): Promise<void> => {
     await call("syncThread", { thread: id });
     go({ page: "thread", thread: id });
@@ -53,12 +58,12 @@ function menuOf(channel: ManagedChannel, reload: () => void): (MenuItem | null)[
     channel.joined && { icon: "hash", label: ta().openChannel, run: () => act(open()) },
     !channel.archived && { icon: moreIcons.shield, label: ta().joinAsAdmin, run: join },
     null,
-    !channel.archived && { icon: "people", label: channel.default ? ta().removeDefault : ta().addDefault, run: change({ default: !channel.default }) },
+    !channel.archived && { icon: "people", label: channel.default ? ta().removeDefault : ta().addDefault, run: channel.default ? removeDefault : change({ default: true }) },
     channel.visibility === "public"
       ? { icon: "lock", label: ta().makePrivate, run: change({ visibility: "private" }) }
       : { icon: "eye", label: ta().makePublic, run: () => ask(ta().publicAsk(title), ta().publicHint, ta().makePublic, change({ visibility: "public" })) },
     { icon: "clock", label: tt().retention, run: () => openDialog(<ChannelRetention channel={channel} />) },
-    { icon: "archive", label: channel.archived ? ta().unarchive : ta().archive, run: change({ archived: !channel.archived }) },
+    { icon: "archive", label: channel.archived ? ta().unarchive : ta().archive, run: channel.archived ? change({ archived: false }) : archive },
   ];
   return items.filter((item) => item !== false);
 }

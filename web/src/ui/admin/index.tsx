@@ -17,8 +17,10 @@ import { IconButton } from "#react/shared/icons";
 import { Progress, useValue } from "../team/loading";
 import "./admin.css";
 import { SlackApps } from "./apps";
+import { Audit } from "./audit";
 import { Channels } from "./channels";
 import { Emoji } from "./emoji";
+import { Holds } from "./holds";
 import { StoppedIntegrations } from "./integrations";
 import { Invites } from "./invites";
 import { Keys } from "./keys";
@@ -32,10 +34,11 @@ import { Reports } from "./reports";
 import { Start } from "./start";
 import { Storage } from "./storage";
 import { Users } from "./users";
+import { Webhooks } from "./webhooks";
 
 export { beforeStopping, Stopping } from "./integrations";
 
-const SECTIONS = { start: Start, users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, apps: SlackApps, emoji: Emoji, limits: Limits, storage: Storage, exports: Exports };
+const SECTIONS = { start: Start, users: Users, groups: Groups, invites: Invites, directory: Directory, reports: Reports, channels: Channels, keys: Keys, webhooks: Webhooks, apps: SlackApps, emoji: Emoji, limits: Limits, storage: Storage, holds: Holds, exports: Exports, audit: Audit };
 type Section = keyof typeof SECTIONS;
 const FOR_MODERATORS: Section[] = ["users", "reports"];
 

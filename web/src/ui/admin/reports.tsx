@@ -2,19 +2,38 @@
 
 import actions from "#react/strings/generated/actions";
 import { stringsOf } from "#react/strings/index";
-import type { AbuseReport, AdminOverview, ServerRole } from "messenger-sdk/team";
+import type { AbuseReport, AdminOverview, ReportContext, ServerRole } from "messenger-sdk/team";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
 import { authorOf, nameOf } from "../../state/store";
 import { ask } from "../shared/dialog";
-import { ListEnd, usePaged } from "../team/loading";
+import { ListEnd, Progress, usePaged, useValue } from "../team/loading";
 import { act, admin, Chips, dateOf, loadNames } from "./parts";
+import { Context } from "./report-context";
 import { openAccount } from "./users";
 
 /** The reported user, or the user who is accountable for the reported message or chat. */
 const accountOf = (report: AbuseReport): string => report.sender_id ?? report.thread_created_by ?? report.user_id ?? "";
+
+async function loadContext(report: AbuseReport): Promise<ReportContext> {
+  if (report.thread_id === undefined) return {};
+  const context = await admin.reportContext(report);
+  loadNames(context.thread?.participant_ids ?? []);
+  return context;
+}
+
+/** Whether an element has been on the screen. Each read of a message is audited, so a report is loaded only then. */
+function useWasVisible(element: { current: Element | null }): boolean {
+  const [wasVisible, setWasVisible] = useState(false);
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => entries.some(({ isIntersecting }) => isIntersecting) && setWasVisible(true));
+    if (element.current) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, []);
+  return wasVisible;
+}
 
 function Report({ report, role, onChange }: { report: AbuseReport; role: ServerRole; onChange(): void }): JSX.Element {
   const { message_id: message, thread_id: thread, author, resolved_by: resolver, resolved_at: resolvedAt } = report;
@@ -24,13 +43,19 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
   const name = authorOf({ sender, system, webhook });
   const revoke = (from: string, id: string): void => act(admin.revokeIncomingWebhook(from, id), onChange);
   const deleteMessage = (id: string): void => act(admin.deleteMessage(id).then(() => admin.setResolved(report, true)), onChange);
+  const card = useRef<HTMLLIElement>(null);
+  const wasVisible = useWasVisible(card);
+  const context = useValue(() => (wasVisible ? loadContext(report) : Promise.resolve(undefined)), String(wasVisible));
+  // The server cannot read an encrypted message, and so does not report whether it still exists.
+  const canDelete = context.value?.message !== undefined || context.value?.thread?.encryption === "e2e" || context.error !== null;
   return (
-    <li class="stack admin-card">
+    <li ref={card} class="stack admin-card">
       <div class="row">
         <h3 class="grow"><bdi>{message !== undefined ? ta().ofMessage(name) : report.thread_id !== undefined ? ta().ofThread(name) : name}</bdi></h3>
         <span class="badge bad">{stringsOf(t(), actions).reasons[report.reason]}</span>
       </div>
-      {report.note !== null && <blockquote class="description" dir="auto">{report.note}</blockquote>}
+      <Progress of={context} />
+      {context.value !== undefined ? <Context report={report} context={context.value} /> : context.error !== null && <bdi class="description">{report.note}</bdi>}
       <p class="quiet small">
         {(webhook !== undefined || system) && <bdi class="block">{ta().authorOwner(nameOf(sender))}</bdi>}
         <bdi>{ta().reportedBy(nameOf(report.reporter), dateOf(report.at))}</bdi>
@@ -42,7 +67,7 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
         {webhook !== undefined && thread !== undefined && (
           <button type="button" class="button danger" onClick={() => ask(ta().revokeWebhookAsk, ta().revokeWebhookHint, ta().revokeWebhook, () => revoke(thread, webhook.id))}>{ta().revokeWebhook}</button>
         )}
-        {message !== undefined && (
+        {message !== undefined && canDelete && (
           <button type="button" class="button danger" onClick={() => ask(ta().deleteMessageAsk, ta().deleteMessageHint, ta().deleteMessage, () => deleteMessage(message))}>{ta().deleteMessage}</button>
         )}
       </div>

@@ -17,6 +17,7 @@ import { openMenu, type MenuItem } from "../shared/dialog";
 import { useLoaded } from "../shared/loaded";
 import { OnDemand } from "../shared/on-demand";
 import { loadExtras, openGallery, withExtras } from "./extras";
+import { useModeration } from "./moderation";
 import type { SelectionProps } from "./selection";
 
 /** The number of messages that one request can delete. */
@@ -74,6 +75,7 @@ function Joined({ id }: { id: string }): JSX.Element {
     if (next.size > SELECTED_MAX) say(t().selectLimit(SELECTED_MAX));
     else setSelection(next);
   };
+  const moderate = useModeration();
   const showDetails = (): void => openPage(({ Details }) => <Details id={id} />);
   return (
     <Conversation
@@ -90,6 +92,7 @@ function Joined({ id }: { id: string }): JSX.Element {
       onSelectMessage={select}
       onForward={(message) => withExtras(({ openForward }) => openForward([message]))}
       onShowDetails={(message) => openPage(({ MessageInfo }) => <MessageInfo message={message} />)}
+      onModerate={moderate}
       onShowEdits={(message) => openPage(({ EditHistory }) => <EditHistory message={message} />)}
       headerActions={
         <>

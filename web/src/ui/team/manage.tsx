@@ -17,6 +17,7 @@ import { ask, Dialog, openDialog } from "../shared/dialog";
 import { Entry, Switch } from "../shared/entries";
 import { Icon, IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
+import { archiveChannel, askToArchive } from "./archive";
 import { LimitsEntry } from "./limits";
 import { ListEnd, perform, usePaged, useThreadChanges, type Paged } from "./loading";
 import { bans, channels, joinRequests, members, type UserRecord } from "./requests";
@@ -119,7 +120,7 @@ export function Manage({ thread }: { thread: Thread }): JSX.Element {
   const update = (change: Parameters<typeof channels.update>[1]) => (): void => perform(channels.update(id, change));
   const toPrivate = (): void => ask(tt().makePrivateAsk, tt().makePrivateHint, tt().makePrivate, update({ visibility: "private" }));
   const toPublic = (): void => ask(tt().makePublicAsk, tt().makePublicHint, tt().makePublic, update({ visibility: "public" }));
-  const archive = (): void => ask(tt().archiveAsk, tt().archiveHint, tt().archive, update({ archived: true }));
+  const archive = (): void => askToArchive(channel?.default === true, () => perform(archiveChannel(id, channel?.default === true)));
   return (
     <section>
       <h3 class="part">{channel ? tt().manageChannel : tt().manageGroup}</h3>

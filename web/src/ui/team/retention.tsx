@@ -16,7 +16,7 @@ import { Entry } from "../shared/entries";
 import { typed, useForm, Wrong } from "../shared/form";
 import { Icon } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
-import { ListEnd, perform, Progress, usePaged, useThreadChanges, useValue } from "./loading";
+import { perform, Progress, useThreadChanges, useValue } from "./loading";
 import { isAdminOf } from "./members";
 import { PreservedLink } from "./preserved";
 import { holds, isServerAdmin, retention, type AgeRequests, type LegalHold } from "./requests";
@@ -25,7 +25,7 @@ const DAY = 86_400;
 const YEAR = 365 * DAY;
 const AGES = [DAY, 7 * DAY, 30 * DAY, 90 * DAY, YEAR, 3 * YEAR, 7 * YEAR];
 /** The server allows 512 bytes, and a UTF-16 code unit takes up to three. */
-const REASON_MAX = 170;
+export const REASON_MAX = 170;
 
 function ageOf(seconds: number | null): string {
   if (seconds === null) return tt().noLimit;
@@ -90,11 +90,11 @@ function AgeChoice({ label, setting: { max_age_seconds: current }, warning, requ
   );
 }
 
-function release(hold: LegalHold, then: () => void): void {
+export function release(hold: LegalHold, then: () => void): void {
   ask(tt().releaseAsk, tt().releaseHint, tt().release, () => perform(holds.release(hold.thread_id), then));
 }
 
-const originOf = (hold: LegalHold): string => tt().holdBy(nameOf(hold.placed_by), dateTime(Date.parse(hold.created_at)));
+export const originOf = (hold: Pick<LegalHold, "placed_by" | "created_at">): string => tt().holdBy(nameOf(hold.placed_by), dateTime(Date.parse(hold.created_at)));
 
 export function Hold({ id }: { id: string }): JSX.Element {
   const hold = useValue(() => holds.of(id));
@@ -128,32 +128,14 @@ export function Hold({ id }: { id: string }): JSX.Element {
   );
 }
 
-/** The server's maximum age and all legal holds. Only a server admin can load them. */
+/** The server's maximum age. Only a server admin can load it. */
 export function ServerRetention(): JSX.Element {
   const age = useValue(retention.ofServer);
-  const list = usePaged((cursor) => holds.list(cursor));
   return (
     <div class="stack">
       <p class="quiet">{tt().serverAgeHint}</p>
       <Progress of={age} />
       {age.value !== undefined && <AgeForm label={tt().serverAge} setting={age.value} warning={tt().eraseServerHint} requests={retention.forServer()} onSaved={age.reload} />}
-      <section>
-        <h3 class="part">{tt().legalHolds}</h3>
-        <ul class="people">
-          {list.items.map((hold) => (
-            <li key={hold.thread_id} class="person">
-              <span class="lines">
-                <bdi class="clip name">{hold.title ?? hold.thread_id}</bdi>
-                {hold.reason !== null && <bdi class="description small">{hold.reason}</bdi>}
-                <span class="quiet small">{originOf(hold)}</span>
-                <PreservedLink id={hold.thread_id} />
-              </span>
-              <button type="button" class="button" aria-label={`${tt().release}: ${hold.title ?? hold.thread_id}`} onClick={() => release(hold, list.reload)}>{tt().release}</button>
-            </li>
-          ))}
-        </ul>
-        <ListEnd list={list} empty={tt().noHolds} />
-      </section>
     </div>
   );
 }

@@ -152,7 +152,7 @@ interface FieldProps {
   onChange(chosen: readonly Chosen[]): void;
 }
 
-function Field({
+export function ChosenField({
   label,
   action,
   choose,
@@ -180,9 +180,11 @@ function Field({
 }
 
 export function AccountsField(props: FieldProps): JSX.Element {
-  return <Field label={t().people} action={td().addPeople} choose={chooseAccounts} {...props} />;
+  return <ChosenField label={t().people} action={td().addPeople} choose={chooseAccounts} {...props} />;
 }
 
 export function ChannelsField({ withArchived = false, ...props }: FieldProps & { withArchived?: boolean }): JSX.Element {
-  return <Field label={t().channels} action={to().addChannels} choose={(choice) => chooseChannels(choice, withArchived)} {...props} />;
+  return (
+    <ChosenField label={t().channels} action={to().addChannels} choose={(choice) => chooseChannels(choice, withArchived)} {...props} />
+  );
 }

@@ -13,6 +13,7 @@ import { defaultChannels, NAME_KEY, workspaceName } from "../../../state/workspa
 import { typed, useForm, Wrong } from "../../shared/form";
 import { Progress, useValue } from "../../team/loading";
 import { channels } from "../../team/requests";
+import { nameChannel, storeName } from "../../team/workspace-name";
 import { Invites } from "../invites";
 import { admin, Chips } from "../parts";
 import { Import } from "./import";
@@ -42,19 +43,11 @@ async function mainChannel(): Promise<Channel | null> {
   return found.sort((a, b) => rank(b) - rank(a))[0] ?? null;
 }
 
-/** A request replaces all metadata, so the other keys are read first. */
-async function rename(thread: string, name: string): Promise<void> {
-  const path = { thread_id: thread };
-  const { metadata } = await api.get("/v1/threads/{thread_id}", { path });
-  await api.patch("/v1/threads/{thread_id}", { path, body: { metadata: { ...metadata, [NAME_KEY]: name } } });
-  await call("syncThread", { thread });
-}
-
 /** Makes an existing channel the default. That step is the last, so that a failure leaves the form as it is. */
 async function adopt({ id }: Channel, name: string, description: string): Promise<void> {
   await admin.joinChannel(id);
   if (description) await api.patch("/v1/threads/{thread_id}", { path: { thread_id: id }, body: { description } });
-  await rename(id, name);
+  await nameChannel(id, name);
   await directory.update(id, { default: true });
   await call("syncThread", { thread: id });
 }
@@ -67,13 +60,14 @@ function Workspace({ onDone }: { onDone(): void }): JSX.Element {
     async (data) => {
       const [name, title, description] = [typed(data, "name").trim(), typed(data, "title").trim(), typed(data, "description").trim()];
       const existing = channel ? undefined : await findChannel(title);
-      if (channel) await rename(channel.id, name);
+      if (channel) await nameChannel(channel.id, name);
       else if (existing) await adopt(existing, name, description);
       else
         await channels.create(
           { title, ...(description && { description }), visibility: "public", default: true, metadata: { [NAME_KEY]: name } },
           key,
         );
+      await storeName(name);
       onDone();
     },
     { ...tt().errors, channel_name_taken: tg().channelExists, forbidden: channel ? tg().notChannelAdmin : tg().noChannels },
