@@ -40,7 +40,7 @@ test("a backup that linking started is unsaved on both devices, until its key is
   const reminder = button(ann.page, "Protect your history");
   await reminder.waitFor();
 
-  await asking.getByRole("button", { name: /^Back up/ }).click();
+  await button(asking, "Save my messages first").click();
   await dialog(second, "Backup").getByText(UNSAVED).waitFor();
   await lookAtBoth(second, "backup-key-unsaved");
   await downloadKey(second);
