@@ -7,7 +7,7 @@ import { create, member, open } from "../support/messaging.mjs";
 import { absent, button, closeDialogs, details } from "../support/team.mjs";
 
 const all = stage();
-const KEPT = /You can download it here until/;
+const KEPT = /You can download it here until \d+ \w+ \d{4}/;
 
 async function openExport(page) {
   for (const name of ["Settings", "Account", "Download my data"]) await button(page, name).click();

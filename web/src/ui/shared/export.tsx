@@ -10,10 +10,10 @@ import type { Task } from "messenger-sdk";
 import { failureOf } from "messenger-sdk/chat";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { t } from "../../i18n";
+import { locale, t } from "../../i18n";
 import { td } from "../../i18n/dialogs";
 import { api } from "../../state/api";
-import { explain, ui } from "../../state/store";
+import { explain } from "../../state/store";
 import { useForm, Wrong } from "./form";
 
 const TASK = "/v1/tasks/{task_id}";
@@ -118,7 +118,7 @@ export function ExportForm<F extends string>(props: Props<F>): JSX.Element {
     };
   }, [latest]);
 
-  const moment = (time: string): string => ui.value.moment(Date.parse(time));
+  const moment = (time: string): string => new Date(time).toLocaleString(locale.value, { dateStyle: "medium", timeStyle: "short" });
   const { done = 0, total = null } = task?.progress ?? {};
   return (
     <form class="stack" onSubmit={form.submit}>
