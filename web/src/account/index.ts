@@ -7,6 +7,7 @@ import { isDeactivation } from "#sdk/chat/failure";
 import { Database, deleteDatabases } from "#sdk/chat/storage/database";
 import { listHandlers } from "#sdk/chat/tabs/list-handlers";
 import type { Running } from "#sdk/chat/tabs/link";
+import { ACCOUNT_DELETED } from "#sdk/realtime/live";
 import { Api, Servers } from "messenger-sdk";
 import { CallError, Chat, type Change } from "messenger-sdk/chat";
 import { openEncryption } from "messenger-sdk/encryption";
@@ -89,7 +90,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     onState(state) {
       // Unsent messages are most likely without a connection, when this module could not be loaded.
       if (state.state === "online") import("#sdk/chat/devices/sign-out").catch(() => undefined);
-      else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : /account.*deleted/i.test(state.detail) ? DELETED : REVOKED);
+      else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : state.detail === ACCOUNT_DELETED ? DELETED : REVOKED);
     },
   });
   const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));

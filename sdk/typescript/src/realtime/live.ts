@@ -18,6 +18,8 @@ const READS_MAX = 1024;
 
 /** Tokens that are refused in a row before a connection is given up. */
 const REFUSALS_MAX = 2;
+/** The server's close reason, and the `detail` of the end, if the account was deleted. */
+export const ACCOUNT_DELETED = "the account was deleted";
 
 /** Milliseconds that a busy handler has when the connection is closed. */
 const CLOSE_LIMIT = 3_000;
@@ -231,6 +233,9 @@ export class Live {
     if (problem && problem.status !== 401) return { reason: "refused", detail };
     // Another token may be taken; the one that comes then is the last.
     this.#refusals += 1;
+    // No token is valid for a deleted account, and a failed refresh would hide that cause.
+    const isDeleted = problem?.code === "account_deleted" || reason === ACCOUNT_DELETED;
+    if (isDeleted) return { reason: "signed_out", detail: ACCOUNT_DELETED };
     return this.#refusals < REFUSALS_MAX ? undefined : { reason: "signed_out", detail };
   }
 
