@@ -1,7 +1,7 @@
 // Badges, the unread view and the timeline agree with what the user has read and with the order of events.
 
 import assert from "node:assert/strict";
-import { message, signIn, stage, test } from "../harness.mjs";
+import { signIn, stage, test } from "../harness.mjs";
 import { lookAtBoth, PHONE } from "../support/look.mjs";
 import { create, eventually, member, open, post, row, sent, toList } from "../support/messaging.mjs";
 import { absent, button, confirm } from "../support/team.mjs";
@@ -32,7 +32,7 @@ const READERS = {
   "in its reply thread": async (page) => {
     await show(page, "Inbox");
     await card(page, "everyone, look").locator(".card-open").click();
-    await message(page.locator(".replies"), "everyone, look").waitFor();
+    await page.locator(".replies .message", { hasText: "everyone, look" }).waitFor();
   },
   "with its conversation": (page) => open(page, "Trip"),
   "in the unread view": async (page) => {
@@ -101,7 +101,7 @@ for (const kind of ["channel", "readable", "encrypted"]) {
     await open(ben.page, "Trip");
     const say = async (text) => (await post(ben.page, text), sent(ben.page, text));
     await say("first");
-    await ben.api("POST", `/v1/threads/${thread}/participants`, { user_id: cleo.id });
+    await ben.api("POST", `/v1/threads/${thread}/participants`, { user_ids: [cleo.id] });
     await ben.page.locator(".note", { hasText: "added Cleo Hart" }).waitFor();
     await say("second");
     await ben.api("DELETE", `/v1/threads/${thread}/participants/${cleo.id}`);
