@@ -29,9 +29,12 @@ use crate::threads::list::threads_of;
 use crate::users::blocks;
 use crate::users::privacy;
 use crate::users::profiles;
+use crate::users::revisions;
 use crate::users::rows::user::UserKey;
+use messenger_proto::changed::Collection;
 use messenger_proto::command::{Command, MemberSnapshotBarrier, OutboxBarrier};
 use messenger_proto::event::Event;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::keys::MemberDevices;
 use messenger_proto::member_snapshot::{
@@ -83,13 +86,17 @@ pub(crate) fn changed(step: &mut Step<'_>, user: &UserId, change: Change) -> Res
         | Change::Hold => {}
     }
     step.put(&key, &row);
+    let is_announced = change == Change::Blocks && step.has(Feature::BlockFrames);
     if row.threads == 0 && !begun::any(&step.rows, user)? && !rows::any(&step.rows, &user_holds::retained_range(user))?
     {
+        if is_announced {
+            revisions::collection_changed(step, user, Collection::Blocks)?;
+        }
         return Ok(None);
     }
     let due = MemberSnapshotDueKey { user: user.clone() };
-    let told = step.get(&due)?.map_or(0, |row| row.told);
-    step.put(&due, &MemberSnapshotDueRow { version, told });
+    let (told, blocks) = step.get(&due)?.map_or((0, 0), |row| (row.told, row.blocks));
+    step.put(&due, &MemberSnapshotDueRow { version, told, blocks: if is_announced { version } else { blocks } });
     Ok(Some(OutboxBarrier::MemberSnapshot(MemberSnapshotBarrier { user: user.clone(), version })))
 }
 
@@ -157,6 +164,10 @@ impl Rule for MemberSnapshotDelivered {
 fn told(step: &mut Step<'_>, op: &MemberSnapshotDelivered) -> Result<Outcome, Stop> {
     let key = MemberSnapshotDueKey { user: op.user.clone() };
     if let Some(mut row) = step.get(&key)? {
+        // An earlier notification would make the devices list threads that the block has not changed yet.
+        if row.told < row.blocks && row.blocks <= op.version {
+            revisions::collection_changed(step, &op.user, Collection::Blocks)?;
+        }
         row.told = row.told.max(op.version);
         if row.told >= row.version {
             step.delete(&key);

@@ -128,10 +128,10 @@ mod tests {
         let steps: [(Op, [u64; 3]); 6] = [
             (sidebar(1), [1, 0, 0]),
             (SetSaved { user: user("ann"), messages: vec![MessageId(1)], present: true }.into(), [2, 0, 0]),
-            (SetBlock { user: user("ann"), other: user("eve"), present: true }.into(), [2, 1, 0]),
-            (store("key"), [2, 1, 1]),
-            (SetResumeId { user: user("ann"), device: device("phone"), id: Some(7) }.into(), [2, 1, 1]),
-            (store("known.user.bob"), [3, 2, 2]),
+            (SetBlock { user: user("ann"), other: user("eve"), present: true }.into(), [3, 1, 0]),
+            (store("key"), [3, 1, 1]),
+            (SetResumeId { user: user("ann"), device: device("phone"), id: Some(7) }.into(), [3, 1, 1]),
+            (store("known.user.bob"), [4, 2, 2]),
         ];
         for (op, expected) in steps {
             shard.run(op).unwrap();

@@ -20,6 +20,8 @@ messenger_proto::wire_struct! {
         1 => version: u64,
         /// The version that all of them have.
         2 => told: u64,
+        /// The version of a change of the blocks. The user's devices are notified once all threads have it.
+        3 [BlockFrames] => blocks: u64,
     }
 }
 
@@ -32,8 +34,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn rows_round_trip(version: u64, told: u64) {
-            row_round_trips(&MemberSnapshotDueRow { version, told });
+        fn rows_round_trip(version: u64, told: u64, blocks: u64) {
+            row_round_trips(&MemberSnapshotDueRow { version, told, blocks });
         }
     }
 
