@@ -31,7 +31,7 @@ CHAOS := CARGO_MANIFEST_DIR="$(CURDIR)/chaos" "$(CARGO_TARGET_DIR)/debug/messeng
 SLOW_TESTS := $(CARGO) test --locked --lib --tests --package messenger-tests --package messenger-features \
   --config "target.'cfg(all())'.runner = ['$(CURDIR)/.ci/supervise', '900', 'disk']"
 
-.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data test-encrypted-chats test-accounts lint format wasm generate chaos chaos-long prove release release-pgo deb \
+.PHONY: help setup setup-test setup-check setup-ci setup-release web build run check test test-all test-clients test-apps test-native test-sdks test-upgrade test-organization test-bots test-stalls test-large test-cold test-stored-data test-encrypted-chats test-chat-engine test-accounts lint format wasm generate chaos chaos-long prove release release-pgo deb \
   grow scale day build-measure bench bench-pressure bench-ldap bench-grow screenshots conformance fuzz docs ci version dist dist-tools publish test-dist test-image test-install test-helm
 
 help: ## list the targets
@@ -115,6 +115,10 @@ test-encrypted-chats: setup ## check devices, backups and signed groups against 
 	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(CARGO) test --locked --lib --package messenger-client \
 	  --config profile.dev.package.messenger-client.opt-level=1 \
 	  -- generated_sequences_keep_the_promises_of_encrypted_chats
+
+test-chat-engine: $(if $(BINARY),,build) ## check that a running chat displays the same as a new one, in 1,000 generated sequences (BINARY=path)
+	@.ci/npm sdk/typescript
+	@MESSENGER_BIN="$(or $(BINARY),$(MESSENGER))" MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),1000) npm --silent --prefix sdk/typescript run test:model
 
 test-stored-data: setup web ## check backups, restores and cold history against a model, in 10,000 generated sequences
 	@MODEL_SEQUENCES=$(or $(MODEL_SEQUENCES),10000) $(SLOW_TESTS) --package messenger-backup \

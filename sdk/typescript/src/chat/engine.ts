@@ -354,10 +354,8 @@ export class Engine {
   async setBlocks(users: string[]): Promise<void> {
     this.blocks = users;
     this.push({ t: "blocks", users });
-    // A block changes which threads and messages the server lists.
-    await this.lists.doubtAll();
+    await this.lists.blocksChanged();
     await this.database.setValue(BLOCKS, users);
-    this.lists.start();
   }
 
   shown(kept: KeptMessage): Message {

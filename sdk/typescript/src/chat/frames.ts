@@ -110,7 +110,7 @@ export class Frames {
         takeReplyThread(engine, frame);
         return engine.save();
       case "changed":
-        return engine.push({ t: "changed", what: frame.what });
+        return frame.what === "blocks" ? engine.lists.blocksChanged() : engine.push({ t: "changed", what: frame.what });
       default:
         return;
     }

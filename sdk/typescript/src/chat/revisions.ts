@@ -11,7 +11,7 @@ import { UNKNOWN } from "./messages/holes.js";
 import type { Collection } from "./model.js";
 
 const RESUME_ID = "resume_id";
-/** No frame reports a change of the blocks or of the cluster's limits, so their revisions are trusted only for this time. */
+/** No frame reports a change of the cluster's limits, or of the blocks before cluster version 12, so revisions are trusted only for this time. */
 const RECENT_MS = 60_000;
 
 export class RevisionTracker {

@@ -5957,7 +5957,7 @@ export interface components {
             /** @enum {string} */
             t: "changed";
             /** @enum {string} */
-            what: "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "trust";
+            what: "notification_preferences" | "sidebar" | "saved" | "reminders" | "scheduled_messages" | "inbox" | "trust" | "blocks";
         };
         /** @description Selects a recorded change of an account. */
         ChangeSelection: {

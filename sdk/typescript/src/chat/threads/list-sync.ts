@@ -152,6 +152,12 @@ export class ListSync {
     await Promise.all([engine.database.setValue(REFRESHED_AT, 0), engine.save()]);
   }
 
+  /** A block changes which threads and messages the server lists. */
+  async blocksChanged(): Promise<void> {
+    await this.doubtAll();
+    this.start();
+  }
+
   /** A thread's pins and limits may have changed. They are requested when it is next opened. */
   outdate(id: string): void {
     this.#outdated++;
@@ -195,9 +201,7 @@ export class ListSync {
     if (!isCaughtUp) return;
     engine.lost.reconcile();
     if (this.#some(({ isUnlisted }) => isUnlisted)) this.#checking.start();
-    const { blocks, revisions } = engine;
-    await revisions.ifChanged("blocks", revisions.of("account"), () => engine.loadBlocks());
-    if (engine.blocks !== blocks) this.start();
+    await engine.revisions.ifChanged("blocks", engine.revisions.of("account"), () => engine.loadBlocks());
   }
 
   #wantProfiles(): void {
