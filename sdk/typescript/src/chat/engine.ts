@@ -41,7 +41,7 @@ import { ListSync } from "./threads/list-sync.js";
 import { reconciled } from "./threads/members.js";
 import type { Pinning } from "./threads/pinning.js";
 import { Reading } from "./threads/reading.js";
-import { mayContinue } from "./threads/threads.js";
+import { mayContinue, withDeletion } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -99,7 +99,7 @@ export class Engine {
   openFiles: DeviceFiles | undefined;
   #openingPictures: Promise<Pictures> | undefined;
   readonly #classes: EngineEncryptionClasses | undefined;
-  readonly #cache: ReadableCache;
+  readonly cache: ReadableCache;
   readonly #pinning: Pinning | undefined;
   connection: Connection = "connecting";
   #saving: ReturnType<typeof setTimeout> | undefined;
@@ -137,11 +137,11 @@ export class Engine {
     this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
     this.#pinning = encryption && classes && new classes.Pinning(encryption);
-    this.#cache = new ReadableCache(database, () => this.lost.generation);
+    this.cache = new ReadableCache(database, () => this.lost.generation);
     this.core = new Core(access, {
       classes,
-      storage: storageIn(this.#cache.tables),
-      cache: this.#cache,
+      storage: storageIn(this.cache.tables),
+      cache: this.cache,
       kinds: this.kinds,
       notes: this.hidden.notes,
       members: { of: (thread) => this.recipients(thread) },
@@ -228,6 +228,8 @@ export class Engine {
 
   /** Applies a change that the server has accepted, ahead of its frame. */
   async apply(change: Partial<ChangeFrame>): Promise<void> {
+    const { t, thread_id: thread = "", id = "" } = change;
+    if (t === "del") this.lists.update(thread, (known) => withDeletion(known, id));
     await this.took(await this.contents.take({ seq: 0, ...change } as LiveFrame));
   }
 
@@ -236,7 +238,7 @@ export class Engine {
     const { encrypted } = this.contents;
     const latest = encrypted ? await encrypted.displayed(await encrypted.module.latest()) : [];
     for (const { threadId } of latest) await this.kinds.confirm(threadId);
-    const plain = await this.#cache.latest([...this.threads.keys()].filter(this.isReadable));
+    const plain = await this.cache.latest([...this.threads.keys()].filter(this.isReadable));
     for (const kept of [...latest.filter(({ threadId }) => !this.isReadable(threadId)), ...plain]) {
       const thread = this.threads.get(kept.threadId);
       if (thread === undefined) continue;
@@ -255,7 +257,7 @@ export class Engine {
     [this.blocks = [], this.hasFiles = false] = await Promise.all([
       database.value<string[]>(BLOCKS),
       database.value<boolean>(HAS_FILES),
-      this.#cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
+      this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
       Promise.all([this.hidden.load(), this.lost.load()]).then(() => this.#loadPreviews()),
       this.ownDevices?.load(),
       this.keys?.load(),
@@ -565,6 +567,6 @@ export class Engine {
     for (const work of [this.#changes, this.ownKeys, this.lists, this.lost, this.reading.sending, this.#erasing, this.#continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();
     await this.core.close();
     await this.save().catch(() => undefined);
-    this.#cache.tables.close();
+    this.cache.tables.close();
   }
 }

@@ -11,9 +11,9 @@ import { isOver } from "./failure.js";
 import { display } from "./messages/display.js";
 import { takeImport } from "./messages/imported.js";
 import type { Message } from "./model.js";
-import { withArrival, withDoubt, withRemoval } from "./threads/counts.js";
+import { withArrival, withDoubt } from "./threads/counts.js";
 import { countReply, takeReplyThread } from "./threads/followed.js";
-import { withExpiry, withFrame, withMark, withNewest, withNotes, withReadElsewhere, withSettings } from "./threads/threads.js";
+import { withDeletion, withExpiry, withFrame, withMark, withNewest, withNotes, withReadElsewhere, withSettings } from "./threads/threads.js";
 import { personOf } from "./users/people.js";
 
 /** The limit on threads with unapplied frames, and on such frames per thread. */
@@ -43,7 +43,8 @@ export class Frames {
       case "metadata":
       case "link_previews": {
         await engine.pin(frame.thread_id);
-        if (frame.t === "del") engine.lists.update(frame.thread_id, (thread) => withRemoval(thread, frame.id));
+        if (frame.t === "reaction" && frame.by === engine.user) engine.reactions?.announced(frame);
+        if (frame.t === "del") engine.lists.update(frame.thread_id, (thread) => withDeletion(thread, frame.id));
         const taken = await engine.contents.take(frame);
         // The inbox can have an item for a message that is not on this device.
         if (taken.messages.length === 0 && engine.connection !== "online") engine.push({ t: "changed", what: "inbox" });
@@ -163,7 +164,7 @@ export class Frames {
     engine.set(withNewest(engine.thread(thread), id, Date.parse(frame.created_at)));
     if (root) await countReply(engine, frame, root, isOwn, isNamed);
     else if (!isOwn && !frame.deleted && frame.envelope_type !== "control")
-      engine.set(withArrival(engine.thread(thread), { id, ...((isNamed || frame.mention_all) && { mentions: true }) }));
+      engine.set(withArrival(engine.thread(thread), { id, seq: frame.seq, ...((isNamed || frame.mention_all) && { mentions: true }) }));
   }
 
   async #caughtUp(frame: CaughtUpFrame): Promise<void> {

@@ -87,6 +87,7 @@ export class RevisionTracker {
    */
   #invalidate(): Promise<void> {
     const { engine } = this;
+    engine.cache.reset();
     for (const thread of engine.threads.values()) engine.set({ ...thread, holes: [...UNKNOWN] });
     return engine.lists.doubtAll();
   }

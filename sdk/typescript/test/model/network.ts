@@ -3,12 +3,25 @@
  *
  * Each line has a made-up port, which only identifies it. All of its traffic goes to the node.
  */
+import { once } from "node:events";
+import { request, type IncomingMessage } from "node:http";
 import { WebSocket } from "ws";
 import type { OpenSocket, Socket } from "../../src/websocket.js";
 
 const lines = new Map<string, Line>();
-const realFetch = fetch;
 let lastPort = 1000;
+
+/** Sends a request with `node:http`, because the streams of `fetch` would take a quarter of the model's time. */
+async function exchange(url: string, { method, headers, body }: RequestInit): Promise<Response> {
+  const sent = body instanceof Blob ? Buffer.from(await body.arrayBuffer()) : (body as string | Uint8Array | undefined);
+  const sending = request(url, { method, headers: headers as Record<string, string> }).end(sent);
+  const [response] = (await once(sending, "response")) as [IncomingMessage];
+  const chunks: Buffer[] = [];
+  await once(response.on("data", (chunk: Buffer) => chunks.push(chunk)), "end");
+  const [status = 0, bytes] = [response.statusCode, Buffer.concat(chunks)];
+  const readers = { text: () => Promise.resolve(bytes.toString()), blob: () => Promise.resolve(new Blob([bytes])) };
+  return { status, ok: status < 300, headers: new Headers(response.headers as Record<string, string>), ...readers } as Response;
+}
 
 /** Holds deliveries back, in order, while it is closed. */
 class Gate {
@@ -72,18 +85,16 @@ export class Line {
   async fetch(path: string, init: RequestInit): Promise<Response> {
     this.#requireOpen();
     this.inFlight++;
-    const [response, body] = await realFetch(this.node + path, init)
-      .then(async (response) => [response, await response.arrayBuffer()] as const)
-      .finally(() => {
-        this.inFlight--;
-        this.activeAt = Date.now();
-      });
+    const response = await exchange(this.node + path, init).finally(() => {
+      this.inFlight--;
+      this.activeAt = Date.now();
+    });
     await new Promise<void>((resolve) => {
       this.responses.pass(resolve);
     });
     this.#requireOpen();
     this.#record(`${init.method ?? "GET"} ${path} ${String(response.status)}`);
-    return new Response(body.byteLength > 0 ? body : null, response);
+    return response;
   }
 
   connect(path: string): Socket {

@@ -12,8 +12,8 @@ import { conversationsOf, expectedConversations, listOf, warningsOf } from "./sc
 import { Inapplicable, Turn } from "./turn.js";
 
 const DEVICES = ["ann-1", "ann-2", "ben-1", "ben-2", "cleo-1"];
-const ROUNDS = 2;
-const ACTIONS_PER_ROUND = 20;
+/** A later action often corrects an earlier mistake, so many short sequences find more than few long ones. */
+const ACTIONS = 30;
 /** Without traffic for this time, the effects of an action have probably arrived. Only the variety of sequences depends on it. */
 const IDLE_MS = 15;
 /** How long a difference may last while nothing is in flight. It covers the expiry of a message, and a retry. */
@@ -40,16 +40,14 @@ export class World {
 
   async run(): Promise<void> {
     await this.#createThreads();
-    for (let round = 0; round < ROUNDS; round++) {
-      for (let count = 0; count < ACTIONS_PER_ROUND; count++) {
-        this.#start(act(() => new Turn(this.devices, this.#random, (step) => this.steps.push(step)), this.#random));
-        // Otherwise the next action races with this one.
-        if (this.#random() < 0.7) await this.#idle(this.devices);
-      }
-      await this.#settle();
-      this.steps.push("compare");
-      await this.#compareWithNewDevices();
+    for (let count = 0; count < ACTIONS; count++) {
+      this.#start(act(() => new Turn(this.devices, this.#random, (step) => this.steps.push(step)), this.#random));
+      // Otherwise the next action races with this one.
+      if (this.#random() < 0.7) await this.#idle(this.devices);
     }
+    await this.#settle();
+    this.steps.push("compare");
+    await this.#compareWithNewDevices();
     if (this.hasEncryption) await this.#compareWarnings();
   }
 
@@ -72,8 +70,7 @@ export class World {
       for (const { chat } of [ben, cleo])
         await chat.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body: { state: "accepted" } });
     await ann.chat.call("direct", { user: ben.user, readable });
-    const channel = { type: "CHANNEL", title: ben.user, participants: [ann.user], channel: { visibility: "public" } } as const;
-    await ben.chat.api.post("/v1/threads", { body: { ...channel, participants: [...channel.participants] } });
+    await ben.chat.api.post("/v1/threads", { body: { type: "CHANNEL", title: ben.user, participants: [ann.user], visibility: "public" } });
     await this.#settle();
   }
 
@@ -162,7 +159,6 @@ export class World {
     };
     const results = await Promise.allSettled([...new Set(this.devices.map(({ user }) => user))].map(compareUser));
     for (const result of results) if (result.status === "rejected") throw result.reason;
-    for (const device of this.devices) if (this.#random() < 0.7) device.closeConversations();
   }
 
   /** A reload must not reveal or remove a warning. */

@@ -8,6 +8,7 @@ import { streamed } from "./holes.js";
 
 export async function readGap(engine: Engine, frame: GapFrame): Promise<void> {
   const id = frame.thread_id;
+  engine.cache.reset();
   try {
     if (!engine.threads.has(id)) await engine.meet(id);
     if (await engine.skips(id)) return await engine.lists.doubt(id);

@@ -79,11 +79,11 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
       return null;
     },
     async pin({ thread, id, on }) {
+      const { pins } = engine.thread(thread);
       if (on) await api.post("/v1/threads/{thread_id}/pins", { path: { thread_id: thread }, body: { message_id: id } });
       else await api.delete("/v1/threads/{thread_id}/pins/{message_id}", { path: { thread_id: thread, message_id: id } });
-      const before = engine.thread(thread);
-      const others = before.pins.filter((pin) => pin !== id);
-      engine.set({ ...before, pins: on ? [...others, id] : others });
+      // A frame that has overtaken the response may be of a later change.
+      if (engine.thread(thread).pins === pins) engine.set({ ...engine.thread(thread), pins: [...pins.filter((pin) => pin !== id), ...(on ? [id] : [])] });
       return null;
     },
     async settings({ thread, change }) {

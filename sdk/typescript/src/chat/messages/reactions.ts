@@ -36,6 +36,7 @@ export class Reactions {
     // Only storage errors get here. The change is still stored, so the next start repeats it.
     onFailed: () => this.#releaseCallers(),
   });
+  readonly #overtaken = new WeakSet<Queued>();
   /** The calls that are waiting for their first attempt. */
   readonly #callers = new Map<Queued, (error?: CallError) => void>();
 
@@ -87,6 +88,11 @@ export class Reactions {
     message.unsentReactions = own.map(({ emoji, on, error }) => ({ emoji, on, error }));
   }
 
+  /** A frame has reported a reaction of this user. A response that arrives after it may be of an earlier change. */
+  announced({ id, emoji }: Pick<Queued, "id" | "emoji">): void {
+    for (const change of this.#queue) if (change.id === id && change.emoji === emoji) this.#overtaken.add(change);
+  }
+
   wake(): void {
     this.#outbox.wake();
   }
@@ -111,8 +117,10 @@ export class Reactions {
   }
 
   /** Returns the server's rejection, if any. Throws if the change must be retried. */
-  async #send({ threadId, id, emoji, on }: Queued): Promise<CallError | undefined> {
+  async #send(change: Queued): Promise<CallError | undefined> {
+    const { threadId, id, emoji, on } = change;
     const { api, user } = this.engine;
+    this.#overtaken.delete(change);
     try {
       if (on) await api.post("/v1/messages/{message_id}/reactions", { path: { message_id: id }, body: { emoji } });
       else await api.delete("/v1/messages/{message_id}/reactions/{emoji}", { path: { message_id: id, emoji } });
@@ -123,7 +131,7 @@ export class Reactions {
       if (failure.code === "signed_out") throw Object.assign(failure, { retryable: true });
       return failure;
     }
-    await this.engine.apply({ t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
+    if (!this.#overtaken.has(change)) await this.engine.apply({ t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
     return undefined;
   }
 

@@ -20,8 +20,8 @@ import { Turns } from "../files/turns.js";
 import { END } from "../messages/holes.js";
 import type { Database } from "./database.js";
 
-/** Changes of unknown messages that are remembered. Only pages that are in flight can be older than they are. */
-const EARLY_MAX = 1000;
+/** The changes that are remembered. Only pages that are in flight can be older than they are. */
+const RECENT_MAX = 1000;
 
 /** `generation` is the number of changes of history that preceded the stored text. It is absent if there were none. */
 type Row = KeptMessage & { readonly generation?: number };
@@ -38,8 +38,8 @@ export class ReadableCache implements PlainCache {
   /** `values` holds the unsent messages, so that they are deleted with the cache. */
   readonly tables: Tables<"messages" | "queue" | "values">;
   readonly #writers = new Turns(1);
-  /** Changes that arrived before their message was stored, oldest first. */
-  #early: ChangeFrame[] = [];
+  /** The latest changes, oldest first. They are applied to every page, because later ones will follow as frames. */
+  #recent: ChangeFrame[] = [];
 
   constructor(
     database: Database,
@@ -61,11 +61,11 @@ export class ReadableCache implements PlainCache {
     return this.#writers.take(async () => {
       const known = await this.tables.get<Row>("messages", messages.map(keyOf));
       const stored = messages.map((given, index) => {
-        const [message, before] = [this.#current(given), known[index]];
-        if (!before)
-          return this.#early
-            .filter(({ id, thread_id }) => id === message.id && thread_id === message.threadId)
-            .reduce((kept, frame) => apply(kept, frame), message);
+        const before = known[index];
+        const message = this.#recent
+          .filter(({ id, thread_id }) => id === given.id && thread_id === given.threadId)
+          .reduce((kept, frame) => apply(kept, frame), this.#current(given));
+        if (!before) return message;
         if (isGone(before)) return before;
         // The server may have lost the stored version.
         if ((before.generation ?? 0) < this.generation()) return message;
@@ -93,14 +93,14 @@ export class ReadableCache implements PlainCache {
       const applied = before && apply(before, frame);
       const after = applied && frame.t === "edit" && applied !== before ? this.#current(applied) : applied;
       if (after) await this.tables.write([rowOf(after)], true);
-      else this.#early = [...this.#early, frame].slice(-EARLY_MAX);
+      if (this.#recent.push(frame) > RECENT_MAX) this.#recent.shift();
       return after;
     });
   }
 
-  /** Drops the changes of an earlier history whose messages have not arrived. */
+  /** Drops the latest changes, because the device may miss later ones. */
   reset(): void {
-    this.#early = [];
+    this.#recent = [];
   }
 
   #current(message: KeptMessage): Row {

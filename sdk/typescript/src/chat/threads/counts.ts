@@ -19,6 +19,7 @@ const ARRIVALS_MAX = 50;
 /** An unread message. With `root`, it is a mention in a reply thread that the user does not follow, and counts only as a mention. */
 export interface Arrival {
   id: string;
+  seq: number;
   mentions?: boolean;
   root?: string;
 }
@@ -26,6 +27,8 @@ export interface Arrival {
 export interface Tally {
   /** The figures cover the messages after the read marker and up to this id. */
   upTo: string;
+  /** The event at which the server counted. Messages that the user cannot see may lie between `upTo` and it. */
+  seq?: number | undefined;
   unread: number;
   /** The mentions outside followed reply threads. */
   mentions: number;
@@ -68,20 +71,20 @@ export function withCounts(thread: StoredThread): StoredThread {
 export function withFigures(thread: StoredThread, wire: ThreadSummary): StoredThread {
   const upTo = wire.last_msg_id ?? "";
   const mentions = Math.max(0, (wire.unread_mentions ?? 0) - inReplies(thread, "mentions"));
-  const arrivals = thread.tally.arrivals.filter(({ id }) => id > upTo);
-  return { ...thread, tally: { upTo, unread: wire.unread_count, mentions, isPartial: wire.unread_partial, arrivals } };
+  const arrivals = thread.tally.arrivals.filter(({ seq }) => seq > wire.last_seq);
+  return { ...thread, tally: { upTo, seq: wire.last_seq, unread: wire.unread_count, mentions, isPartial: wire.unread_partial, arrivals } };
 }
 
 /** Counts a message by its frame, unless it is read or counted already. */
 export function withArrival(thread: StoredThread, arrival: Arrival): StoredThread {
   const { tally, read } = thread;
-  if (arrival.id <= later(read, tally.arrivals.at(-1)?.id ?? tally.upTo)) return thread;
+  if (arrival.id <= later(read, tally.arrivals.at(-1)?.id ?? tally.upTo) || arrival.seq <= (tally.seq ?? 0)) return thread;
   const arrivals = [...tally.arrivals.filter(({ id }) => id > read), arrival];
   const oldest = arrivals.length > ARRIVALS_MAX && arrivals.shift();
   if (!oldest) return { ...thread, tally: { ...tally, arrivals } };
   const { unread, mentions, isPartial } = tally.upTo > read ? tally : NO_UNREAD;
   const figures = { unread: unread + (oldest.root ? 0 : 1), mentions: mentions + (oldest.mentions ? 1 : 0) };
-  return { ...thread, tally: { upTo: oldest.id, ...figures, isPartial, arrivals } };
+  return { ...thread, tally: { upTo: oldest.id, seq: oldest.seq, ...figures, isPartial, arrivals } };
 }
 
 /** Stops counting the arrivals that `isOver` selects. */

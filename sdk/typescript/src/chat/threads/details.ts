@@ -4,9 +4,22 @@ import type { Engine } from "../engine.js";
 import { loadRecipients } from "../messages/recipients.js";
 import type { Mark, Member } from "../model.js";
 
+/** How often the pins are requested while frames keep changing them. */
+const PIN_REQUESTS_MAX = 3;
+
+export async function loadPins(engine: Engine, thread: string): Promise<void> {
+  for (let requests = 0; requests < PIN_REQUESTS_MAX; requests++) {
+    const before = engine.thread(thread);
+    const isCurrent = engine.lists.watch(before);
+    const { pins } = await engine.api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
+    if (engine.thread(thread).pins !== before.pins) continue;
+    return engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
+  }
+}
+
 /** Requests the profiles, blocks, pins and receipts that frames may not have reported. Returns the thread's members. */
 export async function loadDetails(engine: Engine, thread: string): Promise<Member[]> {
-  const { api, contents, people, user } = engine;
+  const { contents, people, user } = engine;
   const before = engine.thread(thread);
   const ids = before.members.map((member) => member.id);
   people.want(ids);
@@ -14,11 +27,7 @@ export async function loadDetails(engine: Engine, thread: string): Promise<Membe
   if (!before.group && !engine.revisions.recent) void engine.loadBlocks().catch(() => undefined);
   if (before.left || before.state !== "accepted") return before.members;
   // Every new pin has a frame, but a pin can end without one, for example with its message.
-  if (!before.hasLoadedPins || before.pins.length > 0) {
-    const isCurrent = engine.lists.watch(before);
-    const { pins } = await api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
-    engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
-  }
+  if (!before.hasLoadedPins || before.pins.length > 0) await loadPins(engine, thread);
   const own = engine.lost
     .without(await contents.history(thread, 100))
     .findLast((message) => message.senderId === user && message.kind !== "deleted");

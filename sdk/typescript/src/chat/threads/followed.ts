@@ -57,7 +57,7 @@ export async function syncReplyThread(engine: Engine, root: string, change?: Rep
 
 /** Counts the reply of a `msg` frame, by the server's rules for following. */
 export async function countReply(engine: Engine, frame: MsgFrame, root: string, isOwn: boolean, isNamed: boolean): Promise<void> {
-  const { id, thread_id: thread, mention_all: isForAll, deleted } = frame;
+  const { id, seq, thread_id: thread, mention_all: isForAll, deleted } = frame;
   engine.lists.replied();
   const known = engine.thread(thread);
   const isFirst = frame.reply_number === 1;
@@ -67,7 +67,7 @@ export async function countReply(engine: Engine, frame: MsgFrame, root: string, 
   const before = engine.thread(thread).followed?.[root];
   const mentions = !isOwn && !deleted && (isNamed || isForAll === true);
   if (!before && !starts) {
-    if (mentions) engine.set(withArrival(engine.thread(thread), { id, mentions, root }));
+    if (mentions) engine.set(withArrival(engine.thread(thread), { id, seq, mentions, root }));
     // A deleted reply no longer shows whom it mentioned, and a root that is not on this device may be the user's.
     if (deleted) engine.lists.outdateFollowed();
     else if (isFirst && !kept) await engine.lists.doubt(thread);
@@ -84,6 +84,6 @@ export async function countReply(engine: Engine, frame: MsgFrame, root: string, 
     if (!isInaccessible(error)) return engine.lists.outdateFollowed();
     // The user cannot see the root, as after joining a group, and so cannot follow it.
     setFollowed(engine, thread, root, undefined);
-    engine.lists.update(thread, (it) => withDoubt(mentions ? withArrival(it, { id, mentions, root }) : it));
+    engine.lists.update(thread, (it) => withDoubt(mentions ? withArrival(it, { id, seq, mentions, root }) : it));
   });
 }

@@ -4,7 +4,7 @@ import type { Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thr
 import type { Limits, Member, Message, Millis, Note, ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
 import { behind, streamed, UNKNOWN } from "../messages/holes.js";
-import { later, NO_UNREAD, withDoubt } from "./counts.js";
+import { later, NO_UNREAD, withDoubt, withRemoval } from "./counts.js";
 import { withNote } from "./members.js";
 import { successorOf } from "../../messages/ids.js";
 
@@ -133,6 +133,11 @@ export function withNewest(thread: StoredThread, id: string, at: Millis): Stored
 /** The stream has delivered a message, and so all earlier ones since its start. */
 export function withStreamed(thread: StoredThread, id: string): StoredThread {
   return { ...thread, holes: streamed(thread.holes, id) };
+}
+
+/** A message was deleted or has expired. No frame reports the end of its pin. */
+export function withDeletion(thread: StoredThread, id: string): StoredThread {
+  return withRemoval(thread.pins.includes(id) ? { ...thread, pins: thread.pins.filter((pin) => pin !== id) } : thread, id);
 }
 
 /** Adds or replaces a member. A channel keeps only this user and the admins. */
