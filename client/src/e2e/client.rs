@@ -8,6 +8,7 @@
 use super::directory::{Directory, Roster};
 use super::inbox::Arrival;
 use super::key_store::{KeyStore, News, Notice};
+use super::membership::{FORBIDDEN, closed};
 use super::outbox::{self, SealError, Target};
 use super::rows::{OutgoingRow, RECIPIENTS, RecipientsRow, message_key};
 use super::trust::KEYS_CHANGED;
@@ -181,7 +182,8 @@ impl<C: Caller> E2e<C> {
     /// `None` if the message is not queued.
     ///
     /// `members` are the thread's members as the caller knows them; any other recipient is reported. A message that is
-    /// encrypted with a group key is sent over REST, not by `sender`.
+    /// encrypted with a group key is sent over REST, not by `sender`. A message for a group that was
+    /// [continued](E2e::continue_group) is sent to the continuation, which the result then names.
     ///
     /// # Errors
     /// [`E2eError`]; the message stays queued. The code `unexpected_recipient` means that the cluster lists a third user in a
@@ -189,16 +191,27 @@ impl<C: Caller> E2e<C> {
     pub async fn deliver(
         &self,
         sender: &impl Sender,
-        thread: ThreadId,
+        mut thread: ThreadId,
         number: ClientSeq,
         mut members: Vec<UserId>,
     ) -> Result<Option<Message>, E2eError> {
         let mut mismatch = None;
         for _ in 0..SEALS_MAX {
             let Some(mut row) = self.key_store.outgoing_row(number)? else { return Ok(None) };
+            if row.thread != thread {
+                (thread, members, mismatch) = (row.thread, Vec::new(), None);
+            }
             // A sealed message may be committed already, so it is sent unchanged until the cluster rejects it.
             if row.key.is_empty() || mismatch.is_some() {
-                let roster = self.recipients(thread, &members, mismatch.is_some()).await?;
+                // Fetching the recipients reads the log, which may close the group, even if it then fails.
+                let roster = self.recipients(thread, &members, mismatch.is_some()).await;
+                if row.control.is_empty()
+                    && let Some(successor) = Box::pin(self.successor(thread)).await?
+                {
+                    self.key_store.redirect(number, successor)?;
+                    continue;
+                }
+                let roster = roster?;
                 members.clone_from(&roster.members);
                 match self.seal(number, &row, &roster, mismatch.as_ref()).await {
                     Ok(Some(sealed)) => row = sealed,
@@ -221,6 +234,10 @@ impl<C: Caller> E2e<C> {
                 Ok(message) => return self.keep(message).map(Some),
                 Err(error) => match error.problem().and_then(|problem| problem.existing.clone()) {
                     Some(existing) => return self.keep(*existing).map(Some),
+                    // The group may have been closed since its log was read.
+                    None if error.code() == FORBIDDEN && thread.is_signed_group() && mismatch.is_none() => {
+                        mismatch = Some(Mismatch::default());
+                    }
                     None => mismatch = Some(self.mismatch_of(error.into())?),
                 },
             }
@@ -370,7 +387,11 @@ impl<C: Caller> E2e<C> {
     ) -> Result<(), E2eError> {
         let mut is_stale = false;
         for _ in 0..SEALS_MAX {
-            let roster = self.recipients(thread, &members, is_stale).await?;
+            let roster = self.recipients(thread, &members, is_stale).await;
+            if self.key_store.continued_in(thread)?.is_some() {
+                return Err(closed());
+            }
+            let roster = roster?;
             members.clone_from(&roster.members);
             match self.send_edit(thread, message, text, &roster, reason).await {
                 Ok(edited) => {

@@ -64,8 +64,6 @@ pub struct Directory {
     left_out: BTreeSet<DeviceRef>,
     /// Messages since the cache was cleared.
     messages: u32,
-    /// The backup's contacts and groups have been fetched in this run.
-    pub(super) has_knowledge: bool,
 }
 
 impl Directory {

@@ -19,6 +19,7 @@ use crate::model::Readers;
 use crate::store::{StoreError, Tx};
 use bytes::Bytes;
 use messenger_proto::ids::{ClientSeq, MessageId, Millis, ThreadId, UserId};
+use messenger_proto::retention::KEY_MESSAGE_GRACE_MS;
 use std::collections::BTreeSet;
 use vodozemac::megolm::{GroupSession, InboundGroupSession, SessionConfig};
 
@@ -26,6 +27,7 @@ use vodozemac::megolm::{GroupSession, InboundGroupSession, SessionConfig};
 const MESSAGES_MAX: u32 = 100;
 /// The key is replaced after seven days, in milliseconds.
 const AGE_MAX_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
+const _: () = assert!(AGE_MAX_MS < KEY_MESSAGE_GRACE_MS, "a maximum age must not erase a key that is in use");
 /// The number of key messages that a group message names.
 pub(super) const KEY_MESSAGES_MAX: usize = 16;
 /// The number of envelopes in a key message, so that it fits in a request.
@@ -194,6 +196,15 @@ pub(super) fn discard_keys(tx: &mut Tx<'_>) -> Result<(), StoreError> {
     for (thread, _) in tx.with_prefix::<OwnKeyRow>(OWN_KEYS, b"")? {
         tx.delete(OWN_KEYS, &thread)?;
         tx.delete(KEY_HOLDERS, &thread)?;
+    }
+    Ok(())
+}
+
+/// Discards a thread's key if a deleted message carried it, because a device that was offline can no longer obtain the key.
+pub(super) fn discard_if_carried(tx: &mut Tx<'_>, thread: ThreadId, deleted: MessageId) -> Result<(), StoreError> {
+    if tx.get::<OwnKeyRow>(OWN_KEYS, &thread.0)?.is_some_and(|row| row.key_messages.contains(&deleted)) {
+        tx.delete(OWN_KEYS, &thread.0)?;
+        tx.delete(KEY_HOLDERS, &thread.0)?;
     }
     Ok(())
 }

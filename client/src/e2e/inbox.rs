@@ -7,6 +7,7 @@
 
 use super::backup::{look_up_later, put_record};
 use super::decrypt::Place;
+use super::group_outbox::discard_if_carried;
 use super::history::keep_beside;
 use super::key_store::{KeyStore, News, now};
 use super::missing::await_edit;
@@ -71,6 +72,9 @@ impl KeyStore {
         self.store.write(|tx| {
             #[cfg(feature = "os")]
             self.put_position(tx)?;
+            if message.deleted {
+                discard_if_carried(tx, message.thread_id, message.id)?;
+            }
             if message.ciphertext.is_some() {
                 pin_encrypted(tx, message.thread_id)?;
             } else if is_readable(tx, message.thread_id)? {
@@ -316,7 +320,7 @@ impl KeyStore {
         let kind = if frame.reason == "expired" { RecordKind::Expired } else { RecordKind::Deleted };
         self.store.write(|tx| match tx.get::<Record>(HISTORY, &message_key(frame.thread_id, frame.id))? {
             Some(record) => self.put_gone(tx, record, kind).map(Some),
-            None => Ok(None),
+            None => discard_if_carried(tx, frame.thread_id, frame.id).map(|()| None),
         })
     }
 

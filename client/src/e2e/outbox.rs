@@ -89,6 +89,10 @@ impl OutgoingRow {
         }
     }
 
+    fn unseal(&mut self) {
+        (self.key, self.envelopes, self.shared) = (String::new(), Vec::new(), Bytes::new());
+    }
+
     /// The content of a message that was sealed for a device list.
     pub(super) fn shared(&self) -> Option<Shared> {
         (!self.shared.is_empty()).then(|| Shared {
@@ -144,7 +148,7 @@ pub(super) fn enqueue(
 pub(super) fn unseal_all(tx: &mut Tx<'_>) -> Result<(), StoreError> {
     for (key, mut row) in tx.with_prefix::<OutgoingRow>(OUTBOX, b"")? {
         if !row.key.is_empty() {
-            (row.key, row.envelopes, row.shared) = (String::new(), Vec::new(), Bytes::new());
+            row.unseal();
             tx.put(OUTBOX, &key, &row)?;
         }
     }
@@ -228,6 +232,15 @@ impl KeyStore {
 
     pub(super) fn outgoing_row(&self, number: ClientSeq) -> Result<Option<OutgoingRow>, StoreError> {
         self.store.read(|view| view.get(OUTBOX, &outgoing_key(number)))
+    }
+
+    /// Moves a queued message to another thread. The cluster must have rejected any ciphertext of it.
+    pub(super) fn redirect(&self, number: ClientSeq, thread: ThreadId) -> Result<(), StoreError> {
+        self.store.write(|tx| {
+            let Some(mut row) = tx.get::<OutgoingRow>(OUTBOX, &outgoing_key(number))? else { return Ok(()) };
+            row.unseal();
+            tx.put(OUTBOX, &outgoing_key(number), &OutgoingRow { thread, ..row })
+        })
     }
 
     /// Removes a message from the outbox. If a send was already attempted, the message may still be delivered.

@@ -181,6 +181,9 @@ impl Inner {
                 if json["t"] == "metadata" {
                     return self.write(move |it| it.take_metadata(&json)).await;
                 }
+                if json["t"] == "changed" && json["what"] == "trust" {
+                    self.upkeep.check_keys();
+                }
                 if let Some((thread, count)) = deletions::counted_in(&json) {
                     self.unless_stopped(self.sync_deletions(thread, count)).await?;
                 }

@@ -26,6 +26,8 @@ const AUTH_FAILURES_MAX: u32 = 3;
 const REJECTED_MAX: usize = 1_000;
 /// The committed copy of a message is searched for among this many pages of its thread's newest messages.
 const SEARCHED_PAGES_MAX: usize = 512;
+/// The number of successive groups that are searched.
+const CONTINUATIONS_MAX: usize = 16;
 const SEARCHED_PAGE: usize = 32;
 
 #[derive(Default)]
@@ -269,7 +271,18 @@ impl Inner {
     }
 
     /// Finds a committed message of this device. The frame of a message can arrive although the response to its request is lost.
-    pub(super) fn own_message(&self, thread: ThreadId, number: ClientSeq) -> Result<Option<Message>> {
+    pub(super) fn own_message(&self, mut thread: ThreadId, number: ClientSeq) -> Result<Option<Message>> {
+        // A message for a closed group is committed in its continuation.
+        for _ in 0..CONTINUATIONS_MAX {
+            match (self.own_message_in(thread, number)?, self.key_store.continued_in(thread)?) {
+                (None, Some(successor)) => thread = successor,
+                (found, _) => return Ok(found),
+            }
+        }
+        Ok(None)
+    }
+
+    fn own_message_in(&self, thread: ThreadId, number: ClientSeq) -> Result<Option<Message>> {
         let store = &self.key_store;
         let mut page = store.history(thread, SEARCHED_PAGE)?;
         for _ in 0..SEARCHED_PAGES_MAX {
@@ -287,7 +300,7 @@ impl Inner {
 
     fn committed(&self, thread: ThreadId, number: ClientSeq) -> Result<()> {
         if let Some(message) = self.own_message(thread, number)? {
-            if !self.key_store.is_announced(thread, message.id)? {
+            if !self.key_store.is_announced(message.thread_id, message.id)? {
                 self.supervision.expect();
             }
             self.events.emit(Event::Sent { client_seq: number, message });

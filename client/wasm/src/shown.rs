@@ -74,14 +74,17 @@ impl Shown {
 pub(crate) struct ShownStatus {
     is_stuck: bool,
     continues: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    continued_in: Option<String>,
     absent: Vec<String>,
 }
 
 impl From<GroupStatus> for ShownStatus {
-    fn from(GroupStatus { is_stuck, continues, absent, .. }: GroupStatus) -> Self {
+    fn from(GroupStatus { is_stuck, continues, continued_in, absent, .. }: GroupStatus) -> Self {
         Self {
             is_stuck,
             continues: continues.map(|id| id.to_string()),
+            continued_in: continued_in.map(|id| id.to_string()),
             absent: absent.iter().map(ToString::to_string).collect(),
         }
     }

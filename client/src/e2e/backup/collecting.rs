@@ -134,24 +134,26 @@ impl<C: Caller> E2e<C> {
     }
 
     /// The last phase of a restore: replaces the backup device, and moves its messages to this device and into the backup. Returns
-    /// their number. If the server cannot provide a thread, the others are still read, and [`E2e::resume_restore`] tries again.
+    /// their number. If the server cannot provide a thread, the others are still read before its error is returned, and
+    /// [`E2e::resume_restore`] tries again.
     pub(super) async fn collect_all(&self, key: RecoveryKey, mut secrets: Vec<AccountRow>) -> Result<usize, E2eError> {
         let mut count = 0;
         if secrets.is_empty() {
             self.maintain_backup_device(key).await?;
         } else if self.replace_backup_device(key, &mut secrets).await? || self.listed_backup_device().await?.is_some() {
-            let mut is_complete = true;
+            let mut failure = None;
             for thread in endpoints::encrypted_threads(&self.caller).await? {
                 match self.collect_thread(&secrets, thread, &mut count).await {
-                    // With 403 or 404, the user has just left the thread.
+                    // The user has just left the thread.
+                    Err(E2eError::Client(ClientError::Refused(problem))) if matches!(problem.status, 403 | 404) => {}
                     Err(E2eError::Client(ClientError::Refused(problem))) if !matches!(problem.status, 401 | 429) => {
-                        is_complete &= matches!(problem.status, 403 | 404);
+                        failure = Some(problem);
                     }
                     collected => collected?,
                 }
             }
-            if !is_complete {
-                return Ok(count);
+            if let Some(problem) = failure {
+                return Err(ClientError::Refused(problem).into());
             }
             // If the backup is full, the secrets stay for the next restore.
             while let Some(has_more) = unless_rejected(self.back_up().await)? {

@@ -100,6 +100,11 @@ impl<C: Caller> E2e<C> {
         let secret = earlier.map_or_else(new_account, |at| Ok(secrets.remove(at)))?;
         self.key_store.update_backup(&mut |row| row.replacement = secret.identity.clone())?;
         secrets.push(secret.clone());
+        // Publishing it again would make every contact replace their group keys with each attempt.
+        if earlier.is_some() && self.listed_backup_device().await?.and_then(|it| it.identity_key) == Some(chosen) {
+            self.key_store.update_backup(&mut |row| row.device = secret.identity.clone())?;
+            return Ok(true);
+        }
         self.publish_backup_device(key, &secret).await
     }
 

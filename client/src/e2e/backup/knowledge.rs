@@ -1,16 +1,18 @@
 //! Contacts' keys and the history of signed groups in the backup.
 //!
-//! Owns: the entries that pass pins, warnings, verifications and ended rights to the user's other devices.
+//! Owns: the entries that pass pins, warnings, verifications and ended rights to the user's other devices, and those by
+//! which a device proves that it has the recovery key.
 //! Must not know: how two copies are merged.
 //! Invariants: an entry is read and merged before it is replaced, so a device does not erase what another has learned.
 
 use super::BATCH_BYTES;
 use crate::call::Caller;
-use crate::e2e::client::{E2e, E2eError};
+use crate::e2e::client::{E2e, E2eError, unless_rejected};
+use crate::e2e::key_store::KeyStore;
 use crate::e2e::keys::recovery_key::RecoveryKey;
 use crate::e2e::membership::{self, Memory};
 use crate::e2e::peers::{put_user, user_row};
-use crate::e2e::rows::{BACKUP, BackupRow, DueRow, KNOWLEDGE_DUE, ONLY, USERS, UserRow};
+use crate::e2e::rows::{BACKUP, BackupRow, DueRow, KNOWLEDGE_DUE, ONLY, PeerRow, USERS, UserRow};
 use crate::e2e::trust::user_of;
 use crate::endpoints::{self, DataChange};
 use crate::store::{StoreError, Tx};
@@ -19,11 +21,13 @@ use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::private_data::DATA_CHANGES_MAX;
 use messenger_proto::wire::Wire;
 
-pub(super) const PREFIX: &str = "known.";
+pub(super) const PREFIX: &str = messenger_proto::private_data::TRUST_PREFIX;
 /// A user id follows.
 const CONTACTS: &str = "known.user.";
 /// A thread id, a dot and the number of the part follow.
 const GROUPS: &str = "known.group.";
+/// The id of one of the user's own devices follows. The entry holds its identity.
+const DEVICES: &str = "known.device.";
 /// With more changes than this, all entries are listed instead of being fetched one by one.
 const FETCHED_SINGLY_MAX: usize = 8;
 
@@ -53,9 +57,54 @@ fn group_in(name: &str) -> Option<ThreadId> {
     name.strip_prefix(GROUPS)?.split('.').next()?.parse().ok()
 }
 
+impl KeyStore {
+    fn own_entry(&self) -> String {
+        format!("{DEVICES}{}", self.device)
+    }
+
+    /// Only a signed device needs the proof.
+    pub(super) fn mark_own_entry(&self) -> Result<(), StoreError> {
+        if !self.has_account_key()? {
+            return Ok(());
+        }
+        self.store.write(|tx| mark(tx, &self.own_entry()))
+    }
+}
+
 impl<C: Caller> E2e<C> {
     fn contact_in(&self, name: &str) -> Option<UserId> {
         UserId::new(name.strip_prefix(CONTACTS)?).ok().filter(|user| user != self.key_store.user())
+    }
+
+    /// Returns the names and contents of the entries with a prefix.
+    async fn saved_knowledge(&self, key: RecoveryKey, prefix: &str) -> Result<Vec<(String, Bytes)>, E2eError> {
+        let (mut saved, mut cursor) = (Vec::new(), None);
+        loop {
+            let page = endpoints::data(&self.caller, prefix, cursor.as_deref()).await?;
+            saved.extend(page.entries.iter().filter_map(|it| Some((it.name.clone(), key.open(&it.name, &it.value)?))));
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                return Ok(saved);
+            }
+        }
+    }
+
+    /// The identities of the user's devices that have proved that they have the recovery key.
+    pub(in crate::e2e) async fn recovery_key_holders(&self, key: RecoveryKey) -> Result<Vec<Bytes>, E2eError> {
+        Ok(self.saved_knowledge(key, DEVICES).await?.into_iter().map(|(_, identity)| identity).collect())
+    }
+
+    /// Fetches a contact's devices if another of the user's devices has seen their keys being replaced. The outdated keys would
+    /// otherwise cause a warning.
+    async fn update_contact(&self, user: &UserId, other: UserRow) -> Result<(), E2eError> {
+        let mut row = self.key_store.user_row(user)?;
+        row.merge(other);
+        let is_outdated =
+            |peer: &PeerRow| !peer.gone && !peer.is_suspect && !row.trusts(&peer.identity, &peer.account_key);
+        if row.has_undisputed_key() && self.key_store.peers(user)?.iter().any(|(_, peer)| is_outdated(peer)) {
+            unless_rejected(Box::pin(self.find_out(user)).await)?;
+        }
+        Ok(())
     }
 
     /// Merges the entries with a prefix into the store, and returns their names and contents.
@@ -65,13 +114,10 @@ impl<C: Caller> E2e<C> {
         prefix: &str,
         is_restore: bool,
     ) -> Result<Vec<(String, Bytes)>, E2eError> {
-        let (mut saved, mut cursor) = (Vec::new(), None);
-        loop {
-            let page = endpoints::data(&self.caller, prefix, cursor.as_deref()).await?;
-            saved.extend(page.entries.iter().filter_map(|it| Some((it.name.clone(), key.open(&it.name, &it.value)?))));
-            cursor = page.next_cursor;
-            if cursor.is_none() {
-                break;
+        let saved = self.saved_knowledge(key, prefix).await?;
+        for (name, content) in &saved {
+            if let (Some(user), Ok(other)) = (self.contact_in(name), UserRow::from_wire(content)) {
+                self.update_contact(&user, other).await?;
             }
         }
         let news = self.key_store.store.write(|tx| {
@@ -107,11 +153,11 @@ impl<C: Caller> E2e<C> {
         Ok(saved)
     }
 
-    /// Fetches what the user's other devices have learned, once after each start.
+    /// Fetches what the user's other devices have learned.
     pub(in crate::e2e) async fn refresh_knowledge(&self, key: RecoveryKey) -> Result<(), E2eError> {
-        if !self.directory().has_knowledge {
-            self.merge_knowledge(key, PREFIX, false).await?;
-            self.directory().has_knowledge = true;
+        let (saved, own) = (self.merge_knowledge(key, PREFIX, false).await?, self.key_store.own_entry());
+        if saved.iter().all(|(name, _)| *name != own) {
+            self.key_store.mark_own_entry()?;
         }
         Ok(())
     }
@@ -141,6 +187,8 @@ impl<C: Caller> E2e<C> {
                 for (number, part) in Box::pin(self.group_memory(thread)).await?.parts().iter().enumerate() {
                     current.push((format!("{name}.{number}"), part.to_wire()));
                 }
+            } else if name == self.key_store.own_entry() {
+                current.push((name.to_owned(), self.key_store.identity()?.as_bytes().to_vec()));
             }
         }
         current.retain(|(name, content)| !saved.iter().any(|saved| saved.0 == *name && saved.1 == *content));

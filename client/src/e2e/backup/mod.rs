@@ -114,6 +114,7 @@ impl KeyStore {
         for some in keys.chunks(MARKED_AT_ONCE) {
             self.store.write(|tx| some.iter().try_for_each(|key| mark(tx, key)))?;
         }
+        self.mark_own_entry()?;
         self.store.write(knowledge::mark_all)
     }
 
@@ -275,7 +276,8 @@ impl<C: Caller> E2e<C> {
     ///
     /// # Errors
     /// Returns [`E2eError::WrongRecoveryKey`] if the key does not match or there is no backup. After any other error,
-    /// the messages that were already restored are kept.
+    /// the messages that were already restored are kept. If the server cannot provide a thread, the other threads are restored, and
+    /// that thread's error is returned.
     pub async fn restore_backup(&self, key: RecoveryKey, mut told: impl FnMut(usize)) -> Result<usize, E2eError> {
         if !self.opens(key).await? {
             return Err(E2eError::WrongRecoveryKey);

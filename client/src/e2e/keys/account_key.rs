@@ -33,6 +33,8 @@ messenger_proto::wire_struct! {
         5 => replaced: Bytes,
         /// The secrets of all keys that it supersedes, newest first. Release 0.4.0 knows only `replaced`.
         6 => earlier: Vec<Bytes>,
+        /// The identities of the devices that were linked when it was created.
+        7 => linked: Vec<Bytes>,
     }
 }
 
@@ -116,11 +118,25 @@ impl KeyStore {
             .and_then(|row| row.superseded().filter_map(secret_key).find(|key| key.public_key().as_bytes() == public)))
     }
 
+    /// The identities of this device and of the user's others that are signed by its account key, or were when that was created.
+    fn linked_identities(&self) -> Result<Vec<Bytes>, StoreError> {
+        let Some(row) = self.account_key_row()? else { return Ok(Vec::new()) };
+        let mut linked = vec![Bytes::copy_from_slice(self.identity()?.as_bytes())];
+        for (_, peer) in self.peers(&self.user)? {
+            let was_linked = row.linked.contains(&peer.identity) && self.superseded_key(&peer.account_key)?.is_some();
+            if !peer.gone && !peer.has_returned && (peer.account_key == row.public || was_linked) {
+                linked.push(peer.identity);
+            }
+        }
+        Ok(linked)
+    }
+
     fn create_account_key(&self, is_reset: bool) -> Result<(), StoreError> {
         // A new key must count as newer than the one it replaces, whatever the clock of the device that created that one.
         let created_at =
             self.account_key_row()?.map_or(now(), |old| now().max(Millis(old.created_at.0.saturating_add(1))));
         let replaced = self.account_key_row()?.map(|old| old.secret).unwrap_or_default();
+        let linked = self.linked_identities()?;
         let key = Ed25519SecretKey::new();
         let secret = Bytes::copy_from_slice(&key.to_bytes()[..]);
         let row = AccountKeyRow {
@@ -130,6 +146,7 @@ impl KeyStore {
             is_reset,
             replaced,
             earlier: Vec::new(),
+            linked,
         }
         .succeeding(self.account_key_row()?.as_ref());
         self.store.write(|tx| tx.put(ACCOUNT_KEY, ONLY, &row))
@@ -161,24 +178,34 @@ pub(crate) fn approve(tx: &mut Tx<'_>, key: &[u8]) -> Result<(), StoreError> {
 impl<C: Caller> E2e<C> {
     /// Fetches the user's own devices, and returns those that receive the user's messages but were neither linked nor approved.
     /// A device without the account key cannot recognize linked devices, and returns only those that appeared after its first
-    /// check.
+    /// check. After a reset of the account key, a linked device still counts as such if it has the current recovery key.
     ///
     /// # Errors
     /// Returns [`E2eError`] if a request or the store fails.
     pub async fn unverified_devices(&self) -> Result<Vec<DeviceId>, E2eError> {
+        let mut found = self.untrusted_devices().await?;
+        // Another account key can be the result of a reset, which the devices pass to each other through the backup.
+        if let Some(key) = self.key_store.recovery_key()?
+            && found.iter().any(|(_, peer)| !peer.account_key.is_empty())
+        {
+            unless_rejected(Box::pin(self.update_account_key()).await)?;
+            let holders = unless_rejected(self.recovery_key_holders(key).await)?.unwrap_or_default();
+            found = self.untrusted_devices().await?;
+            // Such a device obtains the current key when it next connects.
+            let linked = self.key_store.linked_identities()?;
+            found.retain(|(_, peer)| !(linked.contains(&peer.identity) && holders.contains(&peer.identity)));
+        }
+        Ok(found.into_iter().map(|(device, _)| device).collect())
+    }
+
+    async fn untrusted_devices(&self) -> Result<Vec<(DeviceId, PeerRow)>, E2eError> {
         let me = self.key_store.user();
         self.find_out(me).await?;
-        let own_key = self.key_store.account_key()?;
-        let needs_warning = |peer: &PeerRow| {
+        let (own_key, mut peers) = (self.key_store.account_key()?, self.key_store.peers(me)?);
+        peers.retain(|(_, peer)| {
             (!peer.gone || peer.has_returned) && !is_trusted(peer, &own_key) && (peer.is_suspect || !own_key.is_empty())
-        };
-        Ok(self
-            .key_store
-            .peers(me)?
-            .into_iter()
-            .filter(|(_, peer)| needs_warning(peer))
-            .map(|(device, _)| device)
-            .collect())
+        });
+        Ok(peers)
     }
 
     /// Replaces the account key. Other users are warned, and the user's other devices must be linked again unless they have this
@@ -187,6 +214,10 @@ impl<C: Caller> E2e<C> {
     /// # Errors
     /// [`E2eError`]. The new key is stored first, and the next call to [`E2e::publish_if_gone`] completes the change.
     pub async fn reset_account_key(&self) -> Result<(), E2eError> {
+        if self.key_store.recovery_key()?.is_some() {
+            // If this fails, a device that was linked recently is unverified until it obtains the new key.
+            drop(Box::pin(self.find_out(self.key_store.user())).await);
+        }
         self.key_store.create_account_key(true)?;
         self.update_account_key().await
     }

@@ -84,6 +84,12 @@ impl UserRow {
         accepted > retired || (retired == 0 && self.account_keys == std::slice::from_ref(key))
     }
 
+    /// Whether the user's devices agree on the contact's first account key, and trust that key or a later one.
+    pub(in crate::e2e) fn has_undisputed_key(&self) -> bool {
+        let mut subjects = self.decisions.iter().map(|decision| &decision.subject).chain(&self.account_keys);
+        self.account_keys.len() == 1 && subjects.any(|key| key.len() == 32 && self.is_pinned(key))
+    }
+
     /// Retires the pinned account keys that are not in `kept`.
     pub(in crate::e2e) fn retire_others(&mut self, kept: &[Bytes]) {
         let subjects = self.decisions.iter().map(|decision| &decision.subject).chain(&self.account_keys);

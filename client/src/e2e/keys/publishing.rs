@@ -90,6 +90,9 @@ impl<C: Caller> E2e<C> {
     /// cluster was restored. Returns whether they were missing. It also publishes the device's attestation if the
     /// cluster was upgraded or the account key changed, and new prekeys after [`E2e::history_changed`].
     ///
+    /// With a backup, it also adopts the account key, verifications and warnings of the user's other devices. Call it after each
+    /// reconnect, each `device` frame for this user, and each `changed` frame for `trust`.
+    ///
     /// # Errors
     /// Returns [`E2eError`] if a request or the store fails.
     pub async fn publish_if_gone(&self) -> Result<bool, E2eError> {

@@ -27,7 +27,7 @@ messenger_proto::wire_code! {
         4 => Demote = "demote",
         /// Lets every member add members. It has no subject.
         5 => Open = "open",
-        /// Lets only admins add members. It has no subject.
+        /// Lets only admins add members. With the id of a continuation as its subject, it also closes the group.
         6 => Close = "close",
         /// Registers the key of an invite link. The subject is the invite's id.
         7 => Invite = "invite",

@@ -8,6 +8,7 @@
 use super::entry::{self, Body, Change, MembershipAction as Action, NEW_GROUP};
 use super::memory::{Id, Memory, id_of};
 use super::state::{Authority, Grant, Link, Member, State};
+use crate::endpoints;
 use bytes::Bytes;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::membership_log::MembershipEntry;
@@ -27,6 +28,11 @@ messenger_proto::wire_struct! {
         /// The user has written entries since, which become valid if the join is confirmed.
         4 => has_written: bool,
     }
+}
+
+messenger_proto::wire_struct! {
+    /// A member's statement that the group continues in another. It counts once the memory has accepted its id.
+    pub(super) struct Closing { 1 => author: UserId, 2 => successor: ThreadId, 3 => id: Id }
 }
 
 messenger_proto::wire_struct! {
@@ -57,6 +63,8 @@ messenger_proto::wire_struct! {
         12 => expired: Vec<String>,
         /// This reading has passed the position that release 0.4.0 had stored.
         13 => has_inherited: bool,
+        /// The latest closing of each author.
+        14 => closings: Vec<Closing>,
     }
 }
 
@@ -95,9 +103,36 @@ impl Group {
         self.view.authority(user, key, &self.memory).min(self.shared.authority(user, key, &Memory::default()))
     }
 
+    /// The first closing by an admin.
+    pub(super) fn closing(&self) -> Option<&Closing> {
+        self.closings.iter().find(|closing| self.memory.has_accepted(closing.id))
+    }
+
+    /// Applies the participants that the server lists. Their roles suffice for a closing, because a group is continued when no
+    /// signed role remains.
+    pub(super) fn compare(&mut self, listed: &[endpoints::Member], now: u64) {
+        self.view.compare(listed, now, &mut self.memory);
+        for closing in &self.closings {
+            if listed.iter().any(|participant| participant.user_id == closing.author && participant.is_admin()) {
+                self.memory.accept(closing.id);
+            }
+        }
+    }
+
+    fn record_closing(&mut self, closing: Closing, authority: Authority) {
+        if authority == Authority::Admin {
+            self.memory.accept(closing.id);
+        }
+        match self.closings.iter_mut().find(|known| known.author == closing.author) {
+            Some(known) => *known = closing,
+            None => self.closings.push(closing),
+        }
+    }
+
     /// Starts reading the log again. The memory is kept.
     pub(super) fn rewind(&mut self) {
         (self.length, self.head, self.shared, self.view, self.late, self.has_inherited) = Default::default();
+        self.closings.clear();
     }
 
     /// Starts reading another log, because the server no longer has the entries that were read.
@@ -219,6 +254,14 @@ impl Group {
         for change in grants.chain(body.changes.iter().filter(|change| change.action.restricts())) {
             self.shared.apply((author, shared), id, change, &mut Memory::default());
             let authority = if change.action.restricts() { unsigned } else { authority };
+            if change.action == Action::Close
+                && let Ok(successor) = change.subject.parse()
+            {
+                self.record_closing(
+                    Closing { author: user.clone(), successor, id: id_of(&id, "closing", &[]) },
+                    authority,
+                );
+            }
             if self.view.apply((author, authority), id, change, &mut self.memory) {
                 self.settle_late_joins(change);
                 // An admin has no share of the log that could be full.

@@ -8,8 +8,11 @@
 //! rejects Ben's next message because the device list has changed. His device reads the new entry, `group` finds that Ann's key
 //! belongs to an admin, and Eve becomes a recipient.
 
+mod closed;
 mod entry;
 mod group;
+#[cfg(feature = "os")]
+mod handover;
 mod memory;
 mod released;
 mod signing;
@@ -18,6 +21,7 @@ mod succession;
 #[cfg(test)]
 mod tests;
 
+pub(super) use closed::{FORBIDDEN, closed};
 pub use entry::MembershipAction;
 pub(super) use memory::Memory;
 pub use signing::SignedEntry;
@@ -177,7 +181,7 @@ impl<C: Caller> E2e<C> {
             let reader =
                 Reader { user: self.key_store.user(), account_key: &self.key_store.account_key()?, now: now().0 };
             let mut compared = read.clone();
-            compared.view.compare(&listed.participants, reader.now, &mut compared.memory);
+            compared.compare(&listed.participants, reader.now);
             if compared.memory != read.memory {
                 // An admin's last entries, such as the appointment of a successor, must be read before their rights end.
                 self.read_log(thread).await?;
@@ -187,7 +191,7 @@ impl<C: Caller> E2e<C> {
                 // A concurrent call may have seen later participants.
                 is_current = group.head == read.head && group.view == read.view;
                 if is_current {
-                    group.view.compare(&listed.participants, reader.now, &mut group.memory);
+                    group.compare(&listed.participants, reader.now);
                 }
             })?;
             let overdue = if group.is_full { Vec::new() } else { group.overdue(reader) };

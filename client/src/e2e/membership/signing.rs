@@ -225,6 +225,9 @@ impl<C: Caller> E2e<C> {
             })?;
         }
         fetched?;
+        if action == Action::Remove && !is_leaving {
+            Box::pin(self.remove_from_earlier(thread, subjects)).await?;
+        }
         if action == Action::Open {
             changes.append(&mut Box::pin(self.members_keys(thread)).await?);
         } else if is_leaving && group.authority(me, &self.key_store.account_key()?) == Authority::Admin {

@@ -26,6 +26,8 @@ pub struct GroupStatus {
     pub is_stuck: bool,
     /// The group that this one continues, if this device trusts the creator's key and has verified all first members there.
     pub continues: Option<ThreadId>,
+    /// The group that an admin named when closing this one. Its own status shows whether it is a verified continuation.
+    pub continued_in: Option<ThreadId>,
     /// The users who have signed rights but are not participants. Such rights end after ten minutes.
     pub absent: Vec<UserId>,
 }
@@ -131,12 +133,15 @@ impl<C: Caller> E2e<C> {
         let is_full =
             group.is_full && listed.participants.iter().any(|it| it.is_admin() && it.user_id == *self.key_store.user());
         let is_stuck = is_full || self.managers(&group, &listed)?.is_empty();
-        Ok(Some(GroupStatus { is_stuck, continues: Box::pin(self.predecessor(thread, &group)).await?, absent }))
+        let continues = Box::pin(self.predecessor(thread, &group)).await?;
+        Ok(Some(GroupStatus { is_stuck, continues, continued_in: group.closing().map(|it| it.successor), absent }))
     }
 
     /// Creates a signed group with the title and the verified, active members of another, and with this user as its admin. Returns
     /// its id. Its metadata names the earlier group under `continues`. A repeated call with the same members returns the same group.
     /// Members whose privacy settings do not let this user add them are left out.
+    ///
+    /// With the `os` feature, the call also copies the settings and, if this user is an admin, closes the earlier group.
     ///
     /// # Errors
     /// The code `not_linked` if this device lacks the account key, `invalid_membership` if the thread is not a signed group, or
@@ -149,7 +154,7 @@ impl<C: Caller> E2e<C> {
         let kept =
             listed.participants.iter().filter(|it| !it.deactivated && group.member(it.user_id.as_str()).is_some());
         let mut users: Vec<UserId> = kept.map(|participant| participant.user_id.clone()).collect();
-        match self.create_continuation(thread, &listed, &users).await {
+        let created = match self.create_continuation(thread, &listed, &users).await {
             // One member's privacy setting must not keep the group stuck. The error names them, and they can join by a link.
             Err(E2eError::Client(ClientError::Refused(problem))) if problem.code == "contact_refused" => {
                 let named =
@@ -158,7 +163,13 @@ impl<C: Caller> E2e<C> {
                 self.create_continuation(thread, &listed, &users).await
             }
             created => created,
+        };
+        // The TypeScript SDK loads its own version of this step on demand, which keeps the WebAssembly module small.
+        #[cfg(feature = "os")]
+        if let Ok(successor) = created {
+            Box::pin(self.hand_over(thread, successor)).await?;
         }
+        created
     }
 
     async fn create_continuation(

@@ -63,14 +63,8 @@ impl<C: Caller> E2e<C> {
     /// Returns [`StoreError`] if the store fails.
     pub fn history_changed(&self) -> Result<(), StoreError> {
         self.key_store.history_changed()?;
-        self.forget_history();
-        Ok(())
-    }
-
-    /// Drops what is cached of the previous history.
-    fn forget_history(&self) {
         self.forget_all();
-        self.directory().has_knowledge = false;
+        Ok(())
     }
 
     /// Publishes the registration that a history change created, unless that has been done.

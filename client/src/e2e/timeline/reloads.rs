@@ -116,7 +116,7 @@ impl<C: Caller> E2e<C> {
             store.mark_all(&BTreeSet::new())?;
         }
         let position = store.store.write(|tx| store.adopt_history(tx, reload))?;
-        self.forget_history();
+        self.forget_all();
         // Only now can a send present the new token.
         let changes = position.changes;
         store.position.load(position);

@@ -28,9 +28,10 @@ impl Messenger {
         Ok(unblocked(Box::pin(self.e2e().group_status(thread))).await?)
     }
 
-    /// Creates a signed group with the title and the verified, active members of another, and with this user as its admin. The
-    /// earlier group keeps its messages. A repeated call with the same members returns the same group. Rules, bans and the maximum age
-    /// are not copied.
+    /// Creates a signed group with the title and the verified, active members of another, and with this user as its admin. It has
+    /// the earlier group's description, rules, bans and maximum age. If this user is an admin of the earlier group, that group is
+    /// closed: it keeps its messages, and later ones are sent to the new group. Repeat the call if it fails; with the same members,
+    /// it returns the same group.
     ///
     /// # Errors
     /// `not_linked` if this device lacks the account key; `invalid_membership` unless the thread is a signed group; a request failed.
@@ -74,6 +75,9 @@ impl Messenger {
             Ok(Some(status)) if status.continues == Some(earlier) => {}
             Err(error) if error.retryable() || error.store_error().is_some() => return Err(error),
             _ => return Ok(false),
+        }
+        if let Some(successor) = self.group_status(earlier).await?.and_then(|status| status.continued_in) {
+            return Ok(successor == later);
         }
         // Otherwise any member could lead the others away from a group.
         let (later, earlier) = (self.rest().thread(later).await?, self.rest().thread(earlier).await?);

@@ -103,14 +103,20 @@ impl App {
         assert!(recovered.as_ref().err().is_none_or(E2eError::passes), "{recovered:?}");
     }
 
-    /// Returns `None` if the message has to wait, and then discards it.
+    /// Returns `None` if the message has to wait or is forbidden, and then discards it.
     pub(super) fn send(&self, thread: ThreadId, text: &str) -> Option<MessageId> {
         self.use_clock();
         let number = self.store.queue(thread, text).unwrap();
         let sent = self.attempt(|| self.e2e.deliver(&self.connection, thread, number, Vec::new()));
-        assert!(sent.as_ref().err().is_none_or(E2eError::passes), "{sent:?}");
+        assert!(sent.as_ref().err().is_none_or(|error| self.expects(thread, error)), "{sent:?}");
         self.store.give_up(number).unwrap();
         sent.ok().flatten().map(|message| message.id)
+    }
+
+    /// Whether an error of a send or an edit is temporary, or is due to the thread's rules.
+    pub(super) fn expects(&self, thread: ThreadId, error: &E2eError) -> bool {
+        let is_forbidden = matches!(error, E2eError::Client(error) if error.code() == "forbidden");
+        error.passes() || (is_forbidden && self.connection.0.borrow().data.threads[&thread].only_admins("post"))
     }
 
     pub(super) fn text(&self, thread: ThreadId, id: MessageId) -> Option<String> {

@@ -93,6 +93,19 @@ impl Trial {
         }
     }
 
+    /// Restores while the server cannot provide a thread's history, and again once it can.
+    pub(super) fn restore_in_outage(&mut self, at: usize, thread: ThreadId, status: u16) {
+        let app = self.app(at);
+        let Some(&(key, _)) = self.truth.backups.get(&app.user) else { return };
+        self.node.borrow_mut().outage = Some((thread, status));
+        let restored = app.attempt(|| app.e2e.restore_backup(key, drop));
+        self.node.borrow_mut().outage = None;
+        if app.attempt(|| app.e2e.resume_restore()).unwrap().is_some() && restored.is_ok() {
+            self.violate("a restore succeeds only if it is complete", at);
+        }
+        self.restore(at);
+    }
+
     pub(super) fn link(&mut self, old: usize, new: usize) {
         if old == new || !self.begin_backup(old) {
             return;
@@ -108,6 +121,24 @@ impl Trial {
         assert_eq!(run(asker.e2e.asked(&mut asking)).unwrap(), Asked::Received(self.truth.backups[&asker.user].0));
         self.node.borrow_mut().fault = fault;
         self.restore(new);
+    }
+
+    /// The devices that have the recovery key of a user's backup.
+    pub(super) fn sharing_backup(&self, name: &str) -> Vec<usize> {
+        let key = self.truth.backups.get(name).map(|(key, _)| *key);
+        let shares = |at: &usize| key.is_some() && self.app(*at).store.recovery_key().unwrap() == key;
+        self.devices_of(name).into_iter().filter(shares).collect()
+    }
+
+    /// Resets the account key. The devices that share the backup then check the account, without reconnecting.
+    pub(super) fn reset_while_running(&mut self, at: usize) {
+        let mut linked = self.sharing_backup(&self.app(at).user);
+        linked.iter().for_each(|other| self.sync(*other));
+        self.reset_keys(at);
+        if linked.contains(&at) {
+            linked.sort_by_key(|other| *other != at);
+            self.check_linked(&linked);
+        }
     }
 
     pub(super) fn reset_keys(&mut self, at: usize) {
@@ -130,6 +161,8 @@ impl Trial {
         let (app, text) = (self.app(at), format!("text {}", self.time.get()));
         let is_member = self.data().threads[&thread].members.contains(&app.user);
         let id = is_member.then(|| app.send(thread, &text))??;
+        // A message for a continued group is committed in its continuation.
+        let thread = self.data().messages[&id].thread;
         self.record(at, thread, id, text);
         Some(id)
     }
@@ -152,19 +185,22 @@ impl Trial {
         let thread = self.data().messages[&id].thread;
         match app.attempt(|| app.e2e.edit(thread, id, &text, Vec::new())) {
             Ok(()) => self.record(at, thread, id, text),
-            Err(error) => assert!(error.passes(), "{error:?}"),
+            Err(error) => assert!(app.expects(thread, &error), "{error:?}"),
         }
     }
 
     pub(super) fn delete(&mut self, id: MessageId) {
         self.data().messages.get_mut(&id).unwrap().is_deleted = true;
         self.data().events.push((Event::Deleted, id));
-        self.truth.written.get_mut(&id).unwrap().text = None;
+        if let Some(written) = self.truth.written.get_mut(&id) {
+            written.text = None;
+        }
     }
 
     /// Records who must read a new version of a message, and checks who else can.
     fn record(&mut self, at: usize, thread: ThreadId, id: MessageId, text: String) {
         let app = self.app(at);
+        self.check_closed(at, thread);
         let mut recipients = app.members(thread);
         recipients.insert(app.user.clone());
         if let Some(original) = self.truth.written.get(&id) {

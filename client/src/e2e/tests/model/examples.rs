@@ -2,6 +2,7 @@
 
 use super::trial::{DAY, DIRECT, Trial};
 use crate::e2e::MembershipAction as Action;
+use crate::e2e::tests::world::user;
 
 const ANN: usize = 0;
 const BEN: usize = 1;
@@ -271,11 +272,133 @@ fn a_continuation_that_a_server_restore_lost_does_not_get_its_id_again() {
     check(|trial| {
         trial.deactivate("ann");
         trial.back_up_server();
-        trial.continue_group(BEN);
+        trial.continue_group(BEN, false);
         let lost = trial.truth.group_id;
         trial.leave(BEN);
         trial.restore_server();
-        trial.continue_group(BEN);
+        trial.continue_group(BEN, false);
         assert_ne!(trial.truth.group_id, lost);
+    });
+}
+
+#[test]
+fn a_message_is_readable_although_its_key_is_older_than_a_later_maximum_age() {
+    check(|trial| {
+        for _ in 0..8 {
+            trial.time.set(trial.time.get() + 3 * DAY - 1_000);
+            trial.write(ANN, trial.truth.group_id).unwrap();
+        }
+        trial.sign_out(ANN);
+        trial.set_max_age(Some(1));
+        trial.erase_old();
+    });
+}
+
+#[test]
+fn a_sender_replaces_a_key_whose_message_was_deleted() {
+    check(|trial| {
+        trial.write(ANN, trial.truth.group_id);
+        trial.purge();
+        trial.write(ANN, trial.truth.group_id).unwrap();
+        trial.sign_out(ANN);
+    });
+}
+
+#[test]
+fn a_message_for_a_continued_group_reaches_only_the_members_of_its_continuation() {
+    check(|trial| {
+        let (old, laptop) = (trial.truth.group_id, trial.sign_in("ann"));
+        trial.link(ANN, laptop);
+        trial.promote(ANN, "cleo");
+        trial.configure(0);
+        trial.set_max_age(Some(3));
+        let first = trial.write(BEN, old).unwrap();
+        trial.write(laptop, old);
+        trial.continue_group(ANN, true);
+        assert!(trial.write(laptop, old).is_some());
+        trial.remove(ANN, "cleo");
+        let queued = trial.write(BEN, old).unwrap();
+        let thread = trial.data().messages[&queued].thread;
+        assert_eq!((trial.app(CLEO).eavesdrop(thread, queued), trial.write(CLEO, old)), (None, None));
+        trial.edit(BEN, first);
+    });
+}
+
+#[test]
+fn a_continuation_is_completed_after_a_timeout_of_any_request() {
+    for calls in 0.. {
+        let mut trial = Trial::new();
+        trial.listed().admins.insert("ben".into());
+        trial.configure(0);
+        let (app, old, before) = (trial.app(ANN), trial.truth.group_id, trial.listed().clone());
+        trial.node.borrow_mut().fault = Some((calls, true));
+        trial.truth.group_id = app.attempt(|| app.e2e.continue_group(old)).unwrap();
+        trial.check_handover(ANN, old, &before);
+        assert!(trial.violations.is_empty(), "{calls}: {:#?}", trial.violations);
+        if trial.node.borrow().fault.is_some() {
+            break;
+        }
+    }
+}
+
+#[test]
+fn an_ordinary_member_cannot_close_a_group() {
+    check(|trial| {
+        let (ben, old) = (trial.app(BEN), trial.truth.group_id);
+        let new = ben.continue_group(old, true).unwrap();
+        trial.sign(BEN, Action::Close, &new.to_string());
+        let id = trial.write(CLEO, old).unwrap();
+        assert_eq!(trial.data().messages[&id].thread, old);
+    });
+}
+
+#[test]
+fn linked_devices_raise_no_alarm_after_a_reset() {
+    check(|trial| {
+        let laptop = trial.sign_in("ann");
+        trial.link(ANN, laptop);
+        trial.reset_while_running(ANN);
+    });
+}
+
+#[test]
+fn a_reset_exposes_a_device_that_lacks_the_new_recovery_key() {
+    check(|trial| {
+        let (ann, stolen) = (trial.app(ANN), trial.sign_in("ann"));
+        trial.link(ANN, stolen);
+        ann.attempt(|| ann.e2e.end_backup()).unwrap();
+        trial.truth.backups.clear();
+        trial.begin_backup(ANN);
+        trial.reset_keys(ANN);
+        assert_eq!(ann.attempt(|| ann.e2e.unverified_devices()).unwrap(), [trial.app(stolen).store.device().clone()]);
+    });
+}
+
+#[test]
+fn a_verification_reaches_a_running_device_without_a_false_warning() {
+    check(|trial| {
+        let laptop = trial.sign_in("ann");
+        trial.link(ANN, laptop);
+        trial.write(laptop, DIRECT);
+        trial.sync(laptop);
+        trial.sync(ANN);
+        trial.sign_out(BEN);
+        trial.sign_in("ben");
+        trial.verify(ANN, "ben");
+        trial.sync(ANN);
+        let app = trial.app(laptop);
+        app.attempt(|| app.e2e.publish_if_gone()).unwrap();
+        assert!(app.store.verified_number(&user("ben")).unwrap().is_some() && !app.warns_of("ben"));
+    });
+}
+
+#[test]
+fn a_restore_fails_while_a_thread_is_unavailable() {
+    check(|trial| {
+        trial.begin_backup(BEN);
+        trial.lose(BEN);
+        trial.write(ANN, DIRECT);
+        let new = trial.sign_in("ben");
+        trial.restore_in_outage(new, DIRECT, 503);
     });
 }

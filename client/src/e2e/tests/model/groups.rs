@@ -84,9 +84,14 @@ impl Trial {
         if let Some(snapshot) = &mut self.snapshot {
             snapshot.changed.insert(name.to_owned());
         }
-        // A former member cannot fetch the group's messages.
+        self.excuse_former_member(name);
+    }
+
+    /// A former member cannot fetch a group's messages.
+    fn excuse_former_member(&mut self, name: &str) {
+        let data = &self.node.borrow().data;
         for (id, written) in &mut self.truth.written {
-            if self.node.borrow().data.messages[id].thread == self.truth.group_id {
+            if data.threads[&data.messages[id].thread].members.iter().all(|member| member != name) {
                 written.restorable.retain(|user, reason| user != name || *reason != SENT_WHILE_AWAY);
             }
         }
@@ -121,7 +126,10 @@ impl Trial {
         }
         let can_sign = self.can_sign(at);
         self.unlist(name);
-        if self.sign(at, Action::Remove, name) && self.truth.group.signers.contains(&app.user) {
+        let is_signed = self.sign(at, Action::Remove, name);
+        // The removal can also apply to the groups that this one continues.
+        self.excuse_former_member(name);
+        if is_signed && self.truth.group.signers.contains(&app.user) {
             self.disapprove(name, if can_sign { "removed" } else { "removed by an unlinked device" });
             for (ghost, signer) in self.truth.group.ghosts.clone() {
                 if signer == name && can_sign {
@@ -240,7 +248,7 @@ impl Trial {
         self.approve(&app.user);
     }
 
-    pub(super) fn continue_group(&mut self, at: usize) {
+    pub(super) fn continue_group(&mut self, at: usize, insists: bool) {
         let (app, old) = (self.app(at), self.truth.group_id);
         if !self.is_admin(at) || !app.store.has_account_key().unwrap() {
             return;
@@ -249,8 +257,11 @@ impl Trial {
         let verified = app.members(old);
         let mut approved = &verified - &self.data().deactivated;
         approved.insert(app.user.clone());
-        let Some(new) = app.continue_group(old, self.forked.contains(&old)) else { return };
+        let before = self.listed().clone();
+        let Some(new) = app.continue_group(old, insists || self.forked.contains(&old)) else { return };
         self.truth.group_id = new;
+        self.truth.earlier.push(old);
+        self.check_handover(at, old, &before);
         if !self.listed().members.iter().eq(&approved) {
             self.violate("a group continues with the same people", &approved);
         }

@@ -9,6 +9,7 @@ mod examples;
 mod groups;
 mod node;
 mod promises;
+mod settings;
 mod trial;
 
 use rand::{RngExt, SeedableRng, rngs::StdRng};
@@ -55,10 +56,15 @@ enum Kind {
     GrantSecretly,
     ReplayEntry,
     Tamper,
+    SetAge,
+    Purge,
+    Configure,
+    WriteToEarlier,
+    Outage,
 }
 
 /// A sequence draws from a few of these themes, so that related steps often meet.
-const THEMES: [&[Kind]; 9] = {
+const THEMES: [&[Kind]; 12] = {
     use Kind as K;
     [
         &[K::Write, K::Edit, K::Edit, K::Edit, K::Delete, K::BackUp, K::BackUp, K::Replace, K::Replace, K::Tamper],
@@ -70,6 +76,9 @@ const THEMES: [&[Kind]; 9] = {
         &[K::Invite, K::Invite, K::Join, K::Join, K::Join, K::Revoke, K::Wait, K::Skew, K::Promote, K::ReplayEntry],
         &[K::Server, K::Server, K::Server],
         &[K::TimeOut, K::TimeOut, K::Wait, K::Skew],
+        &[K::SetAge, K::SetAge, K::Wait, K::Wait, K::Write, K::Write, K::Write, K::Purge, K::SignOut],
+        &[K::Configure, K::Continue, K::Continue, K::WriteToEarlier, K::WriteToEarlier, K::Edit, K::Promote, K::Remove],
+        &[K::Link, K::Link, K::Verify, K::Dismiss, K::ResetKeys, K::Outage],
     ]
 };
 
@@ -116,6 +125,9 @@ impl Trial {
             Kind::Intrude => self.list(subject),
             Kind::ReplayEntry => self.replay_entry(number),
             Kind::FillLog => self.listed().is_log_full |= number % 3 == 0,
+            Kind::SetAge => self.set_max_age([Some(1), Some(3), Some(3), None][number % 4]),
+            Kind::Purge => self.purge(),
+            Kind::Configure => self.configure(number),
             Kind::Deactivate => self.deactivate(subject),
             Kind::RemoveUnsigned => self.is_listed(subject).then(|| self.unlist(subject))?,
             _ => {
@@ -136,12 +148,16 @@ impl Trial {
     fn device_step(&mut self, at: usize, Step(kind, actor, subject, number): Step) -> Option<()> {
         match kind {
             Kind::Write => _ = self.write(at, [DIRECT, self.truth.group_id][number % 2]),
+            Kind::WriteToEarlier => _ = self.write(at, pick(&self.truth.earlier, number)?),
             Kind::Edit => self.edit(at, pick(&self.own_messages(at), number)?),
             Kind::Delete => self.delete(pick(&self.own_messages(at), number)?),
             Kind::Tamper => self.tamper(at, pick(&self.truth.written.keys().copied().collect::<Vec<_>>(), number)?),
             Kind::Sync => self.sync(at),
             Kind::BackUp => _ = self.begin_backup(at),
             Kind::Restore => self.restore(at),
+            Kind::Outage => {
+                self.restore_in_outage(at, [DIRECT, self.truth.group_id][number % 2], [503, 500, 400][number % 3]);
+            }
             Kind::Replace if number % 3 == 0 => {
                 let new = self.wipe(at);
                 self.restore(new);
@@ -158,6 +174,7 @@ impl Trial {
             }
             Kind::SignOut => self.sign_out(at),
             Kind::Lose => self.lose(at),
+            Kind::ResetKeys if number % 2 == 0 => self.reset_while_running(at),
             Kind::ResetKeys => self.reset_keys(at),
             Kind::StartOver => self.start_over(at),
             Kind::Dismiss => self.dismiss(at, subject),
@@ -170,7 +187,7 @@ impl Trial {
             Kind::Invite => self.invite(at, number % 3 > 0),
             Kind::Revoke => self.revoke(at),
             Kind::Join => self.join(at, [None, None, Some(1_000), Some(u64::MAX)][number % 4]),
-            Kind::Continue => self.continue_group(at),
+            Kind::Continue => self.continue_group(at, number % 2 == 0),
             Kind::GrantSecretly => self.grant_secretly(at, subject, number % 2 == 0),
             Kind::Skew => {
                 let days = [3, 400, 0, 0, -3][number % 5];
@@ -189,6 +206,7 @@ fn violations(steps: &[Step]) -> BTreeMap<String, String> {
     let result = catch_unwind(AssertUnwindSafe(|| {
         for step in steps {
             trial.step(*step);
+            trial.erase_old();
             trial.excuse_first_contacts();
             trial.check_warnings();
         }

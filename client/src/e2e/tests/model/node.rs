@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::membership_log::MembershipEntry;
 use serde_json::{Value, json};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -25,6 +25,40 @@ pub(super) struct Thread {
     pub(super) admins: Users,
     pub(super) log: Vec<Value>,
     pub(super) is_log_full: bool,
+    /// The rules that differ from the defaults.
+    pub(super) rules: BTreeMap<String, String>,
+    pub(super) bans: Users,
+    pub(super) max_age_s: Option<u64>,
+}
+
+impl Thread {
+    pub(super) fn only_admins(&self, rule: &str) -> bool {
+        self.rules.get(rule).is_some_and(|audience| audience == "admins")
+    }
+
+    /// Handles the requests for settings and roles.
+    fn configure(&mut self, me: &str, method: &str, route: &[&str], body: &Value) -> Result<Value, ClientError> {
+        match (method, route) {
+            ("GET", ["retention"]) => return Ok(json!({ "max_age_seconds": self.max_age_s })),
+            _ if !self.admins.contains(me) => return Err(refuse(403, "forbidden")),
+            ("GET", ["bans"]) => {
+                return Ok(
+                    json!({ "bans": self.bans.iter().map(|user| json!({ "user_id": user })).collect::<Value>() }),
+                );
+            }
+            ("PUT", ["bans", user]) => _ = self.bans.insert((*user).to_owned()),
+            ("PUT", ["retention"]) => self.max_age_s = body["max_age_seconds"].as_u64(),
+            ("PATCH", ["rules"]) => self.rules.append(&mut serde_json::from_value(body.clone()).unwrap()),
+            ("PATCH", ["participants", user]) if body["role"] == "admin" => _ = self.admins.insert((*user).to_owned()),
+            ("PATCH", ["participants", user]) => _ = self.admins.remove(*user),
+            ("DELETE", ["participants", user]) => {
+                self.members.retain(|member| member != user);
+                self.admins.remove(*user);
+            }
+            other => panic!("unexpected call: {other:?}"),
+        }
+        Ok(Value::Null)
+    }
 }
 
 #[derive(Clone)]
@@ -34,6 +68,7 @@ pub(super) struct Stored {
     pub(super) audience: Vec<String>,
     pub(super) is_control: bool,
     pub(super) is_deleted: bool,
+    pub(super) sent_at: u64,
     pub(super) edited_at: Option<String>,
     body: Value,
 }
@@ -60,6 +95,11 @@ pub(super) struct Node {
     pub(super) data: Data,
     /// The number of calls that succeed before one times out, and whether that one is executed.
     pub(super) fault: Option<(usize, bool)>,
+    /// A thread whose history cannot be read, with the status of the error.
+    pub(super) outage: Option<(ThreadId, u16)>,
+    pub(super) time: Rc<Cell<u64>>,
+    /// The number of writes to users' data.
+    pub(super) uploads: usize,
     /// Registrations that a restore of the server has retired.
     retired: BTreeSet<u64>,
     published: BTreeSet<DeviceRef>,
@@ -126,13 +166,13 @@ impl Data {
     }
 
     fn view(&self, id: ThreadId) -> Value {
-        let Thread { members, admins, .. } = &self.threads[&id];
+        let Thread { members, admins, rules, .. } = &self.threads[&id];
         let participant = |user: &String| {
             json!({ "user_id": user, "role": if admins.contains(user) { "admin" } else { "member" },
                 "deactivated": self.deactivated.contains(user) })
         };
         json!({ "id": id.to_string(), "type": if id.is_signed_group() { "GROUP" } else { "1_TO_1" }, "title": "Team",
-            "participants": members.iter().map(participant).collect::<Value>() })
+            "rules": rules, "participants": members.iter().map(participant).collect::<Value>() })
     }
 
     pub(super) fn create_group(&mut self, from: &DeviceRef, body: &Value) -> ThreadId {
@@ -142,7 +182,7 @@ impl Data {
         let mut members: Users = serde_json::from_value(body["participants"].clone()).unwrap();
         members.insert(me.clone());
         let (members, log) = (Vec::from_iter(members), vec![json!({ "user_id": me, "entry": entry })]);
-        self.threads.entry(id).or_insert(Thread { members, admins: [me].into(), log, is_log_full: false });
+        self.threads.entry(id).or_insert(Thread { members, admins: [me].into(), log, ..Thread::default() });
         id
     }
 }
@@ -164,6 +204,7 @@ impl Node {
         let body: Value = serde_json::from_slice(&call.body).unwrap_or_default();
         let path: Vec<_> = call.target.split('?').next().unwrap().split('/').skip(2).collect();
         let (me, data) = (from.user_id.to_string(), &mut self.data);
+        self.uploads += usize::from(call.method == "POST" && path.ends_with(&["data"]));
         match (call.method.as_str(), &path[..]) {
             ("GET", ["threads"]) => {
                 let is_listed =
@@ -208,12 +249,15 @@ impl Node {
         let thread = data.threads.get_mut(&id).filter(|thread| thread.members.contains(&me));
         let thread = thread.ok_or_else(|| refuse(403, "not_a_member"))?;
         let number = |name| parameter(call, name).map_or(0, |text| text.parse::<usize>().unwrap());
+        let is_control = body["envelopes"][0]["type"] == "control";
+        let may_post = is_control || thread.admins.contains(&me) || !thread.only_admins("post");
         self.counter += 1;
         Ok(match (call.method.as_str(), route) {
             ("GET", []) => data.view(id),
             ("GET", ["devices"]) => data.device_list(id, &me),
-            ("PATCH", ["participants", _]) if !thread.admins.contains(&me) => return Err(refuse(403, "forbidden")),
-            ("PATCH", ["participants", user]) => json!(thread.admins.insert((*user).to_owned())),
+            (method, ["participants" | "rules" | "bans" | "retention", ..]) => {
+                thread.configure(&me, method, route, &body)?
+            }
             ("GET", ["membership-log"]) => {
                 let entries: Vec<_> = thread.log.iter().skip(number("start")).take(PAGE).collect();
                 json!({ "entries": entries, "length": thread.log.len() })
@@ -227,6 +271,9 @@ impl Node {
                 Value::Null
             }
             ("GET", ["messages"]) => {
+                if let Some((_, status)) = self.outage.filter(|(thread, _)| *thread == id) {
+                    return Err(refuse(status, "unavailable"));
+                }
                 let mut all: Vec<_> =
                     data.messages.iter().filter(|(_, it)| it.thread == id && it.audience.contains(&me)).collect();
                 // `changed_since` lists a message at its last change.
@@ -245,14 +292,16 @@ impl Node {
                 if let Some((message, _)) = earlier {
                     return Ok(data.shown(*message, &me, device));
                 }
+                may_post.then_some(()).ok_or_else(|| refuse(403, "forbidden"))?;
                 data.check(id, from, &body)?;
-                let (message, is_control) = (MessageId(self.counter), body["envelopes"][0]["type"] == "control");
+                let message = MessageId(self.counter);
                 let stored = Stored {
                     thread: id,
                     from: from.clone(),
                     audience,
                     is_control,
                     is_deleted: false,
+                    sent_at: self.time.get(),
                     edited_at: None,
                     body,
                 };
@@ -261,6 +310,7 @@ impl Node {
                 data.shown(message, &me, device)
             }
             ("PATCH", ["messages", message]) => {
+                may_post.then_some(()).ok_or_else(|| refuse(403, "forbidden"))?;
                 data.check(id, from, &body)?;
                 let message = message.parse().unwrap();
                 let stored = data.messages.get_mut(&message).unwrap();

@@ -1,7 +1,8 @@
 //! The checks of the model. The threat model in `docs/internals/encryption.md` lists them.
 
-use super::node::Users;
-use super::trial::{Fact, Trial};
+use super::node::{Thread, Users};
+use super::trial::{Fact, PEOPLE, Trial};
+use crate::e2e::tests::world::user;
 use messenger_proto::ids::{MessageId, ThreadId};
 
 impl Trial {
@@ -82,17 +83,66 @@ impl Trial {
         }
     }
 
+    /// Checks the settings of a continuation, and that the server has closed the group before it.
+    pub(super) fn check_handover(&mut self, at: usize, old: ThreadId, before: &Thread) {
+        let closed = self.data().thread(old).clone();
+        let new = self.listed().clone();
+        if !closed.only_admins("post") || closed.admins != Users::from([self.app(at).user.clone()]) {
+            self.violate("the server closes a continued group", (closed.rules, closed.admins));
+        }
+        // With a full log, a repeated call cannot tell that it has closed the group, and copies the stricter rules.
+        let has_rules = before.is_log_full || new.rules == before.rules;
+        if !has_rules || new.bans != before.bans || new.max_age_s != before.max_age_s {
+            self.violate("a continuation has the rules, bans and maximum age", (new.rules, new.bans, new.max_age_s));
+        }
+    }
+
+    /// Checks the thread of a new message or edit. A full log cannot record the closing, so the last admin can still write.
+    pub(super) fn check_closed(&mut self, at: usize, thread: ThreadId) {
+        let listed = self.data().thread(thread).clone();
+        if self.truth.earlier.contains(&thread) && !(listed.is_log_full && listed.admins.contains(&self.app(at).user)) {
+            self.violate("nothing is written to a continued group", at);
+        }
+    }
+
+    /// Checks that devices which share a backup warn neither of each other nor of the backup device.
+    pub(super) fn check_linked(&mut self, linked: &[usize]) {
+        for at in linked {
+            let app = self.app(*at);
+            let mut unverified = app.attempt(|| app.e2e.unverified_devices()).unwrap();
+            unverified.retain(|id| id.is_backup() || linked.iter().any(|other| self.app(*other).store.device() == id));
+            if !unverified.is_empty() {
+                self.violate("linked devices cause no warning", (at, unverified));
+            }
+        }
+    }
+
+    /// Checks that devices which share a backup have the same verifications and warnings.
+    fn check_shared_trust(&mut self) {
+        let trust = |at: &usize| {
+            let store = &self.app(*at).store;
+            let warned: Users = store.key_warnings().unwrap().into_iter().map(|warning| warning.id).collect();
+            (PEOPLE.map(|name| store.verified_number(&user(name)).unwrap()), warned)
+        };
+        let shared = PEOPLE.map(|name| self.sharing_backup(name).iter().map(trust).collect::<Vec<_>>());
+        if let Some(all) = shared.iter().find(|all| all.iter().any(|one| *one != all[0])) {
+            self.violate("linked devices share verifications and warnings", all);
+        }
+    }
+
     /// Delivers everything, and checks the promises that hold from then on.
     pub(super) fn finish(&mut self) {
         for _ in 0..12 {
             let size = |trial: &Self| {
                 let events = trial.data().events.len();
-                events + trial.listed().log.len()
+                let uploads = trial.node.borrow().uploads;
+                events + uploads + trial.listed().log.len()
             };
             let before = size(self);
             self.live().into_iter().for_each(|at| self.sync(at));
             if size(self) == before {
                 self.check_warnings();
+                self.check_shared_trust();
                 self.check_messages();
                 self.check_agreement();
                 return self.check_management();
@@ -156,7 +206,7 @@ impl Trial {
         let Some(&at) = devices.iter().find(|at| self.can_sign(**at)).or(devices.first()) else { return };
         // A device learns that the log is full when it tries to add to it.
         self.add(at, "fay");
-        self.continue_group(at);
+        self.continue_group(at, false);
         let mut wanted: Users = self.truth.group.approved.iter().filter(|name| self.is_listed(name)).cloned().collect();
         wanted
             .retain(|name| self.truth.group.disputed.contains(name) || self.truth.group.unconfirmed.contains_key(name));

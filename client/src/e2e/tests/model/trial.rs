@@ -75,6 +75,8 @@ pub(super) struct Truth {
     pub(super) backups: BTreeMap<String, (RecoveryKey, BTreeSet<Fact>)>,
     pub(super) group_id: ThreadId,
     pub(super) group: Group,
+    /// The groups that were continued, oldest first.
+    pub(super) earlier: Vec<ThreadId>,
 }
 
 /// A device that the node added to an account, and the publications that it has made.
@@ -122,13 +124,22 @@ impl Trial {
             signers: ["ann".into()].into(),
             ..Group::default()
         };
+        let node = Rc::<RefCell<Node>>::default();
+        let time = node.borrow().time.clone();
+        time.set(22_000 * DAY);
         let mut trial = Self {
-            node: Rc::default(),
-            time: Rc::new(Cell::new(22_000 * DAY)),
+            node,
+            time,
             apps: Vec::new(),
             facts: Vec::new(),
             planted: Vec::new(),
-            truth: Truth { written: BTreeMap::new(), backups: BTreeMap::new(), group_id: DIRECT, group },
+            truth: Truth {
+                written: BTreeMap::new(),
+                backups: BTreeMap::new(),
+                group_id: DIRECT,
+                group,
+                earlier: Vec::new(),
+            },
             snapshot: None,
             forked: BTreeSet::new(),
             rekeyed: Users::new(),
