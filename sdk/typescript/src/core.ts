@@ -213,6 +213,8 @@ export class Core {
     else await this.#options.onFrame(frame);
     // A message may be waiting for a user's first device, or for a device to be linked or removed.
     if (frame.t === "device") this.outbox.release();
+    if (frame.t === "device" ? frame.user_id === this.#access.userId : frame.t === "changed" && frame.what === "trust")
+      this.upkeep?.synchronize();
     // A gap can hide changes of the members.
     if (frame.t === "gap" || (frame.t === "thread" && !frame.op.endsWith("pinned"))) this.upkeep?.checkGroup(frame.thread_id);
   }

@@ -6,7 +6,7 @@ import { formMembers, Interaction, type FormOptions } from "./bots/interaction.j
 import type { Credentials, Form, GapFrame, Privacy, PrivacyChange, ProviderSignIn, Registration, SignedIn, Thread, ThreadPage, User, UserPage } from "./generated/schema.js";
 import type { Contents } from "./messages/contents.js";
 import { closedError, Core, openAccess, withMethod, type Access } from "./core.js";
-import { copySettings } from "./continued-groups.js";
+import { handOver } from "./continued-groups.js";
 import { Conversation } from "./conversation.js";
 import { Deletions } from "./messages/deletions.js";
 import { Echoes } from "./messages/echoes.js";
@@ -360,12 +360,13 @@ export class Messenger {
   }
 
   /**
-   * Continues a signed group in a new one that has its verified, active members and its settings, with this user as the admin. Repeat
-   * the call if it fails. Rejects with `not_linked` if this device lacks the account key.
+   * Continues a signed group in a new one that has its verified, active members and its settings, with this user as the admin. If
+   * the user is an admin of the old group, that group is closed, and later messages for it are sent to the new one. Repeat the call if it
+   * fails. Rejects with `not_linked` if this device lacks the account key.
    */
   async continueGroup(threadId: string): Promise<Conversation> {
     const id = await withMethod(this.encryption, "continueGroup").continueGroup(threadId);
-    await copySettings(this.#signer, threadId, id);
+    await handOver(this.#signer, threadId, id);
     return this.thread(id);
   }
 

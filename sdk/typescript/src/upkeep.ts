@@ -15,7 +15,7 @@ export interface UpkeepHandlers {
   readonly onError: (error: unknown) => void;
   /** Whether an earlier run published the keys of this store. Default: `false`. */
   readonly wasPublished?: () => Promise<boolean>;
-  /** Called after each connection, once the cluster has the keys. */
+  /** Called after each connection or synchronization, once the cluster has the keys. */
   readonly onPublished?: () => Promise<void>;
 }
 
@@ -34,6 +34,7 @@ export class Upkeep {
   readonly #retries = new Pauses();
   #working: Promise<void> = Promise.resolve();
   #isPublished = false;
+  #isSynchronizationDue = false;
   #recovery: ReturnType<typeof setTimeout> | undefined;
   /** The groups whose check has not started. */
   readonly #dueGroups = new Set<string>();
@@ -46,11 +47,16 @@ export class Upkeep {
 
   /** The connection stands, for the first time or again. */
   connected(): void {
+    this.#do(() => this.#checkKeys());
+  }
+
+  /** Adopts the account key, verifications and warnings that another of the user's devices may have put into the backup. */
+  synchronize(): void {
+    if (this.#isSynchronizationDue) return;
+    this.#isSynchronizationDue = true;
     this.#do(async () => {
-      if (this.#isPublished || (await this.#handlers.wasPublished?.())) await this.#encryption.publishIfGone();
-      else await this.#encryption.publish();
-      this.#isPublished = true;
-      await this.#handlers.onPublished?.();
+      this.#isSynchronizationDue = false;
+      if (this.#isPublished && (await this.#encryption.recoveryKey())) await this.#checkKeys();
     });
   }
 
@@ -103,6 +109,13 @@ export class Upkeep {
     this.#closing.abort();
     clearTimeout(this.#recovery);
     this.#retries.wake();
+  }
+
+  async #checkKeys(): Promise<void> {
+    if (this.#isPublished || (await this.#handlers.wasPublished?.())) await this.#encryption.publishIfGone();
+    else await this.#encryption.publish();
+    this.#isPublished = true;
+    await this.#handlers.onPublished?.();
   }
 
   async #fetchKeys(): Promise<void> {

@@ -204,6 +204,8 @@ export interface GroupStatus {
   readonly isStuck: boolean;
   /** The group that this one verifiably continues. */
   readonly continues: string | null;
+  /** The group that an admin named when closing this one. Messages are sent there if its own status has this one under `continues`. */
+  readonly continuedIn?: string;
   /** The users who have signed rights but are not participants. They would receive keys if the server listed them. */
   readonly absent: readonly string[];
 }
@@ -417,7 +419,7 @@ export interface Encryption {
   groupStatus?(threadId: string): Promise<GroupStatus | null>;
   /**
    * Creates a signed group with the title and the verified, active members of another one, and returns its id. This user is its admin. A
-   * repeated call returns the same group. `Messenger.continueGroup` also copies the settings.
+   * repeated call returns the same group. `Messenger.continueGroup` also copies the settings and closes the old group.
    */
   continueGroup?(threadId: string): Promise<string>;
 

@@ -125,3 +125,65 @@ void test("a member who blocks the admin cannot prevent the continuation", async
   const next = await ann.messenger.continueGroup(id);
   assert.equal((await ben.messenger.groupStatus(next.id))?.continues, id);
 });
+
+void test("a member who is removed from a continuation neither writes to the old group nor reads what was queued for it", async (context) => {
+  const [ann, ben, eve, dan] = await users(context, "ann", "ben", "eve", "dan");
+  const id = await ann.group(ben, eve, dan);
+  for (const { userId } of [eve, dan]) await new Groups(ann.messenger.api).setRole(id, userId, "admin");
+  const first = await ben.send(id, "before");
+  const queued = await ben.encryption.queue(id, "queued");
+  const next = (await ann.messenger.continueGroup(id)).id;
+  assert.equal((await (await ann.messenger.continueGroup(id)).get()).rules?.post, "everyone");
+  await ann.remove(next, eve);
+  await inNameOf(ann).delete("/v1/threads/{thread_id}/participants/{user_id}", { path: { thread_id: next, user_id: dan.userId } });
+
+  assert.equal((await ben.encryption.deliver(queued, []))?.threadId, next);
+  assert.equal((await ann.send(id, "from the admin")).threadId, next);
+  assert.deepEqual(await ann.sync(next), ["queued", "from the admin"]);
+  await assert.rejects(ben.messenger.thread(id).edit(first.id, "edited"), { code: "forbidden" });
+  await assert.rejects(eve.send(id, "still here"), { code: "not_a_member" });
+  await assert.rejects(dan.send(id, "still here"), { code: "forbidden" });
+  const unsigned = { path: { thread_id: id }, body: { client_seq: 1, ciphertext: "aGk=" } };
+  await assert.rejects(inNameOf(dan).post("/v1/threads/{thread_id}/messages", unsigned), { code: "forbidden" });
+  assert.deepEqual(await dan.sync(id), ["before"]);
+});
+
+void test("a running linked device adopts a verification and a new account key, without an alarm", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  const laptop = await ann.restored(await ann.backUp());
+  let hasChecked = false;
+  laptop.node.intercept = async ({ query }, forward) => {
+    const response = await forward();
+    hasChecked ||= query.get("prefix") === "known.";
+    return response;
+  };
+  await laptop.connect();
+  await until("the connection has read the shared entries", () => hasChecked);
+  const number = (await ann.encryption.safetyNumber(ben.userId)).digits ?? assert.fail();
+  await ann.messenger.setVerified(ben.userId, number);
+  await ann.backUp();
+  await until("the verification arrives", async () => (await laptop.encryption.verifiedNumber(ben.userId)) === number);
+
+  const offline = await ann.restored(await ann.backUp());
+  await ann.encryption.resetAccountKey();
+  assert.deepEqual(await ann.encryption.unverifiedDevices(), []);
+  assert.deepEqual(await offline.encryption.unverifiedDevices(), []);
+  await until("the laptop has the new key", async () => {
+    const numbers = await Promise.all([ann, laptop].map(({ encryption }) => encryption.safetyNumber(ben.userId)));
+    return numbers[0]?.digits === numbers[1]?.digits;
+  });
+  assert.deepEqual(await laptop.encryption.unverifiedDevices(), []);
+});
+
+void test("a restore fails while a thread is unavailable, and can be resumed", async (context) => {
+  const [ann, ben] = await users(context, "ann", "ben");
+  const [key, direct, group] = [await ben.backUp(), await ann.direct(ben), await ann.group(ben)];
+  for (const id of [direct, group]) await ann.send(id, "while away");
+  const fresh = await ben.another();
+  fresh.node.intercept = ({ path }, forward) =>
+    path.startsWith(`/v1/threads/${direct}/messages`) ? Promise.resolve(problem(500, "internal")) : forward();
+  await assert.rejects(fresh.encryption.restoreBackup(key), { code: "internal" });
+  assert.deepEqual([await fresh.texts(direct), await fresh.texts(group)], [[], ["while away"]]);
+  fresh.node.intercept = (_, forward) => forward();
+  assert.equal(await fresh.encryption.resumeRestore(), 1);
+});

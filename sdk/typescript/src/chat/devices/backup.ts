@@ -11,6 +11,7 @@ import type { Database } from "../storage/database.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
 import { KeyCustody } from "./key-custody.js";
+import { Retry } from "../retry.js";
 import { LinkOffer, LinkRequest } from "./linking.js";
 import { descriptionIn } from "./own-devices.js";
 import { removeStalePasskeys } from "./wrapped-keys.js";
@@ -72,6 +73,11 @@ export class Backup {
   private came: number | null = null;
   /** Restores run one at a time, so that each reports its own count. */
   private readonly restores = new Turns(1);
+  /** A restore has failed after it had stored some messages. */
+  private isIncomplete = false;
+  private readonly completing = new Retry(async () => {
+    if (await this.resume()) await this.engine.restored();
+  });
   private readonly api: Api;
   private readonly database: Database;
   private readonly keep: FullEncryption;
@@ -202,11 +208,29 @@ export class Backup {
     this.schedule(SOON_MS);
     revisions.ifChanged("link requests", revision, () => this.look()).catch(() => undefined);
     for (const { user } of this.engine.keyNews) this.recheck(user);
+    // The check of the keys has merged the warnings and decisions of the user's other devices.
+    this.engine.keys?.refresh();
+    return this.resume(() => revisions.ifChanged("offer", revision, () => this.renewOffer()));
+  }
+
+  /** Continues an interrupted restore, or calls `otherwise`. Returns whether there was one. */
+  private resume(otherwise?: () => Promise<void>): Promise<boolean> {
     return this.restores.take(async () => {
-      const messages = await this.keep.resumeRestore();
-      await (messages === null ? revisions.ifChanged("offer", revision, () => this.renewOffer()) : this.restored(messages));
+      const messages = await this.keep.resumeRestore().catch((error: unknown) => this.interrupted(error));
+      this.isIncomplete = false;
+      await (messages === null ? otherwise?.() : this.restored(messages));
       return messages !== null;
     });
+  }
+
+  /** Displays what a failed restore has stored, continues it in the background, and rethrows its error. */
+  private async interrupted(error: unknown): Promise<never> {
+    if (!this.isIncomplete && (await this.keep.recoveryKey()) !== null) {
+      this.isIncomplete = true;
+      this.completing.start();
+      await this.engine.restored();
+    }
+    throw error;
   }
 
   /** Suggests saving the key of this device's backup, or withdraws the suggestion. Returns whether the key is unsaved. */
@@ -308,7 +332,7 @@ export class Backup {
 
   restore(key: string, remind: boolean): Promise<number> {
     return this.restores.take(async () => {
-      const messages = await this.keep.restoreBackup(key);
+      const messages = await this.keep.restoreBackup(key).catch((error: unknown) => this.interrupted(error));
       await this.restored(messages, !remind);
       return messages;
     });
@@ -334,7 +358,7 @@ export class Backup {
     if (this.offer === "new") this.pauseResends();
     return this.restores.take(async () => {
       if (this.came !== null) return { state: "restored", messages: this.came };
-      const request = await this.linkRequest.poll();
+      const request = await this.linkRequest.poll().catch((error: unknown) => this.interrupted(error));
       if (request.state === "restored") await this.restored(request.messages);
       return request;
     });
@@ -385,6 +409,7 @@ export class Backup {
 
   close(): void {
     this.isClosed = true;
+    this.completing.close();
     clearTimeout(this.timer);
     clearTimeout(this.looking);
   }

@@ -101,3 +101,30 @@ test("a burst of member changes reads a signed group's log once, and again after
     [signed, false],
   ]);
 });
+
+test("a decision on another device ends a warning without a reconnect", async () => {
+  const { engine, encryption, store, shown } = await start([warning("a")]);
+  const publishIfGone = vi.fn(() => Promise.resolve(false));
+  const nothing = (): Promise<null> => Promise.resolve(null);
+  const backup = { recoveryKey: () => Promise.resolve("key"), resumeRestore: nothing, askingDevices: () => Promise.resolve([]) };
+  Object.assign(encryption, backup, { publish: nothing, publishIfGone, backUp: () => new Promise(() => undefined) });
+  deviceHandlers(engine);
+  await engine.core.upkeep?.published();
+  await settle();
+  publishIfGone.mockImplementation(() => ((store.warnings = []), Promise.resolve(false)));
+  await engine.core.take({ t: "changed", what: "trust", frame_seq: 1 } as LiveFrame);
+  await settle();
+  expect(shown()).toEqual([]);
+});
+
+test("a restore that fails for one thread reports that, displays the rest, and is completed later", async () => {
+  const { engine, encryption } = await start([]);
+  const unavailable = new EncryptionError({ code: "unavailable", message: "unavailable", retryable: true });
+  const resumeRestore = vi.fn<() => Promise<number>>().mockRejectedValueOnce(unavailable).mockResolvedValue(1);
+  Object.assign(encryption, { recoveryKey: () => Promise.resolve("key"), restoreBackup: () => Promise.reject(unavailable), resumeRestore });
+  const restored = vi.spyOn(engine, "restored");
+  await expect(deviceHandlers(engine).restore({ key: "key" })).rejects.toBe(unavailable);
+  expect(restored).toHaveBeenCalledTimes(1);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect([resumeRestore.mock.calls.length, restored.mock.calls.length]).toEqual([2, 2]);
+});

@@ -113,8 +113,9 @@ export class Pending {
       const ttlSeconds = await this.lifetime(outgoing);
       const kept = await engine.contents.deliver({ ...outgoing, ...(ttlSeconds > 0 && { ttlSeconds }) });
       this.#forget(outgoing);
-      if (kept === null) engine.gone(outgoing.threadId, this.#shown(outgoing).id);
-      else {
+      // A message for a closed group is committed in its continuation.
+      if (kept?.threadId !== outgoing.threadId) engine.gone(outgoing.threadId, this.#shown(outgoing).id);
+      if (kept !== null) {
         this.#slowDown(outgoing.threadId);
         await engine.sent(kept);
       }

@@ -4,7 +4,7 @@
 
 import { computed } from "@preact/signals-core";
 import type { Chat } from "../chat.js";
-import type { Thread } from "../model.js";
+import type { Message, Thread } from "../model.js";
 import type { TimelineStore } from "./store.js";
 import type { Timeline } from "./timeline.js";
 
@@ -21,12 +21,18 @@ export function lineageOf(threads: ReadonlyMap<string, Thread>, id: string): str
 const startOf = ({ messages, more }: Timeline): string => (more ? (messages[0]?.id ?? "") : "");
 const commonStart = (parts: readonly Timeline[]): string => parts.map(startOf).reduce((a, b) => (a > b ? a : b));
 
-/** Clients of earlier releases can still write to an old group, so the messages are interleaved by their ids, which grow with time. */
-function merged(parts: readonly Timeline[]): Timeline {
+/** An old group's admin can reopen it, and earlier releases did not close it. Its later messages count only from current members. */
+function isPartOf(threads: ReadonlyMap<string, Thread>, lineage: readonly string[], { thread, sender, at }: Message): boolean {
+  const continuedAt = threads.get(lineage[lineage.indexOf(thread) - 1] ?? "")?.created ?? Infinity;
+  return at <= continuedAt || threads.get(lineage[0] ?? "")?.members.some(({ id }) => id === sender) === true;
+}
+
+/** The messages are interleaved by their ids, which grow with time. */
+function merged(parts: readonly Timeline[], isShown: (message: Message) => boolean): Timeline {
   const [own] = parts;
   if (own && !own.ready && !own.error) return own;
   const start = commonStart(parts);
-  const messages = parts.flatMap((part) => part.messages.filter(({ id }) => id >= start));
+  const messages = parts.flatMap((part) => part.messages.filter((message) => message.id >= start && isShown(message)));
   return {
     messages: messages.sort((a, b) => (a.id < b.id ? -1 : 1)),
     more: parts.some(({ more }) => more),
@@ -39,7 +45,14 @@ function merged(parts: readonly Timeline[]): Timeline {
 export function historyStore(chat: Chat, thread: string): TimelineStore {
   const ids = computed(() => lineageOf(chat.threads.value, thread).join());
   const stores = computed(() => ids.value.split(",").map((id) => chat.timeline(id)));
-  const store = computed(() => (ids.value === thread ? chat.timeline(thread).value : merged(stores.value.map(({ value }) => value))));
+  const store = computed(() => {
+    if (ids.value === thread) return chat.timeline(thread).value;
+    const lineage = ids.value.split(",");
+    return merged(
+      stores.value.map(({ value }) => value),
+      (message) => isPartOf(chat.threads.value, lineage, message),
+    );
+  });
   const loadOlder = async (downTo?: string): Promise<void> => {
     const start = commonStart(stores.peek().map((part) => part.peek()));
     const limiting = stores.peek().filter((part) => downTo ?? ["", start].includes(startOf(part.peek())));

@@ -15,7 +15,8 @@ function group(id: string, users: string[], fields: Partial<StoredThread> = {}):
 
 /** Links groups that all claim to continue `old`. The encryption rejects the claim of `forged`. */
 async function linked(...groups: StoredThread[]): Promise<(id: string) => StoredThread> {
-  const groupStatus = (id: string): Promise<object> => Promise.resolve({ continues: id === "forged" ? null : "old" });
+  const groupStatus = (id: string): Promise<object> =>
+    Promise.resolve({ continues: id === "forged" ? null : "old", continuedIn: groups.find((it) => it.id === "named")?.id });
   const engine = engineOf({ encryption: { groupStatus, close: () => Promise.resolve() } });
   engine.people.want = () => undefined;
   for (const thread of [group("old", ["ann", "ben", "me"], { ttl: 60, draft: "typed" }), ...groups]) engine.threads.set(thread.id, thread);
@@ -40,13 +41,27 @@ test("devices agree on the earlier of two continuations", async () => {
   for (const order of [both, [...both].reverse()]) expect((await linked(...order))("old").continuedIn).toBe("at 1");
 });
 
+test("the group that the closing names is the continuation, whoever its admins are now", async () => {
+  const thread = await linked(group("earlier", ["ann", "me"], { created: 1 }), group("named", ["ben", "me"], { created: 2 }));
+  expect(thread("old").continuedIn).toBe("named");
+});
+
+test("the joint history omits what a removed member writes to the old group", () => {
+  const message = (id: string, sender: string) => ({ id, sender, thread: "old", at: Number(id) });
+  const timelines = { old: [message("1", "eve"), message("3", "ben"), message("4", "eve")], next: [] };
+  const groups = [group("old", ["ben", "eve"]), group("next", ["ben"], { continues: "old", created: 2 })];
+  const timeline = (id: "old" | "next") => signal({ messages: timelines[id], more: false, ready: true });
+  const store = historyStore({ threads: signal(new Map(groups.map((it) => [it.id, it]))), timeline } as unknown as Chat, "next");
+  expect(store.value.messages.map(({ id }) => id)).toEqual(["1", "3"]);
+});
+
 test("the joint history has no holes while its pages are loaded", async () => {
   const paged = (ids: string): object => {
     const page = (count: number) => ({
       messages: ids
         .slice(-count)
         .split("")
-        .map((id) => ({ id })),
+        .map((id) => ({ id, at: 0 })),
       more: count < ids.length,
       ready: true,
     });

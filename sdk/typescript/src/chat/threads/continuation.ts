@@ -4,7 +4,7 @@
 // Must not know: how a continuation is verified.
 // Invariant: a thread's metadata only starts a check. A link exists only if the encryption has confirmed it.
 
-import { copySettings } from "../../continued-groups.js";
+import { handOver } from "../../continued-groups.js";
 import { isRetryable } from "../../errors.js";
 import type { Engine } from "../engine.js";
 import { isMuted, type Note } from "../model.js";
@@ -32,15 +32,28 @@ async function copyOwnSettings(engine: Engine, old: StoredThread, next: StoredTh
   engine.set(withSettings(engine.thread(next.id), me));
 }
 
+/** Returns the group that an admin named when closing this one. A former member cannot read that. */
+async function successorOf({ encryption }: Engine, id: string): Promise<string | undefined> {
+  try {
+    return (await encryption?.groupStatus(id))?.continuedIn;
+  } catch (error) {
+    if (isRetryable(error)) throw error;
+    return undefined;
+  }
+}
+
 async function link(engine: Engine, id: string): Promise<void> {
   const continues = (await engine.encryption?.groupStatus(id))?.continues;
-  if (!continues || !engine.threads.has(continues) || engine.thread(id).continues) return;
+  if (!continues || !engine.threads.has(continues)) return;
+  const closedFor = await successorOf(engine, continues);
+  if (engine.thread(id).continues) return;
   const [old, next] = [engine.thread(continues), engine.thread(id)];
   engine.set({ ...next, continues, ttl: next.ttl || old.ttl, notes: notesOf(old, next) });
-  // An ordinary member must not be able to close a group. If two admins continue it at once, all devices choose the earlier result.
+  // The closing may not be in the log yet, or the log may be full. An ordinary member must still not be able to close a group, and if
+  // two admins continue it at once, all devices choose the earlier result.
   const isByAdmin = next.members.some((member) => member.admin && old.members.some(({ id, admin }) => admin && id === member.id));
   const isFirst = (next.created ?? 0) < (engine.threads.get(old.continuedIn ?? "")?.created ?? Infinity);
-  if (isByAdmin && isFirst) {
+  if (closedFor === undefined ? isByAdmin && isFirst : closedFor === id) {
     engine.set({ ...engine.thread(id), draft: next.draft || old.draft });
     engine.set({ ...old, continuedIn: id, draft: next.draft && old.draft });
   }
@@ -50,7 +63,7 @@ async function link(engine: Engine, id: string): Promise<void> {
 
 async function finish(engine: Engine, from: string, to: string): Promise<void> {
   const { api, user, encryption } = engine;
-  await copySettings({ api, user, encryption }, from, to);
+  await handOver({ api, user, encryption }, from, to);
   await engine.commit({ ...engine.thread(from), isContinuing: false });
 }
 

@@ -17,6 +17,8 @@ export function mayChange(thread: Thread, message: Message, user: string | undef
   // An edit of the text would remove the card, and the server rejects an edit of an open stream. An edit would also turn the
   // post of a webhook into a message of its creator.
   if (message.system || message.lost || (action === "edit" && (message.card || message.webhook || message.stream === "open"))) return false;
+  // A group that was continued is closed.
+  if (action === "edit" && (thread.continuedIn || (thread.continues && message.thread !== thread.id))) return false;
   const seconds = limitsOf(thread)[`${action}Seconds`];
   // The device's clock may be behind the server's, which makes the age negative.
   return message.sender === user && seconds > 0 && Date.now() - message.at < seconds * 1000;
