@@ -38,7 +38,6 @@ test("unread messages, replies and reactions are listed, and a message is schedu
   const { page } = ann;
   const [design, support] = [await create(ben, "channel", "design", [ann]), await create(ben, "readable", "Support", [ann])];
   const own = await write(ann, design, "The new icons are ready");
-  await write(ben, design, "They look **sharp**", { root_id: own.id });
   await ben.api("POST", `/v1/messages/${own.id}/reactions`, { emoji: "🎉" });
   await write(ben, design, `Review at three ${HOSTILE}`);
   await write(ben, support, "A customer cannot sign in");
@@ -53,6 +52,7 @@ test("unread messages, replies and reactions are listed, and a message is schedu
   await confirm(page, "Mark all as read");
   await unread.getByText("You’re all caught up").waitFor();
 
+  await write(ben, design, "They look **sharp**", { root_id: own.id });
   await entry(page, "Inbox").getByText("2 unread items").waitFor();
   const inbox = await show(page, "Inbox");
   await card(page, "Reacted to your message").waitFor();

@@ -16,7 +16,8 @@ export function UnreadView({ onOpen, onBack }: ViewProps): ReactElement {
   const nameOfChat = useChatNames();
   const store = useMemo(() => unreadStore(chat, { replies: true }), [chat]);
   const hasItems = useStore(store, ({ data }) => data !== undefined && data.items.length > 0);
-  const markAll = (): void => ask(ui, words.markAllReadAsk, words.markAllReadHint, words.markAllRead, () => report(ui, markAllRead(chat)));
+  const markAll = (): void =>
+    ask(ui, words.markAllReadAsk, words.markAllReadHint, words.markAllRead, () => report(ui, markAllRead(chat, { replies: true })));
   const open = ({ thread, root, messages: [first] }: UnreadThread): void => onOpen(root && first ? destinationOf(first) : { thread });
   return (
     <Frame title={words.unread} onBack={onBack} actions={hasItems && <ActionButton label={words.markAllRead} onClick={markAll} />}>

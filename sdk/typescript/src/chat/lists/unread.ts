@@ -106,13 +106,13 @@ export async function markItemRead(chat: Chat, { thread, root }: Pick<UnreadThre
   await chat.call("markUnread", { thread, on: false });
 }
 
-/** Marks all conversations and their reply threads as read, including those that a store has not loaded. */
-export async function markAllRead(chat: Chat): Promise<void> {
+/** Marks all conversations as read, including those that a store has not loaded. With `replies`, it also marks their reply threads. */
+export async function markAllRead(chat: Chat, { replies = false }: { replies?: boolean } = {}): Promise<void> {
   for (const thread of chat.conversations.peek().filter(({ state, left }) => state === "accepted" && !left)) {
     const { id, unread, unreadPartial, markedUnread, mentioned, followed = {} } = thread;
     if (unread > 0 || unreadPartial || markedUnread || mentioned) await markItemRead(chat, { thread: id });
-    for (const [root, replies] of Object.entries(followed)) {
-      if (replies.unread > 0 || replies.unreadPartial) await markItemRead(chat, { thread: id, root });
+    for (const [root, state] of replies ? Object.entries(followed) : []) {
+      if (state.unread > 0 || state.unreadPartial) await markItemRead(chat, { thread: id, root });
     }
   }
 }
