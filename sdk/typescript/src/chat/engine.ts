@@ -175,6 +175,7 @@ export class Engine {
         this.revisions.disconnected();
         if (state.state === "online") this.#connected();
         else if (state.state === "ended" && (state.reason === "replaced" || state.reason === "refused")) this.setConnection(state.reason);
+        else if (state.state === "offline" && (state.isSuspended || this.connection === "suspended")) this.setConnection("suspended");
         else if (state.state !== "connecting") this.setConnection("offline");
         onState?.(state);
       },
@@ -336,6 +337,7 @@ export class Engine {
       return this.pending.run();
     }
     this.people.disconnected();
+    if (state === "suspended") this.pending.failAll(state);
     // The other client acknowledges this device's frames.
     if (state === "replaced") this.lists.doubtAll().catch(() => undefined);
   }

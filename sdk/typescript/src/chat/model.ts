@@ -411,9 +411,10 @@ export type Durability = "durable" | "evictable" | "private" | "memory" | "insec
 
 /**
  * The chat reconnects by itself while it is `offline`. It waits for `Chat.resume` after another client with the same device id has
- * `replaced` it, or the server has `refused` it.
+ * `replaced` it, or the server has `refused` it. While the user or the device is `suspended`, unsent messages fail and new ones are
+ * rejected. The chat reconnects by itself when the suspension is lifted.
  */
-export type Connection = "connecting" | "online" | "offline" | "replaced" | "refused";
+export type Connection = "connecting" | "online" | "offline" | "replaced" | "refused" | "suspended";
 
 export interface Snapshot {
   me: Person;

@@ -48,8 +48,8 @@ export type LiveState =
   | { readonly state: "connecting"; readonly server: string }
   /** Connected. Missed events are delivered next. */
   | { readonly state: "online"; readonly server: string; readonly userId: string; readonly deviceId: string }
-  /** Disconnected. The next attempt is in `retryIn` milliseconds. */
-  | { readonly state: "offline"; readonly reason: string; readonly retryIn: number }
+  /** Disconnected. The next attempt is in `retryIn` milliseconds. `isSuspended` is set if the server rejected a suspended user or device. */
+  | { readonly state: "offline"; readonly reason: string; readonly retryIn: number; readonly isSuspended?: true }
   | { readonly state: "ended"; readonly reason: EndReason; readonly detail: string };
 
 export interface LiveOptions {
@@ -176,7 +176,7 @@ export class Live {
       }
       this.#servers.moveOn(at);
       const retryIn = Math.max(this.#backoff.next(), requiredPause(over.problem?.retryAfter));
-      this.#tell({ state: "offline", reason: over.reason, retryIn });
+      this.#tell({ state: "offline", reason: over.reason, retryIn, ...(over.problem?.code === "suspended" && { isSuspended: true }) });
       await this.#pauses.wait(retryIn);
     }
   }
@@ -191,9 +191,11 @@ export class Live {
       token = await this.#options.tokens.token(this.#refused);
       while (position?.isChanging) await position.settle();
     } catch (error) {
-      const isPassing = error instanceof MessengerError && (error.retryable || error.code === "suspended");
-      if (!isPassing) this.#refusals = REFUSALS_MAX;
-      return { code: isPassing ? BROKEN : UNAUTHENTICATED, reason: error instanceof Error ? error.message : String(error) };
+      if (error instanceof MessengerError && (error.retryable || error.code === "suspended")) {
+        return { code: BROKEN, reason: error.message, problem: error };
+      }
+      this.#refusals = REFUSALS_MAX;
+      return { code: UNAUTHENTICATED, reason: error instanceof Error ? error.message : String(error) };
     }
     if (this.#isClosed) return { code: BROKEN, reason: "closed" };
     const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.(), history: position?.value })

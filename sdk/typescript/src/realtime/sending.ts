@@ -5,6 +5,7 @@
  * result; otherwise the request is repeated over REST.
  */
 import type { Call, RawAnswer } from "../api.js";
+import type { MessengerError } from "../errors.js";
 import type { ErrorFrame, SendFrame, SentFrame, ServerFrame } from "../generated/schema.js";
 import { problemOf } from "../problem.js";
 import type { Link } from "./connection.js";
@@ -58,7 +59,12 @@ export class SendingApi extends PositionedApi {
 
   /** Sends a request of the encryption. It rejects during a change of history instead of waiting, because the change waits for it. */
   relay(call: Call): Promise<RawAnswer> {
-    return this.#send(call, () => this.answerOnce(call));
+    return this.#send(call, () => this.answerOnce(call)).catch((error: unknown) => {
+      // The token could not be renewed. The encryption would treat an exception as an outage, and send the message after the suspension.
+      const { code, detail } = error as MessengerError;
+      if (code !== "suspended") throw error;
+      return { status: 401, body: JSON.stringify({ code, status: 401, detail }), headers: new Headers(), retryAfter: null };
+    });
   }
 
   async #send(call: Call, overRest: () => Promise<RawAnswer>): Promise<RawAnswer> {

@@ -16,6 +16,8 @@ import { keyOf, messageToSend, writtenAt, type Outgoing } from "./messages.js";
 const FAILURES = "failures";
 const lifetimeKey = (clientSeq: number): string => `lifetime.${clientSeq}`;
 
+export const suspended = (): CallError => new CallError("suspended", "the user or the device is suspended");
+
 /** The state of a message whose files were uploaded first. */
 export interface Uploaded {
   files: readonly MessageFile[];
@@ -93,6 +95,12 @@ export class Pending {
     this.engine.core.outbox.add(outgoing);
   }
 
+  /** Fails the waiting messages. Uploads and reactions are attempted at once, so that the server rejects them too. */
+  failAll(code: string): void {
+    for (const outgoing of this.#waiting.values()) this.#setError(outgoing, outgoing.error ?? code, outgoing.reason);
+    this.engine.core.wake();
+  }
+
   /** Returns whether there was such a message. */
   async discard(thread: string, id: string): Promise<boolean> {
     const outgoing = this.find(thread, id);
@@ -108,8 +116,9 @@ export class Pending {
   async deliver({ clientSeq }: QueuedMessage): Promise<KeptMessage | null> {
     const { engine } = this;
     const outgoing = this.#waiting.get(clientSeq);
-    if (outgoing === undefined) return null;
+    if (outgoing?.error !== null) return null;
     try {
+      if (engine.connection === "suspended") throw suspended();
       const ttlSeconds = await this.lifetime(outgoing);
       const kept = await engine.contents.deliver({ ...outgoing, ...(ttlSeconds > 0 && { ttlSeconds }) });
       this.#forget(outgoing);

@@ -92,7 +92,7 @@ export class ConversationTimeline {
         if (isReload) this.#isStale = true;
         else if (error.code !== "closed") store.value = { ...(ready ? store.peek() : withMissed(store.peek())), error };
       }
-      this.#isStale ||= this.chat.connection.peek() === "offline";
+      this.#isStale ||= ["offline", "suspended"].includes(this.chat.connection.peek());
       this.#missed = undefined;
     });
   }
