@@ -4,9 +4,11 @@
 // Invariant: the nodes stay in an inert document, so no script runs and nothing is fetched.
 
 import { BOLD, ITALIC, STRUCK } from "messenger-sdk/text";
+import { restoreScripts } from "./scripts.js";
+import { applySheets, removeHidden, styleOf } from "./styles.js";
 
-const IGNORED = "script, noscript, template, title, xml, svg, iframe, object, select, textarea, [hidden]";
-const WRAPPERS = "span, font, u, b, strong, i, em, s, strike, del";
+const IGNORED = "script, noscript, template, title, xml, svg, iframe, object, select, textarea";
+const WRAPPERS = "span, font, sup, sub, u, b, strong, i, em, s, strike, del";
 const MONOSPACE = /mono\b|monospace|courier|consolas|menlo|monaco/;
 const MARKS = [
   { flag: BOLD, elements: "b, strong", property: "font-weight", value: /bold|[6-9]00/ },
@@ -14,17 +16,11 @@ const MARKS = [
   { flag: STRUCK, elements: "s, strike, del", property: "text-decoration(?:-line)?", value: /line-through/ },
 ];
 
-function styleOf(element: Element, property: string): string | undefined {
-  const style = element.getAttribute("data-style")?.toLowerCase();
-  return style ? new RegExp(`(?:^|;)\\s*${property}\\s*:\\s*([^;]*)`).exec(style)?.[1]?.trim() : undefined;
-}
-
-/** Styles are moved to `data-style`, because the page's content security policy also applies to a parsed document. */
 function parsed(html: string): HTMLElement {
-  const classes = new Map<string, string>();
+  let sheets = "";
   const source = html
-    .replace(/<style\b[^]*?(?:<\/style>|$)/gi, (sheet) => {
-      for (const [, name = "", style = ""] of sheet.matchAll(/[\s>](?:span)?\.(\w+)\s*\{([^{}]*)/g)) classes.set(name, style);
+    .replace(/<style\b[^<>]*>([^]*?)(?:<\/style>|$)/gi, (_, sheet: string) => {
+      sheets += sheet;
       return "";
     })
     .replace(/<(?:base\b|!\[)[^<>]*>/gi, "")
@@ -32,11 +28,8 @@ function parsed(html: string): HTMLElement {
   // The parser drops rows that are outside a table.
   const isRows = /<t[rd]\b/i.test(source) && !/<table\b/i.test(source);
   const { body } = new DOMParser().parseFromString(isRows ? `<table>${source}</table>` : source, "text/html");
-  for (const element of body.querySelectorAll("*")) {
-    const shared = classes.get(element.className);
-    if (shared) element.setAttribute("data-style", `${element.getAttribute("data-style") ?? ""};${shared}`);
-    if (element.matches(IGNORED) || styleOf(element, "display") === "none") element.remove();
-  }
+  for (const element of body.querySelectorAll(IGNORED)) element.remove();
+  applySheets(body, sheets);
   return body;
 }
 
@@ -130,11 +123,18 @@ function restoreBreaks(element: Element, inherited = false): void {
   }
 }
 
-/** Returns `null` for code. */
-export function documentOf(html: string): HTMLElement | null {
+export interface Pasted {
+  body: HTMLElement;
+  isCode: boolean;
+  /** The clipboard's plain text misrepresents what was displayed: it lacks superscripts or subscripts, or may include hidden text. */
+  isPlainWrong: boolean;
+}
+
+export function documentOf(html: string): Pasted {
   const body = parsed(html);
+  const isPlainWrong = [removeHidden(body), restoreScripts(body)].includes(true);
   // A document or a spreadsheet can also use a fixed-width font.
-  if (isCode(body) && !/docs-internal-guid|google-sheets|schemas-microsoft-com:office/.test(html)) return null;
+  const isSource = isCode(body) && !/docs-internal-guid|google-sheets|schemas-microsoft-com:office/.test(html);
   restoreWordItems(body);
   annotateItems(body);
   restoreBreaks(body);
@@ -142,5 +142,26 @@ export function documentOf(html: string): HTMLElement | null {
   for (const line of body.querySelectorAll("pre div")) if (!line.textContent.endsWith("\n")) line.append("\n");
   restoreEmphasis(body, 0);
   body.normalize();
-  return body;
+  return { body, isCode: isSource, isPlainWrong };
+}
+
+const BLOCKS = "p, div, li, tr, pre, blockquote, h1, h2, h3, h4, h5, h6";
+
+/** Returns the text without markup. Code keeps its spaces. */
+export function plainTextOf({ body, isCode }: Pasted): string {
+  const lines = [""];
+  const endBlock = (): unknown => (lines.at(-1)?.trim() ? lines.push("") : (lines[lines.length - 1] = ""));
+  const append = (text: string): unknown => lines.push(`${lines.pop()}${text}`);
+  const visit = (node: Node, keepsSpaces: boolean): unknown => {
+    if (node instanceof Text) return append(keepsSpaces ? node.data : node.data.replace(/[ \t\r\n]+/g, " "));
+    if (!(node instanceof Element)) return;
+    if (node.matches("br")) return lines.push("");
+    if (node.matches(BLOCKS)) endBlock();
+    for (const child of node.childNodes) visit(child, keepsSpaces || node.matches("pre"));
+    if (node.matches(BLOCKS)) endBlock();
+    if (node.matches("td, th") && node.nextElementSibling) append("\t");
+    return;
+  };
+  visit(body, isCode);
+  return lines.join("\n").replaceAll("\u00a0", " ").replace(/^\n+/, "").trimEnd();
 }

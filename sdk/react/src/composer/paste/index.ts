@@ -51,11 +51,12 @@ export async function formatPasted(field: HTMLTextAreaElement, { html, plain, is
   await new Promise((resolve) => setTimeout(resolve));
   const before = value.slice(0, from);
   const expected = normalized(before + (isTrusted && plain !== "" ? plain : value.slice(from, to)));
-  if (!field.isConnected || !normalized(field.value).startsWith(expected) || endsInLiteral(before)) return;
-  const markdown = markdownOf(html, plain);
+  if (!field.isConnected || !normalized(field.value).startsWith(expected)) return;
+  const isLiteral = endsInLiteral(before);
+  const markdown = markdownOf(html, plain, isLiteral);
   if (markdown === null) return;
   const end = expected.length;
-  const text = separated(before, markdown, field.value.slice(end));
+  const text = isLiteral ? markdown : separated(before, markdown, field.value.slice(end));
   const { selectionEnd: caret } = field;
   replace(field, from, end, text);
   const moved = caret < from ? caret : from + text.length + Math.max(0, caret - end);

@@ -78,3 +78,38 @@ test("a message displays the characters and the emphasis that were copied", () =
     expect(letters(parse(markdown).flatMap((block) => (block.t === "inline" ? block.parts : []))), markdown).toEqual(letters(runs));
   }
 });
+
+test.each([
+  ["10<sup>3</sup> mg of H<sub>2</sub>O", "10³ mg of H₂O"],
+  ["<b>10<sup>−6</sup></b> m", "**10⁻⁶** m"],
+  ["x<sup>a+b</sup> and v<sub>max</sub>", "x^(a+b) and v_(max)"],
+  ["2<sup>2<sup>3</sup></sup> or 10<sup>2.5</sup>", "2^(2³) or 10^(2.5)"],
+  [span("m") + span(span("2", "font-size:0.6em;vertical-align:super")), "m²"],
+  ["<style>.s{vertical-align:sub}</style><p>CO<span class='a s'>2</span></p><p>a *b*</p>", "CO₂\na *b*"],
+  ["<table><tr><td>10<sup>3</sup></td><td>b</td></tr></table>", "| 10³ | b |\n| --- | --- |"],
+  ["<pre>a<sup>2</sup>\n  b</pre>", "a²\n  b"],
+  ["<b>1</b><sup>st</sup> X<sup>®</sup><sup>[1]</sup>", "**1**st X®[1]"],
+])("the scripts of %s keep their meaning", (html, text) => expect(markdownOf(html, "")).toBe(text));
+
+test.each([
+  ...["display:none !important", "display:block;display:none", "visibility:hidden", "opacity:0", "font-size:0", "font-size:1px"],
+  ...["mso-hide:all", "color:transparent", "color:rgba(0, 0, 0, 0)", "color:#fff;background-color:#fff", "max-height:0;overflow:hidden"],
+  ...["position:absolute;left:-9999px", "position:absolute;clip:rect(0px, 0px, 0px, 0px)", "clip-path:inset(50%)", "transform:scale(0)"],
+])("text with %s is not pasted", (style) => {
+  const hidden = `<span style="${style}">secret</span>`;
+  expect(markdownOf(`<b>a</b>${hidden}`, "asecret")).toBe("**a**");
+  expect(markdownOf(`<p>a${hidden}</p>`, "asecret")).toBe("a");
+  expect(markdownOf(`<pre>ls  *${hidden}</pre>`, "ls  *secret")).toBe("ls  *");
+  expect(markdownOf(`<b>a</b>${hidden}`, "asecret", true)).toBe("a");
+  expect(markdownOf(`<style>p > .x-y, #z {${style}}</style><p><b>a</b><i class="w x-y">secret</i></p>`, "a")).toBe("**a**");
+});
+
+test.each([
+  '<div style="font-size:0"><b style="font-size:14px">a</b></div>',
+  '<div style="visibility:hidden">secret<b style="visibility:visible">a</b></div>',
+  '<b style="color:transparent;background-clip:text">a</b>',
+  '<b style="opacity:0.5;font-size:0.9em;height:0">a</b>',
+  "<style>@media print { b { display:none } }</style><b>a</b>",
+  '<style>b { display:none }</style><b style="display:inline">a</b>',
+  "<details><summary><b>a</b></summary>secret<p>secret</p></details>",
+])("only the visible text of %s is pasted", (html) => expect(markdownOf(html, "a")).toBe("**a**"));

@@ -5,7 +5,7 @@
 
 import { BOLD, ITALIC, parse, STRUCK, type Block } from "messenger-sdk/text";
 import TurndownService from "turndown";
-import { documentOf } from "./document.js";
+import { documentOf, plainTextOf } from "./document.js";
 
 const HTML_MAX = 2_000_000;
 /** A longer message is displayed without formatting. */
@@ -124,16 +124,25 @@ function isFormatted(part: Block, _index: number, { length }: readonly Block[]):
   return part.parts.some((inline) => inline.style || inline.t === "code" || "label" in inline);
 }
 
-/** Returns `null` if the plain text is the better version: for code, an address, a very long text or one without formatting. */
-export function markdownOf(html: string, plain: string): string | null {
-  if (html.length > HTML_MAX || plain.length > TEXT_MAX || /^https?:\/\/\S+$/.test(plain.trim())) return null;
-  const body = documentOf(html);
+/** Returns `null` if the text has no formatting. */
+function formatted(body: HTMLElement, plain: string): string | null {
   // Without these, any Markdown in the text was written as such.
-  if (!body?.querySelector("a, em, code, pre, li, table, blockquote, h1, h2, h3, h4, h5, h6")) return null;
+  if (!body.querySelector("a, em, code, pre, li, table, blockquote, h1, h2, h3, h4, h5, h6")) return null;
   const markdown = converter().turndown(body).replaceAll("\u00a0", " ");
   const blocks = parse(markdown);
   if (!blocks.some(isFormatted)) return null;
   // A selection within a sentence often includes the adjacent spaces.
   const space = (edge: number): string => (plain.at(edge) === " " && blocks.at(edge)?.t === "inline" ? " " : "");
   return space(0) + markdown.trim() + space(-1);
+}
+
+/**
+ * Returns `null` if the clipboard's plain text is the better version. Code, a very long text and one that `isLiteral` get no markup, but
+ * still lose their hidden text and keep their superscripts.
+ */
+export function markdownOf(html: string, plain: string, isLiteral = false): string | null {
+  if (html.length > HTML_MAX || /^https?:\/\/\S+$/.test(plain.trim())) return null;
+  const pasted = documentOf(html);
+  const markdown = isLiteral || pasted.isCode || plain.length > TEXT_MAX ? null : formatted(pasted.body, plain);
+  return markdown ?? (pasted.isPlainWrong ? plainTextOf(pasted) + (plain.endsWith(" ") ? " " : "") : null);
 }
