@@ -48,11 +48,13 @@ test("an unknown command needs a confirmation, and Enter continues a code block"
   assert.equal(await message(page, "two").locator("pre").innerText(), "one\ntwo");
 });
 
-test("/remind posts nothing in the chat, and asks before a note leaves an encrypted one", async () => {
+test("/remind posts nothing in the chat, and saves a note only after a confirmation", async () => {
   const { page, ann, ben } = await team();
   for (const user of [ann, ben]) {
     await open(user.page, "town");
     await send(user.page, "/remind me in 2 hours to water the plants");
+    await dialog(user.page, "Remind me").getByText("(in 120 minutes)").waitFor();
+    await user.page.keyboard.press("Enter");
     await user.page.getByText("Reminder set for").waitFor();
     assert.equal(await composer(user.page).inputValue(), "");
   }
@@ -70,7 +72,7 @@ test("/remind posts nothing in the chat, and asks before a note leaves an encryp
   await message(page, "buy a gift").waitFor();
 });
 
-test("/remind asks about a time that is unclear", async () => {
+test("a cancelled /remind stays in the composer", async () => {
   const { page } = await team();
   await open(page, "town");
   await send(page, "/remind me to call on the 15th at 4pm");

@@ -12,14 +12,6 @@ export interface DateLanguage {
   intro?: string;
   /** Words between a date and the note that belong to the date. */
   fillers: string;
-  /** Words that make a duration a delay, unlike "for 20 minutes". */
-  delays: string;
-  /** Words that change the meaning of an adjacent date. */
-  modifiers: string;
-  /** Words anywhere in the note that indicate a repetition, or a part of the date that was not recognized. */
-  doubts: string;
-  /** Words that can introduce a day. They raise a doubt if only an hour was recognized. */
-  dayWords: string;
 }
 
 type Duration = Partial<Record<"minute" | "hour" | "day" | "week", number>>;
@@ -60,11 +52,6 @@ export const ENGLISH: DateLanguage = {
   me: "me",
   intro: "to|about|that",
   fillers: "on the|in the|on|at|by|the",
-  delays: "in|after|later|from now|next week",
-  dayWords: "on|in|next|this|after|before|days?|eve|year",
-  modifiers: "before|after|until|till|from|for|of|past|half|next|last|not|or|early|late|\\p{L}+ time|eastern|central|mountain|pacific",
-  doubts:
-    "every|each|daily|weekly|monthly|\\p{L}+days|weekend|week|month|\\d+(?:st|nd|rd|th)|tom+or+ow|christmas|easter|eod|\\w+/\\w+_\\w+",
 };
 
 export const DATE_LANGUAGES: Partial<Record<string, DateLanguage>> = {
@@ -73,20 +60,12 @@ export const DATE_LANGUAGES: Partial<Record<string, DateLanguage>> = {
     me: "mich",
     intro: "daran|an",
     fillers: "am|um",
-    delays: "in",
-    dayWords: "am|in|nach|nächste[nrs]?",
-    modifiers: "vor|nach|bis|ab|für|von|halb|viertel|früh|spät|nicht|oder|(?:über)?nächste[nr]?",
-    doubts: "jede[nrs]?|täglich|wöchentlich|monatlich|\\p{L}+tags|mittwochs|woche|wochenende|monats?|monatsende|\\d\\d?\\.",
   },
   es: {
     load: () => import("chrono-node/es").then(({ casual }) => casual),
     parsers: [inTwoDays(/\bpasado mañana/i), clock(/\ba las? (1[01]|[1-9])(?::([0-5]\d))? de la (?:(tarde|noche)|mañana)/i)],
     intro: "que",
     fillers: "el|a las?|a",
-    delays: "en|dentro de",
-    dayWords: "en|días?|próxim[oa]",
-    modifiers: "antes|después|hasta|desde|del?|la|esta|próxim[oa]|que viene|y|menos|no|o",
-    doubts: "cada|todos los|todas las|semana|mes|(?:el|día) \\d\\d?",
   },
   fr: {
     load: () => import("chrono-node/fr").then(({ casual }) => casual),
@@ -94,10 +73,6 @@ export const DATE_LANGUAGES: Partial<Record<string, DateLanguage>> = {
     me: "moi",
     intro: "de|que",
     fillers: "le|à",
-    delays: "dans",
-    dayWords: "dans|à|jours?|prochaine?",
-    modifiers: "avant|après|depuis|pour|du|prochaine?|et demie?|et quart|moins|pas|ou|heure de",
-    doubts: "chaque|tous les|toutes les|semaine|week-end|mois|matin|soir|le \\d\\d?|1er",
   },
   pt: {
     load: () => import("chrono-node/pt").then(({ casual }) => casual),
@@ -109,28 +84,16 @@ export const DATE_LANGUAGES: Partial<Record<string, DateLanguage>> = {
     me: "me",
     intro: "de|que",
     fillers: "no dia|dia|em|n[oa]|às",
-    delays: "em|daqui a",
-    dayWords: "em|n[oa]|dias?|próxim[oa]",
-    modifiers: "antes|depois|até|desde|da|próxim[oa]|que vem|e|não|ou|horário",
-    doubts: "cada|tod[oa]s?|semana|mês|dia \\d\\d?",
   },
   ja: {
     load: () => import("chrono-node/ja").then(({ casual }) => casual),
     parsers: [inTwoDays(/明後日|あさって/), delay(/(?=\d)(?:(?<week>\d+)週間|(?<day>\d+)日|(?:(?<hour>\d+)時間)?(?:(?<minute>\d+)分)?)後/)],
     fillers: "に",
-    delays: "後",
-    dayWords: "日",
-    modifiers: "の|前|後|まで|以降|半|間",
-    doubts: "毎|[来今先翌隔][週月年]|[週月年]末|[朝昼夕夜晩]|午[前後]|\\d[日月時]",
   },
   ar: {
     load: () => import("chrono-node/ar").then(({ casual }) => casual),
     parsers: [relative(/(?<!\p{L})غدًا/u, () => ({ day: 1 }))],
     intro: "أن",
     fillers: "في|يوم|عند",
-    delays: "بعد|خلال",
-    dayWords: "يوم|عيد|بعد",
-    modifiers: "قبل|بعد|حتى|القادمة?|المقبلة?|إلا|أو|بتوقيت|و(?:ال)?(?:نصف|ربع)",
-    doubts: "كل|(?:ال)?(?:أسبوع|شهر)|(?:يومي|صباح|مساء)[\\p{M}ا]*",
   },
 };

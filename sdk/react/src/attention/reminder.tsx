@@ -2,14 +2,15 @@
 
 import { isSaid, laterOf, type Message, type Millis, type Reminder } from "messenger-sdk/chat";
 import { summary } from "messenger-sdk/text";
-import type { ReactElement } from "react";
+import { useState, type ReactElement } from "react";
 import type { TypedCommand } from "../composer/run-command.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { preview } from "../text/preview.js";
 import { TimeDialog } from "./time-dialog.js";
 import { dateAndTime } from "./times.js";
+import type { TypedReminder } from "./typed-reminder.js";
 import { ActionButton } from "./view.js";
-import { explainLater, report, wordsIn } from "./words.js";
+import { report, wordsIn } from "./words.js";
 
 function askWhen(ui: Ui, title: string, set: (at: Millis) => Promise<void>): void {
   const onPick = (at: Millis): Promise<void> => set(at).then(() => ui.notify(wordsIn(ui).reminderSet(dateAndTime(ui.locale, at))));
@@ -20,38 +21,57 @@ export function askReminder(ui: Ui, message: Message): void {
   askWhen(ui, wordsIn(ui).remind, (at) => laterOf(ui.chat).remind(message.id, at));
 }
 
+interface ProposalProps extends TypedReminder {
+  command: TypedCommand;
+  /** The message that a reminder without a note is about. */
+  latest: Message | undefined;
+}
+
+/** Displays what `/remind` understood. Nothing reaches the server until the user confirms it. */
+function Proposal({ command, latest, at, note: proposed }: ProposalProps): ReactElement {
+  const ui = useUi();
+  const words = wordsIn(ui);
+  const later = laterOf(ui.chat);
+  const [note, setNote] = useState(proposed);
+  const subject = note.trim() === "" ? latest : undefined;
+  const set = async (time: Millis): Promise<void> => {
+    await (subject ? later.remind(subject.id, time) : later.remindOf(note.trim(), time, words.tabs.reminders));
+    command.clear();
+    ui.notify(words.reminderSet(dateAndTime(ui.locale, time)));
+  };
+  return (
+    <TimeDialog title={words.remind} proposed={at} onPick={set} isIncomplete={note.trim() === "" && !subject}>
+      {at !== null && <p className="quiet typed-command">{words.youTyped(`\u2068${summary(command.rest)}\u2069`)}</p>}
+      <label className="field">
+        <span>{words.reminderNote}</span>
+        <textarea
+          className="input"
+          dir="auto"
+          rows={2}
+          required={!latest}
+          value={note}
+          placeholder={latest && preview(ui, latest)}
+          onInput={(event) => setNote(event.currentTarget.value)}
+        />
+      </label>
+      {!subject && <p className="quiet small">{words.noteIsReadable}</p>}
+    </TimeDialog>
+  );
+}
+
 /** Executes `/remind`. Without a note, the reminder is about the latest message. */
 export async function remind(ui: Ui, command: TypedCommand): Promise<void> {
-  const { chat, notify } = ui;
   const { thread, root, rest } = command;
-  const words = wordsIn(ui);
-  const later = laterOf(chat);
-  if (/^\s*(?:[@＠]|\[?#)/.test(rest)) return notify(words.remindOnlySelf);
-  const { note, at, isCertain } = await import("./typed-reminder.js")
+  if (/^\s*(?:[@＠]|\[?#)/.test(rest)) return ui.notify(wordsIn(ui).remindOnlySelf);
+  const read = await import("./typed-reminder.js")
     .then(({ readReminder }) => readReminder(rest, Date.now(), ui.locale))
     // If the parser cannot be loaded, the user chooses the time.
-    .catch(() => ({ note: rest.trim(), at: null, isCertain: false }));
+    .catch(() => ({ note: rest.trim(), at: null }));
   if (!command.isCurrent()) return;
   const isHere = (message: Message): boolean => message.rootId === root || message.id === root;
-  const { messages } = chat.timeline(thread.id).peek();
-  const latest = note === "" ? messages.findLast((message) => isHere(message) && isSaid(message) && message.outgoing === null) : undefined;
-  if (note === "" && !latest) return notify(words.remindOfWhat);
-  const set = async (time: Millis): Promise<void> => {
-    await (latest ? later.remind(latest.id, time) : later.remindOf(note, time, words.tabs.reminders));
-    command.clear();
-    notify(words.reminderSet(dateAndTime(ui.locale, time)));
-  };
-  // A note that was typed in an encrypted chat reaches the server only after the user has agreed.
-  if (at !== null && isCertain && (latest || thread.readable)) return set(at).catch((error: unknown) => notify(explainLater(ui, error)));
-  ui.openDialog(
-    <TimeDialog title={words.remind} proposed={at} onPick={set}>
-      <p className="clip name" dir="auto">
-        {latest ? preview(ui, latest) : summary(note)}
-      </p>
-      {at !== null && !isCertain && <p>{words.checkTime}</p>}
-      {!latest && <p className="quiet small">{words.noteIsReadable}</p>}
-    </TimeDialog>,
-  );
+  const { messages } = ui.chat.timeline(thread.id).peek();
+  const latest = messages.findLast((message) => isHere(message) && isSaid(message) && message.outgoing === null);
+  ui.openDialog(<Proposal {...read} command={command} latest={latest} />);
 }
 
 export function ReminderButtons({ reminder: { id, firedAt } }: { reminder: Reminder }): ReactElement {

@@ -1,10 +1,11 @@
 // Chooses a time in the future.
 
 import type { Millis } from "messenger-sdk/chat";
-import { useState, type ReactElement, type ReactNode } from "react";
+import { useEffect, useId, useRef, useState, type ReactElement, type ReactNode } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
-import { dateAndTime, fromField, PRESETS, toField } from "./times.js";
+import { focus } from "../shared/dom.js";
+import { dateAndTime, fromField, inFull, PRESETS, toField } from "./times.js";
 import { explainLater, wordsIn } from "./words.js";
 
 /** Runs a dialog's action. The dialog closes if it succeeds, and otherwise stays open with the reason. */
@@ -48,14 +49,20 @@ interface TimeDialogProps {
   onPick: (at: Millis) => Promise<unknown>;
   /** A time that the user has already named. It replaces the presets. */
   proposed?: Millis | null;
+  /** Disables the presets, which skip the form's validation. */
+  isIncomplete?: boolean;
   children?: ReactNode;
 }
 
-export function TimeDialog({ title, onPick, proposed = null, children }: TimeDialogProps): ReactElement {
+export function TimeDialog({ title, onPick, proposed = null, isIncomplete, children }: TimeDialogProps): ReactElement {
   const ui = useUi();
   const words = wordsIn(ui);
   const [custom, setCustom] = useState(() => toField(proposed ?? PRESETS.tomorrow(Date.now())));
   const { isBusy, alert, submit } = useTimeAction(onPick);
+  const at = fromField(custom, Date.now());
+  const confirm = useRef<HTMLButtonElement>(null);
+  useEffect(() => void (proposed !== null && focus(confirm.current)), []);
+  const readingId = useId();
   return (
     <Dialog title={title}>
       <form
@@ -71,16 +78,24 @@ export function TimeDialog({ title, onPick, proposed = null, children }: TimeDia
         <ul className="presets" hidden={proposed !== null}>
           {(Object.keys(PRESETS) as (keyof typeof PRESETS)[]).map((name) => (
             <li key={name}>
-              <button type="button" onClick={() => submit(PRESETS[name](Date.now()))}>
+              <button type="button" disabled={isIncomplete} onClick={() => submit(PRESETS[name](Date.now()))}>
                 <span className="grow">{words.presets[name]}</span>
                 <span className="quiet small">{dateAndTime(ui.locale, PRESETS[name](Date.now()))}</span>
               </button>
             </li>
           ))}
         </ul>
+        {proposed !== null && (
+          <div id={readingId} className="understood-time">
+            <p className="name" aria-live="polite">
+              {at === null ? words.timeOutOfRange : inFull(ui.locale, at, Date.now())}
+            </p>
+            <p className="quiet small">{words.checkTime}</p>
+          </div>
+        )}
         <div className="row custom-time">
           <TimeField value={custom} onChange={setCustom} />
-          <button type="submit" className="button main">
+          <button ref={confirm} type="submit" className="button main" aria-describedby={proposed === null ? undefined : readingId}>
             {words.setTime}
           </button>
         </div>

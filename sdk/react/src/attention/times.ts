@@ -44,3 +44,17 @@ export function dateAndTime(locale: string, at: Millis): string {
     minute: "2-digit",
   }).format(at);
 }
+
+/** The date and time in words, and how far away they are, so that a misread hour or month stands out. */
+export function inFull(locale: string, at: Millis, now: Millis): string {
+  const date = new Intl.DateTimeFormat(locale, { dateStyle: "full", timeStyle: "short" }).format(at);
+  // A field has no seconds.
+  const minutes = Math.ceil((at - now) / MINUTE);
+  const [count, unit] =
+    minutes < 180
+      ? [minutes, "minute" as const]
+      : minutes < 48 * 60
+        ? [minutes / 60, "hour" as const]
+        : [minutes / (24 * 60), "day" as const];
+  return `${date} (${new Intl.RelativeTimeFormat(locale).format(Math.round(count), unit)})`;
+}

@@ -45,44 +45,23 @@ test.each([
   ["ar", "اتصل بعد 20 دقيقة", "اتصل", "03-02T10:20"],
 ])("in %s, %j has a note and a time", async (locale, typed, note, time) => {
   const read = await readReminder(typed, monday(), locale);
-  expect([read.note, toField(read.at ?? 0), read.isCertain]).toEqual([note, `${time < "03" ? 2027 : 2026}-${time}`, true]);
+  expect([read.note, toField(read.at ?? 0)]).toEqual([note, `${time < "03" ? 2027 : 2026}-${time}`]);
 });
 
 test.each(["", "pay at 25", "pay today at 8am", "pay 2026-04-31", "pay in 99 weeks"])("%j has no time", async (typed) => {
-  expect(await readReminder(typed, monday(), "en")).toEqual({ note: typed, at: null, isCertain: false });
-});
-
-test.each(
-  Object.entries({
-    en: [
-      ...["look at 3 offers", "pay every Friday", "in 1h plan Friday", "pay on the 15th at 4pm", "pay 3/4 at 4pm", "pay next Friday"],
-      ...["pay in April", "pay Feb 30 at 4pm", "pay March 1", "pay Friday, March 5", "run for 20 minutes", "pay before Friday"],
-      ...["at 4pm Berlin time pay", "pay tomorrow 2-4pm", "pay on payday at 4pm", "pay half past 4 tomorrow", "enjoy the sun"],
-      ...["call on Labor Day at 4pm", "call in a fortnight at 4pm", "call in 2 business days at 4pm", "on Firday call Bob at 4pm"],
-      ...["pay 3.50 tomorrow", "say good night", "call at 8"],
-      ...["pay tomorow at 4pm", "pay Friday at midnight", "tonight pay at 8", "tomorrow's agenda"],
-    ],
-    de: ["Miete am 3.4. um 16 Uhr", "jeden Freitag Miete", "morgen um 6:30 Miete", "morgen halb 4 Miete"],
-    es: ["llamar el 15 a las 16:00", "llamar esta mañana"],
-    fr: ["appeler chaque vendredi"],
-    pt: ["ligar dia 15 às 16h"],
-    ja: ["来週の金曜日に電話", "毎日9時に電話"],
-    ar: ["اتصل كل يوم الساعة 16:00"],
-  }).flatMap(([locale, texts]) => texts.map((typed) => [locale, typed])),
-)("in %s, %j keeps its words and needs a confirmation", async (locale, typed) => {
-  expect(await readReminder(typed, monday(), locale)).toMatchObject({ note: typed, isCertain: false });
+  expect(await readReminder(typed, monday(), "en")).toEqual({ note: typed, at: null });
 });
 
 test.each([
-  ["America/New_York", "March 9 at 4pm", "03-09T20:00", true],
-  ["America/New_York", "March 8 at 2:30am", "03-08T07:30", false],
-  ["America/New_York", "in 168 hours", "03-09T15:00", true],
-  ["Asia/Tokyo", "tomorrow", "03-03T00:00", true],
-  ["Asia/Tokyo", "at 16:00 UTC", "03-02T16:00", true],
-  ["Asia/Tokyo", "at 6pm PT", "03-02T02:00", false],
-])("in %s, %j is %s UTC", async (zone, typed, time, isCertain) => {
+  ["America/New_York", "March 9 at 4pm", "03-09T20:00"],
+  ["America/New_York", "March 8 at 2:30am", "03-08T07:30"],
+  ["America/New_York", "in 168 hours", "03-09T15:00"],
+  ["Asia/Tokyo", "tomorrow", "03-03T00:00"],
+  ["Asia/Tokyo", "at 16:00 UTC", "03-02T16:00"],
+  ["Asia/Tokyo", "at 6pm PT", "03-02T02:00"],
+])("in %s, %j is %s UTC", async (zone, typed, time) => {
   vi.stubEnv("TZ", zone);
-  expect(await readReminder(typed, monday(), "en")).toMatchObject({ at: Date.parse(`2026-${time}Z`), isCertain });
+  expect(await readReminder(typed, monday(), "en")).toMatchObject({ at: Date.parse(`2026-${time}Z`) });
 });
 
 test("a time is always one that the server accepts, and a note is never cut in the middle", async () => {
@@ -91,8 +70,8 @@ test("a time is always one that the server accepts, and a note is never cut in t
   const next = (n: number): number => (seed = (seed * 48271) % 2147483647) % n;
   for (let round = 0; round < 300; round++) {
     const typed = Array.from({ length: next(6) }, () => pieces[next(pieces.length)]).join(" ");
-    const { note, at, isCertain } = await readReminder(typed, monday(), ["en", "de", "ja"][next(3)]!);
-    expect(at === null ? !isCertain : at > monday() && at <= monday() + AHEAD_MAX, typed).toBe(true);
-    expect(isCertain ? typed.includes(note) : typed === note, typed).toBe(true);
+    const { note, at } = await readReminder(typed, monday(), ["en", "de", "ja"][next(3)]!);
+    expect(at === null || (at > monday() && at <= monday() + AHEAD_MAX), typed).toBe(true);
+    expect(at !== null ? typed.includes(note) : typed === note, typed).toBe(true);
   }
 });

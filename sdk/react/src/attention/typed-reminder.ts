@@ -1,7 +1,7 @@
 // Reads the time and the note of a `/remind` command, with Chrono. Loaded on demand.
 //
-// Owns: the defaults for an incomplete time, and when the user has to confirm a time.
-// Invariant: words are removed from the note only if the time is certain, and only at its start and its end.
+// Owns: the defaults for an incomplete time.
+// Invariants: the result is a proposal, which the user confirms or corrects. Words are removed only at the start and the end of the note.
 
 import type { Chrono, ParsedResult } from "chrono-node/en";
 import { tokensIn } from "messenger-sdk";
@@ -13,24 +13,14 @@ export interface TypedReminder {
   note: string;
   /** `null` unless the text names a time that the server accepts. */
   at: Millis | null;
-  /** If false, `at` is only a suggestion. */
-  isCertain: boolean;
 }
 
 const PARSED_MAX = 2000;
-const DAY = 24 * 60 * MINUTE;
-/** A date without a year that is further ahead has passed recently, and is probably a mistake. */
-const IMPLIED_AHEAD_MAX = 335 * DAY;
 const LETTER = "[\\p{sc=Latin}\\p{sc=Arabic}\\d]";
 /** A word boundary. Japanese has one between any two characters. */
 const EDGE = `(?:(?<!${LETTER})|(?!${LETTER}))`;
 const GAP = "[\\s,:、،-]*";
-/** A number beside a date can be its day or hour, and a name such as `Europe/Paris` its zone. */
-const FRAGMENT = "\\d\\d?|(?:africa|america|asia|australia|europe)/\\w+";
-const NUMERIC_DATE = "\\d{1,4}[-/.:]\\d\\d?";
-const SWAPPABLE_DATE = /(?<![\d/.-])0?([1-9]|1[0-2])[/.-](?!0?\1\b)(?:0?[1-9]|1[0-2])\b/;
 
-const pattern = (before: string, words: string, after = ""): RegExp => new RegExp(`${before}${EDGE}(?:${words})${EDGE}${after}`, "iu");
 const endOf = ({ index, text }: ParsedResult): number => index + text.length;
 const masked = (text: string, from: number, to: number): string => text.slice(0, from) + "\ufffc".repeat(to - from) + text.slice(to);
 const hasDay = ({ start }: ParsedResult): boolean => start.isCertain("day") || start.isCertain("weekday") || start.isCertain("month");
@@ -97,54 +87,16 @@ function timeOf(day: ParsedResult | undefined, clock: ParsedResult | undefined, 
   return day ? after(0) : ([-1, 0, 1].map(after).find((at) => at > now) ?? after(2));
 }
 
-function isDayClear(day: ParsedResult, now: Millis, language: DateLanguage): boolean {
-  const { start, text } = day;
-  if (/weekend|weekday/i.test(text)) return false;
-  if (isRelative(day)) return pattern("", language.delays).test(text);
-  const date = dateOf(day, now);
-  if (start.isCertain("weekday") && start.get("weekday") !== date.getDay()) return false;
-  // "Next Friday" has two readings if Chrono's differs, and "sun" may be no weekday at all.
-  if (!start.isCertain("month")) return start.get("day") === date.getDate() && !/^\W*\w{2,3}\W*$/.test(text);
-  const isSwappable = language === ENGLISH && SWAPPABLE_DATE.test(text);
-  return start.isCertain("day") && !isSwappable && (start.isCertain("year") || date.getTime() - now < IMPLIED_AHEAD_MAX);
-}
-
-function isClockClear(clock: ParsedResult, day: ParsedResult | undefined, at: Millis, now: Millis, language: DateLanguage): boolean {
-  if (isDelay(clock)) return true;
-  const isToday = new Date(at).getDate() === new Date(now).getDate();
-  // An abbreviation can stand for several zones, and people write EST in the summer too.
-  if (hasZone(clock)) return /utc|gmt|\dz$/i.test(clock.text);
-  // A number such as 3.50 can be a price.
-  if (/(?<!\b(?:at|um) )\b\d\d?\.\d\d\b(?![.\d]| ?(?:[ap]m|uhr))/i.test(clock.text)) return false;
-  // The other languages usually use a 24-hour clock.
-  if (isAfternoon(clock)) return language === ENGLISH;
-  // Once 8:00 has passed, "at 8" can mean this evening.
-  if (!day && /^at (?:[7-9]|1[01])$/i.test(clock.text)) return isToday;
-  if (clock.tags().has("casualReference/midnight")) return !day;
-  // "This morning" never means tomorrow, and a single word can belong to the note, as in "say good night".
-  if (!clock.start.isCertain("hour")) return hasDay(clock) || (isToday && clock.text.trim().includes(" "));
-  // The start of daylight saving time skips an hour.
-  return new Date(at).getHours() === clock.start.get("hour");
-}
-
-/** Returns the text around the parts, or `null` if they divide it or if it may affect the time. */
-function noteAround(text: string, parts: readonly ParsedResult[], language: DateLanguage): string | null {
-  const { fillers, modifiers, doubts } = language;
-  const adjacent = `${modifiers}|${FRAGMENT}`;
+/** Returns the text around the parts, or `null` if they divide it. */
+function noteAround(text: string, parts: readonly ParsedResult[], { fillers }: DateLanguage): string | null {
+  const filler = new RegExp(`${EDGE}(?:${fillers})${EDGE}\\s*$`, "iu");
   const pieces: string[] = [];
   for (let index = 0; index <= parts.length; index++) {
     const [previous, next] = [parts[index - 1], parts[index]];
     let piece = text.slice(previous ? endOf(previous) : 0, next?.index);
     if (previous) piece = piece.replace(new RegExp(`^に?${GAP}`), "");
-    if (next) piece = piece.replace(pattern("", fillers, "\\s*$"), "").replace(/[\s,、،]+$/, "");
-    if (/^[\s.!?。]*$/.test(piece)) continue;
-    const prose = proseOf(piece);
-    if (previous && pattern("^\\(?", `${adjacent}|['’]s`).test(prose)) return null;
-    if (next && pattern("", adjacent, `${GAP}$`).test(prose)) return null;
-    if (pattern("", `${doubts}|${NUMERIC_DATE}`).test(prose)) return null;
-    // In "on payday at 4pm", the day was not recognized.
-    if (!parts.some(hasDay) && pattern("", language.dayWords).test(prose)) return null;
-    pieces.push(piece);
+    if (next) piece = piece.replace(filler, "").replace(/[\s,、،]+$/, "");
+    if (!/^[\s.!?。]*$/.test(piece)) pieces.push(piece);
   }
   return pieces.length > 1 ? null : (pieces[0] ?? "");
 }
@@ -161,12 +113,10 @@ async function readIn(language: DateLanguage, typed: string, now: Millis, locale
   const day = clock && hasDay(clock) ? clock : parts.findLast(hasDay);
   const at = day || clock ? timeOf(day, clock, now) : NaN;
   const isAccepted = at > now && at <= now + AHEAD_MAX;
-  const isSingle = parts.every((part) => !part.end && (part === clock || (part === day && !hasClock(part))));
-  const isClear =
-    isAccepted && isSingle && (!day || isDayClear(day, now, language)) && (!clock || isClockClear(clock, day, at, now, language));
-  const rest = isClear ? noteAround(text, parts, language) : null;
+  const used = parts.filter((part) => part === day || part === clock);
+  const rest = isAccepted ? noteAround(text, used, language) : null;
   const note = without(`to|${language.intro ?? "to"}`, rest ?? text);
-  return [{ note, at: isAccepted ? at : null, isCertain: rest !== null }, parts.reduce((sum, part) => sum + part.text.trim().length, 0)];
+  return [{ note, at: isAccepted ? at : null }, parts.reduce((sum, part) => sum + part.text.trim().length, 0)];
 }
 
 /** Reads the language of `locale`, or English if that recognizes more. Times are in the device's zone unless they name another. */
