@@ -6,7 +6,7 @@ import { startEngine } from "#sdk/chat/start";
 import { isDeactivation } from "#sdk/chat/failure";
 import { Database, deleteDatabases } from "#sdk/chat/storage/database";
 import { listHandlers } from "#sdk/chat/tabs/list-handlers";
-import type { Running } from "#sdk/chat/tabs/link";
+import type { Running, Start } from "#sdk/chat/tabs/link";
 import { ACCOUNT_DELETED } from "#sdk/realtime/live";
 import { Api, Servers } from "messenger-sdk";
 import { CallError, Chat, type Change } from "messenger-sdk/chat";
@@ -55,11 +55,11 @@ async function retain(account: string): Promise<boolean> {
 
 /** `isInMemory` is set if the browser has no working IndexedDB. */
 export function chatOf(account: string, isInMemory?: boolean): Chat {
-  const start = (push: (changes: Change[]) => void): Promise<Running> => startAccount(account, push, isInMemory);
+  const start: Start = (push, lock) => startAccount(account, push, isInMemory, lock);
   return new Chat({ servers: SERVERS, device: () => Promise.resolve({ sharedAs: account, start, once: [...ONCE, "signOut"] }) });
 }
 
-export async function startAccount(account: string, push: (changes: Change[]) => void, isInMemory = false): Promise<Running> {
+export async function startAccount(account: string, push: (changes: Change[]) => void, isInMemory = false, lock?: AbortSignal): Promise<Running> {
   if (isInMemory) await keepInMemory();
   const identity = await identityOf(account, SERVERS).catch(async (error: unknown) => {
     // A sign-in that could not be read is there all the same, and so are the messages.
@@ -80,6 +80,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     database,
     isInMemory,
     isProtected,
+    lock,
     push(changes) {
       if (changes.some((it) => it.t === "connection" && it.state === "online") && engine.encryption?.isPersistent) prepareIfChanged();
       push(changes);

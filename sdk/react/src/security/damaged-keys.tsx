@@ -14,6 +14,17 @@ export function DamagedKeys({ error }: { error: string }): ReactElement {
     closeDialog();
     void attempt("reopenKeyStore", { reset });
   };
+  // The store is intact, so a reset must not be offered.
+  if (error === "in_use") {
+    return (
+      <p className="notice" role="alert">
+        <Icon name="alert" size={16} />
+        <span className="grow">
+          {words.inUse} {words.channelsWork}
+        </span>
+      </p>
+    );
+  }
   const footer = (
     <>
       <button type="button" className="button" onClick={() => reopen(false)}>

@@ -92,7 +92,7 @@ export function createChat({ server, token, session, user, encryption, holdForVe
         : await identify(token as TokenFunction, deviceId, user)));
     return {
       sharedAs: databases === indexedDatabases ? accountOf(own) : undefined,
-      async start(push) {
+      async start(push, lock) {
         if (storage) await reserve(storage);
         const release = (): void => void (storage && inUse.delete(storage));
         const engine = await startEngine({
@@ -109,6 +109,7 @@ export function createChat({ server, token, session, user, encryption, holdForVe
             storage !== undefined ||
               (globalThis.navigator?.storage?.[encryption ? "persist" : "persisted"]?.().catch(() => false) ?? false),
           ),
+          lock,
           push,
           // The data is kept, because a misconfigured backend must not cost users their keys.
           onState(state) {

@@ -5,6 +5,7 @@
 import { sleep } from "../backoff.js";
 import { openAccess, type Identity } from "../core.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption, type LiveState, type Servers } from "../index.js";
+import { requestRelease } from "../encryption/release.js";
 import { storageIn } from "../storage/tables.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import { Engine } from "./engine.js";
@@ -14,7 +15,7 @@ import { PUBLISHED, RESET_KEYS, type Database } from "./storage/database.js";
 import { unnamed } from "./users/people.js";
 
 /** A tab that closes needs a moment to release the encrypted store. */
-const IN_USE_ATTEMPTS = 100;
+const IN_USE_WAIT_MS = 5_000;
 const IN_USE_PAUSE_MS = 100;
 
 type Open = (options: EncryptionOptions) => Promise<FullEncryption>;
@@ -32,16 +33,21 @@ export interface StartOptions {
   forgetEncryption?(userId: string, deviceId: string): Promise<void>;
   /** Resolves with whether the platform has agreed not to evict the data. */
   isProtected: Promise<boolean>;
+  /** See `Start`. */
+  lock?: AbortSignal | undefined;
   push(changes: Change[]): void;
   onState(state: LiveState): void;
 }
 
-async function openWhenFree(open: Open, options: EncryptionOptions): Promise<FullEncryption> {
-  for (let attempt = 1; ; attempt++) {
+async function openWhenFree(open: Open, options: EncryptionOptions, lock: AbortSignal | undefined): Promise<FullEncryption> {
+  for (let until: number | undefined; ;) {
     try {
       return await open(options);
     } catch (error) {
-      if (!(error instanceof EncryptionError && error.code === "in_use") || attempt === IN_USE_ATTEMPTS) throw error;
+      until ??= Date.now() + IN_USE_WAIT_MS;
+      if (!(error instanceof EncryptionError && error.code === "in_use") || Date.now() > until || lock?.aborted) throw error;
+      // The worker of a tab that has lost the lock may still respond, although its page does not.
+      if (lock) requestRelease(options);
       await sleep(IN_USE_PAUSE_MS);
     }
   }
@@ -70,11 +76,16 @@ async function resetIfRequested({ database, identity, forgetEncryption }: StartO
 
 /** Loads the stored state, without encryption if the key store fails. The caller then connects the engine's core. */
 export async function startEngine(options: StartOptions): Promise<Engine> {
+  // The threads in this engine's memory are outdated once another tab has taken over.
+  options.lock?.addEventListener("abort", () => options.database.close());
   try {
     return await load(options).catch(async (error: unknown) => {
-      if (!(error instanceof EncryptionError && error.inStore)) throw error;
+      if (!(error instanceof EncryptionError && (error.inStore || (error.code === "in_use" && options.lock)))) throw error;
       const engine = await load({ ...options, openEncryption: undefined });
-      engine.keyStoreError = error.message;
+      engine.keyStoreError = error.inStore ? error.message : error.code;
+      // If the module cannot be loaded, the user can still try again.
+      if (!error.inStore)
+        import("./tabs/store-wait.js").then(({ restartWhenFree }) => restartWhenFree(engine, options)).catch(() => undefined);
       // This engine skips the events of encrypted threads, so a later one must fetch their messages again.
       for (const thread of engine.threads.values()) if (!thread.readable) engine.set({ ...thread, holes: [...UNKNOWN] });
       await engine.save().catch(() => undefined);
@@ -95,7 +106,11 @@ async function load(options: StartOptions): Promise<Engine> {
     openEncryption &&
     (async (given) => {
       await resetIfRequested(options);
-      return openWhenFree(openEncryption, { ...given, storage, onStoreLost, mustExist: (await database.value(PUBLISHED)) === true });
+      return openWhenFree(
+        openEncryption,
+        { ...given, storage, onStoreLost, mustExist: (await database.value(PUBLISHED)) === true },
+        options.lock,
+      );
     });
   const opening = openAccess(
     { servers, storage: storageIn(database.tables) },

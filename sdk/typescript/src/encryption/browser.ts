@@ -54,8 +54,11 @@ function startDevice(options: BrowserEncryptionOptions, mustExist: boolean): Pro
       waiting.clear();
       failed(over);
       worker.terminate();
+      removeEventListener("freeze", onFreeze, true);
       closed();
     };
+    /** A frozen worker would keep the store from other tabs. It is opened again at the next call. */
+    const onFreeze = (): void => { end({ code: "closed", message: "the page was frozen", retryable: true }, last); };
     const device: OpenDevice = {
       call(method, args) {
         if (over) return Promise.reject(over);
@@ -80,6 +83,7 @@ function startDevice(options: BrowserEncryptionOptions, mustExist: boolean): Pro
     worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
       switch (data.type) {
         case "opened":
+          if (data.store !== "memory") addEventListener("freeze", onFreeze, true);
           opened({ device, store: data.store });
           break;
         case "failed":

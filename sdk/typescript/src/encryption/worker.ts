@@ -3,6 +3,7 @@ import { errorOf, openDevice, type OpenDevice } from "./device.js";
 import type { Disk } from "./disk.js";
 import { keptDevice, memoryDevice, reopenedDevice } from "./keep.js";
 import type { FromWorker, ToWorker } from "./messages.js";
+import { onReleaseRequest } from "./release.js";
 import { EncryptionError, type CallCluster, type ClusterAnswer, type EncryptionFailure } from "./types.js";
 import init, { Device } from "./wasm/messenger.js";
 
@@ -80,6 +81,7 @@ async function open({ userId, deviceId, isPersistent, mustExist }: Extract<ToWor
   isLoaded = true;
   const { key, store, ...kept } = isPersistent ? await (mustExist ? reopenedDevice : keptDevice)(userId, deviceId) : memoryDevice();
   disk = watched(kept.disk);
+  if (store !== "memory") onReleaseRequest({ userId, deviceId }, () => { broke(new Error("another tab has taken over")); });
   const onNews = (news: Extract<FromWorker, { type: "news" }>["news"]): void => { scope.postMessage({ type: "news", news }); };
   const opened = openDevice({ Device }, { userId, deviceId, key, disk, call, onNews });
   scope.postMessage({ type: "opened", store });

@@ -3,15 +3,38 @@ import type { CallName, Handlers } from "./calls.js";
 import { connect as connectTo, type Failure, type Link, type Running, type Start } from "./link.js";
 import type { Change } from "../model.js";
 
-/** Web Locks: one holder at a time, in order. */
-function locks(): Pick<LockManager, "request"> {
-  let last: Promise<unknown> = Promise.resolve();
-  const request = (_name: string, _options: unknown, run: () => Promise<unknown>): Promise<unknown> => {
-    const held = last.then(run);
-    last = held.catch(() => undefined);
-    return held;
+/** One Web Lock. `stall` delays the notice of a theft, as for a suspended tab, until the returned function is called. */
+function locks() {
+  type Request = { id: string; run: () => Promise<unknown>; resolve(value: unknown): void; reject(error: Error): void };
+  const queue: Request[] = [];
+  let held: (Request & { name: string }) | undefined;
+  let [count, lockName, stalled] = [0, "", Promise.resolve()];
+  const grant = (): void => {
+    const next = held ? undefined : queue.shift();
+    if (!next) return;
+    const own = (held = { ...next, name: lockName });
+    void Promise.resolve().then(own.run).then(own.resolve, own.reject).finally(() => held === own && ((held = undefined), grant()));
   };
-  return { request } as Pick<LockManager, "request">;
+  const aborted = (): Error => new DOMException("aborted", "AbortError");
+  return {
+    request: (name: string, { steal, signal }: LockOptions, run: Request["run"]) =>
+      new Promise((resolve, reject) => {
+        const request = { id: String(++count), run, resolve, reject };
+        lockName = name;
+        signal?.addEventListener("abort", () => queue.includes(request) && (queue.splice(queue.indexOf(request), 1), reject(aborted())));
+        const robbed = steal ? held : undefined;
+        void stalled.then(() => robbed?.reject(aborted()));
+        if (steal) held = undefined;
+        queue[steal ? "unshift" : "push"](request);
+        grant();
+      }),
+    query: () => Promise.resolve({ held: held ? [{ name: held.name, clientId: held.id }] : [] }),
+    stall(): () => void {
+      let resume = (): void => undefined;
+      stalled = new Promise((resolve) => (resume = resolve));
+      return resume;
+    },
+  };
 }
 
 /** An engine that does as `answer` says, and notes what it is asked. */
@@ -29,6 +52,8 @@ beforeEach(() => vi.stubGlobal("navigator", { locks: locks() }));
 afterEach(async () => {
   await Promise.all(links.map((link) => link.close()));
   links = [];
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
 });
 
 test("where no engine starts, calls are refused until one does", async () => {
@@ -86,4 +111,60 @@ test("a link that is closed while its engine starts stops the engine and release
   links.push(second);
   expect(await second.call("blocks", {})).toEqual(["ann"]);
   expect(engine.stop).toHaveBeenCalledOnce();
+});
+
+test("a tab takes over from one that does not respond, which then executes none of its backlog", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  const channels: BroadcastChannel[] = [];
+  vi.stubGlobal("BroadcastChannel", class extends BroadcastChannel {
+    constructor(name: string) {
+      super(name);
+      channels.push(this);
+    }
+  });
+  const [first, second]: [string[], string[]] = [[], []];
+  const engine = { ...engineOf(first, () => new Promise(ignore)), stop: vi.fn(() => Promise.resolve()) };
+  const start = vi.fn<Start>(() => Promise.resolve(engine));
+  const sleeper = connect("suspended", start, ignore, ignore);
+  const interrupted = sleeper.call("blocks", {});
+  await vi.waitFor(() => expect(first).toEqual(["blocks"]));
+  const channel = channels[0] as BroadcastChannel;
+  const [receive, backlog] = [channel.onmessage, [] as MessageEvent<{ t: string }>[]];
+  channel.onmessage = (event) => backlog.push(event as never);
+  const notify = (navigator.locks as unknown as ReturnType<typeof locks>).stall();
+
+  const visible = connect("suspended", () => Promise.resolve(engineOf(second, () => Promise.resolve(null))), ignore, ignore);
+  links.push(visible, sleeper);
+  const leaving = visible.call("leave", { thread: "t" });
+  vi.advanceTimersByTime(4_000);
+  expect(await leaving).toBeNull();
+
+  await vi.waitFor(() => expect(backlog.map(({ data }) => data.t)).toContain("call"));
+  channel.onmessage = receive;
+  for (const event of backlog) receive?.call(channel, event);
+  await new Promise((resolve) => setImmediate(resolve));
+  notify();
+  expect(await interrupted).toBeNull();
+  expect([first, second, start.mock.calls[0]?.[1]?.aborted]).toEqual([["blocks"], ["leave", "blocks"], true]);
+  expect(engine.stop).toHaveBeenCalledOnce();
+});
+
+test("the next engine receives the text of a page that was closed before it got a response", async () => {
+  const storage = Object.create({
+    getItem: (key: string) => storage[key],
+    setItem: (key: string, value: string) => (storage[key] = value),
+    removeItem: (key: string) => delete storage[key],
+  }) as Record<string, string>;
+  vi.stubGlobal("localStorage", storage);
+  const page = connect("reloaded", () => Promise.resolve(engineOf([], () => new Promise(ignore))), ignore, ignore);
+  void page.call("send", { thread: "t", key: "k", text: "one", replyTo: null }).catch(ignore);
+  void page.call("leave", { thread: "t" }).catch(ignore);
+  void page.call("draft", { thread: "t", text: "two" }).catch(ignore);
+  const left = { ...storage };
+  await page.close();
+  Object.assign(storage, left);
+
+  const asked: string[] = [];
+  links.push(connect("reloaded", () => Promise.resolve(engineOf(asked, () => Promise.resolve(null))), ignore, ignore));
+  await vi.waitFor(() => expect([asked, Object.keys(storage)]).toEqual([["send", "draft"], []]));
 });
