@@ -9,7 +9,7 @@ import { EncryptionError, type Api, type KeptMessage } from "messenger-sdk";
 import { forgetEncryption, lockEncryption, unlockEncryption } from "messenger-sdk/encryption";
 import type { Millis } from "messenger-sdk/chat";
 import type { Database, Known, StoreName } from "#sdk/chat/storage/database";
-import { FileStore } from "#sdk/chat/files/store";
+import { FileStore, type Sending } from "#sdk/chat/files/store";
 import { ReadableCache } from "#sdk/chat/storage/readable-cache";
 import { QUEUE } from "#sdk/messages/cleartext";
 import { deposit, escrowOf, fetchSecret } from "./escrow";
@@ -35,6 +35,8 @@ interface Content extends Known {
   values: [key: string, value: unknown][];
   /** The unsent messages of readable threads. Those of encrypted threads are in the locked store. */
   outbox?: [key: string, value: unknown][];
+  /** The messages without files that were waiting for an upload. */
+  held?: Sending[];
   /** The readable messages that the server may be unable to return. */
   messages?: KeptMessage[];
 }
@@ -70,10 +72,12 @@ async function keysOf(secret: string): Promise<{ store: Uint8Array<ArrayBuffer>;
   };
 }
 
-async function unsentIn(database: Database): Promise<{ outbox: Content["values"]; uploads: number }> {
+async function unsentIn(database: Database): Promise<{ outbox: Content["values"]; held: Sending[]; uploads: number }> {
   const [cache, files] = [new ReadableCache(database).tables, new FileStore(database).tables];
   try {
-    return { outbox: (await cache.entries("values")).filter(([key]) => key.includes(QUEUE)), uploads: (await files.keys("sending")).length };
+    const sending = await rowsIn<Sending>(files, "sending");
+    const held = sending.filter((message) => message.files.length === 0);
+    return { outbox: (await cache.entries("values")).filter(([key]) => key.includes(QUEUE)), held, uploads: sending.length - held.length };
   } finally {
     cache.close();
     files.close();
@@ -106,7 +110,7 @@ export async function retain(database: Database): Promise<boolean> {
     return false;
   }
   // A damaged cache must not cost the locked history.
-  const { outbox, uploads } = await unsentIn(database).catch(() => ({ outbox: [], uploads: 0 }));
+  const { outbox, held, uploads } = await unsentIn(database).catch(() => ({ outbox: [], held: [], uploads: 0 }));
   const seal = async (content: Content, lost: number): Promise<void> => {
     const nonce = crypto.getRandomValues(new Uint8Array(12));
     const sealed = await crypto.subtle.encrypt({ name: "AES-GCM", iv: nonce }, keys.content, new TextEncoder().encode(JSON.stringify(content)));
@@ -118,13 +122,13 @@ export async function retain(database: Database): Promise<boolean> {
     await database.tables.write((await Promise.all(rows)).flat());
   };
   try {
-    const content = { ...(await database.known()), values: await database.tables.entries("values"), outbox };
+    const content = { ...(await database.known()), values: await database.tables.entries("values"), outbox, held };
     // The messages are the first to be left out if the cache is damaged or the quota is too small.
     await recentIn(database).then((messages) => seal({ ...content, messages }, uploads)).catch(() => seal(content, uploads));
   } catch {
     // The quota may have no room for a copy. Names and titles can be fetched again, but the locked messages cannot.
     await clear();
-    await seal({ threads: [], people: [], values: [] }, uploads + outbox.length);
+    await seal({ threads: [], people: [], values: [] }, uploads + outbox.length + held.length);
   }
   await clear();
   return true;
@@ -155,6 +159,8 @@ export async function resume(api: Api, database: Database, user: string, device:
   const outbox = (content.outbox ?? []).map((entry) => ["values", ...entry] as const);
   const messages = (content.messages ?? []).map((message): RowChange<"messages"> => ["messages", [message.threadId, message.id], message]);
   await cache.write([...outbox, ...messages], true).finally(() => cache.close());
+  const files = new FileStore(database).tables;
+  await files.write((content.held ?? []).map((message) => ["sending", message.id, message]), true).finally(() => files.close());
   await database.tables.write([
     // Only the newest messages of readable threads were retained, so their pages are fetched again.
     ...content.threads.map((thread): RowChange<StoreName> => ["threads", thread.id, thread.readable ? { ...thread, holes: [...UNKNOWN] } : thread]),

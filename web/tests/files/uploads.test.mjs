@@ -20,7 +20,7 @@ const kept = (page) =>
     return counts.join();
   });
 
-test("a large file comes through a reload and the end of a node, holds up no text, and goes with its message and the account", async () => {
+test("a large file comes through a reload and the end of a node, lets a text overtake it on request, and goes with its message and the account", async () => {
   const ann = await signUp(all, "Ann Smith");
   const ben = await signUp(all, "Ben Okafor");
   await writeTo(ann.page, ben);
@@ -38,6 +38,7 @@ test("a large file comes through a reload and the end of a node, holds up no tex
   await composer(ann.page).fill("the film");
   await composer(ann.page).press("Enter");
   await send(ann.page, "it takes a while");
+  await ann.page.getByRole("button", { name: "Send without waiting" }).click();
   await ben.page.getByRole("link", { name: "Ann Smith" }).click();
   await message(ben.page, "it takes a while").waitFor();
   await message(ann.page, "the film").locator("[aria-valuenow]:not([aria-valuenow='0'])").waitFor();

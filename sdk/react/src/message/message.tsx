@@ -159,11 +159,12 @@ function Unsent({ thread, message }: { thread: Thread; message: Message }): Reac
   const ui = useUi();
   const { t, sentence, attempt } = ui;
   const { outgoing, error } = message;
-  const files = useLazy(filesChunk, message.files.length > 0);
+  const files = useLazy(filesChunk, message.files.length > 0 || error === "behind_upload");
   const extras = useLazy(extrasChunk, error === "nobody" || error === "keys_changed");
   if (outgoing === null || error === null) return null;
   if (outgoing === "waiting") {
     if (error === "slow_mode") return <p className="held">{stringsOf(t, limits).slowModeHeld}</p>;
+    if (error === "behind_upload") return files ? <files.BehindUpload message={message} /> : null;
     if (error === "nobody") return extras ? <extras.Held thread={thread} /> : null;
     if (error === "keys_changed") return extras ? <extras.HeldForKeys thread={thread} /> : <p className="held">{sentence(error)}</p>;
     return <p className="held">{t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;

@@ -49,6 +49,8 @@ export interface SendOptions {
   rootId?: string | undefined;
   /** Up to 16 files. Each attachment of the local echo reports its `progress`. */
   files?: readonly (Blob | (Partial<FileToSend> & { blob: Blob }))[] | undefined;
+  /** Leaves the stored draft unchanged. */
+  keepDraft?: boolean | undefined;
 }
 
 interface State extends Omit<Snapshot, "me" | "device" | "threads" | "people" | "presence"> {
@@ -85,7 +87,10 @@ export class Chat {
   readonly ready = this.#field("ready");
   /** Why the chat could not start, with a function that tries again. */
   readonly failure = this.#field("failure");
-  /** Why the key store could not be opened, or `null`. Only readable threads work until `reopenKeyStore` succeeds. */
+  /**
+   * Why the key store could not be opened, or `null`. Only readable threads work until `reopenKeyStore` succeeds.
+   * It is `in_use` while a suspended tab has the store open, and the chat then recovers by itself.
+   */
   readonly keyStoreError = this.#field("keyStoreError");
   /** Why the session ended. It is `null` until then, and empty if the user signed out. */
   readonly signedOut = this.#field("signedOut");
@@ -239,7 +244,7 @@ export class Chat {
   }
 
   /** Stores a message on the device and clears its draft. It appears in the timeline at once, and is sent when the server is reachable. */
-  async send(thread: string, text: string, { replyTo, rootId, files = [] }: SendOptions = {}): Promise<void> {
+  async send(thread: string, text: string, { replyTo, rootId, files = [], keepDraft }: SendOptions = {}): Promise<void> {
     const described = files.map((given): FileToSend => {
       const file = "blob" in given ? given : { blob: given };
       return { ...PLAIN_FILE, name: (file.blob as Partial<File>).name ?? null, type: file.blob.type, ...file };
@@ -251,6 +256,7 @@ export class Chat {
       replyTo: replyTo ?? null,
       files: described,
       extras: rootId ? { rootId } : {},
+      keepDraft,
     });
   }
 

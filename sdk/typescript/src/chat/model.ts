@@ -185,7 +185,10 @@ export interface Message extends Extras {
   stream?: StreamState | undefined;
   /** The state of an unsent message, or `null` once it is committed. */
   outgoing: "waiting" | "failed" | null;
-  /** Why it failed, as an error code. For a waiting message, why it is delayed: `nobody` means that no recipient has a device yet. */
+  /**
+   * Why it failed, as an error code. For a waiting message, why it is delayed: `nobody` means that no recipient has a device yet, and
+   * `behind_upload` that an earlier message is still uploading its files.
+   */
   error: string | null;
   /** The server's explanation of why it rejected the message. Display it only in a readable thread. */
   reason?: string | undefined;
@@ -365,6 +368,8 @@ export interface Thread {
   draft: string;
   /** The same for replies, by the id of their root. */
   replyDrafts?: Record<string, string>;
+  /** The quotes and unfinished edits, by the root of the reply thread. The conversation itself has the key "". */
+  draftModes?: Record<string, DraftMode>;
   /** Where the user was reading on this device, by the root of the reply thread. The conversation itself has the key "". */
   positions?: Record<string, ReadingPosition>;
   /** Seconds after which what is written here disappears; 0 = never. */
@@ -373,6 +378,17 @@ export interface Thread {
   limits?: Limits | undefined;
   /** When slow mode allows this user's next message, by this device's clock. */
   slowUntil?: Millis;
+}
+
+/** The message that a composer is quoting or editing. */
+export interface DraftMode {
+  kind: "reply" | "edit";
+  /** The message's thread, which can be a group that this one continues. */
+  thread: string;
+  id: string;
+  /** The text and the reason of an edit, once the user has changed them. */
+  text?: string | undefined;
+  reason?: string | undefined;
 }
 
 /** The draft of a thread, or of a reply under `root`. */

@@ -59,8 +59,9 @@ async function isElsewhere({ api, user: userId, device: deviceId, encryption }: 
 
 async function countDrafts(engine: Engine): Promise<number> {
   const drafts = new Set(await heldDrafts(engine.user));
-  for (const { id, draft, replyDrafts } of engine.threads.values()) {
+  for (const { id, draft, replyDrafts, draftModes = {} } of engine.threads.values()) {
     for (const [root, text] of Object.entries({ ...replyDrafts, "": draft })) if (text.trim() !== "") drafts.add(`${id} ${root}`);
+    for (const [root, { text }] of Object.entries(draftModes)) if (text !== undefined) drafts.add(`${id} ${root}`);
   }
   return drafts.size;
 }

@@ -146,19 +146,62 @@ test("an upload that broke off goes on after a restart, and what its message say
   expect((await opened(cluster, sent.thumbnail as MessageFile)).length).toBe(10);
 });
 
-test("one that can't go on holds up no other, and one that is cancelled is forgotten here and in the cluster", async () => {
+test("an upload that is stuck does not delay another thread, and one that is cancelled is forgotten here and in the cluster", async () => {
   const cluster = new Cluster();
   const { store, sending } = storeOf();
   const { uploads, ready, shown } = uploadsOf(cluster, store);
   cluster.passes = (method, asset) => method !== "PATCH" || asset !== "asset-0";
   await uploads.add(message("stuck", [file(made(300_000))]));
   await vi.waitFor(() => expect(cluster.assets.size).toBe(1));
-  await uploads.add(message("quick", [file(made(5))]));
+  await uploads.add({ ...message("quick", [file(made(5))]), thread: "other" });
   await vi.waitFor(() => expect([...ready.keys()]).toEqual(["quick"]));
 
   await uploads.discard(shown.get("stuck")?.id ?? "");
   expect([shown.has("stuck"), [...sending.values()].some(({ text }) => text === "stuck"), uploads.of("t")]).toEqual([false, false, []]);
   await vi.waitFor(() => expect([...cluster.assets.keys()]).toEqual(["asset-1"]));
+});
+
+test("messages enter the outbox in the order in which they were written, also after a restart", async () => {
+  const cluster = new Cluster();
+  const { store, sending } = storeOf();
+  const first = uploadsOf(cluster, store);
+  cluster.passes = () => false;
+  await Promise.all([message("1", [file(made(300_000))]), message("2", []), message("3", [file(made(5))]), message("4", [])].map((it) => first.uploads.add(it)));
+  await vi.waitFor(() => expect(first.shown.get("4")?.error).toBe("behind_upload"));
+  expect([first.ready.size, first.uploads.holds("t"), first.uploads.holds("other")]).toEqual([0, true, false]);
+  first.uploads.close();
+
+  cluster.passes = () => true;
+  const next = uploadsOf(cluster, store);
+  for (const row of [...sending.values()].reverse()) next.uploads.resume(row);
+  await vi.waitFor(() => expect([...next.ready.keys()]).toEqual(["1", "2", "3", "4"]));
+});
+
+test("a forward keeps its position while its files are copied", async () => {
+  const { uploads, ready, shown } = uploadsOf(new Cluster(), storeOf().store);
+  let copied: (files: FileToSend[]) => void = () => undefined;
+  void uploads.add({ ...message("forward", []), files: () => new Promise((resolve) => (copied = resolve)) });
+  await uploads.add(message("text", []));
+  await vi.waitFor(() => expect(shown.get("text")?.error).toBe("behind_upload"));
+  copied([file(made(5))]);
+  await vi.waitFor(() => expect([...ready.keys()]).toEqual(["forward", "text"]));
+});
+
+test.each(["overtaken", "discarded", "rejected"])("the messages behind an upload that is %s are sent in order", async (fate) => {
+  const cluster = new Cluster();
+  const { uploads, ready, shown } = uploadsOf(cluster, storeOf().store);
+  cluster.passes = () => false;
+  for (const it of [message("video", [file(made(5))]), message("a", []), message("b", [])]) await uploads.add(it);
+  await vi.waitFor(() => expect(shown.get("b")?.error).toBe("behind_upload"));
+  if (fate === "overtaken") await uploads.sendNow("t", shown.get("b")?.id ?? "");
+  else if (fate === "discarded") await uploads.discard(shown.get("video")?.id ?? "");
+  else {
+    cluster.passes = () => {
+      throw new MessengerError("Too large", { code: "too_large", status: 413 });
+    };
+    uploads.run();
+  }
+  await vi.waitFor(() => expect([[...ready.keys()], uploads.holds("t")]).toEqual([["a", "b"], false]));
 });
 
 test("a refusal is shown, and another try goes through; a call that is made twice sends once", async () => {

@@ -8,6 +8,7 @@ import type { Message } from "../model.js";
 import { CallError, type Args } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
 import type { Outgoing } from "../messages/messages.js";
+import { sendsOf } from "../messages/sends.js";
 import { FileStore, surplus, type Copy, type Sending } from "./store.js";
 import { Turns } from "./turns.js";
 import { copiesOf, Uploads, type NewMessage } from "./uploads.js";
@@ -74,9 +75,9 @@ export class DeviceFiles {
   }
 
   private async queue(sending: Sending, files: MessageFile[]): Promise<void> {
-    const { id, thread, text, replyTo, extras, ttl } = sending;
+    const { id, call, thread, text, replyTo, extras, ttl } = sending;
     const { pending } = this.engine;
-    await pending.track(pending.add(thread, text, replyTo, { files, ttl, as: { id, key: id } }, extras));
+    await pending.track(sendsOf(this.engine).once({ key: call, thread, text }, () => pending.add(thread, text, replyTo, { files, ttl, as: id }, extras)));
     // If this is lost, the next start sees that the message was queued.
     await this.store.sent(sending, copiesOf(sending)).catch(() => undefined);
   }
@@ -85,7 +86,16 @@ export class DeviceFiles {
     return this.uploads.add(message);
   }
 
-  /** Messages of a thread whose files are not uploaded yet. */
+  /** Whether a new message of the thread must wait for an upload. */
+  holds(thread: string): boolean {
+    return this.uploads.holds(thread);
+  }
+
+  sendNow(thread: string, id: string): Promise<void> {
+    return this.uploads.sendNow(thread, id);
+  }
+
+  /** Returns the messages of a thread that are not in the outbox yet. */
   of(thread: string): Message[] {
     return this.uploads.of(thread);
   }
@@ -155,6 +165,8 @@ export class DeviceFiles {
   private async filesOf(thread: string, id: string): Promise<readonly MessageFile[]> {
     const waiting = this.engine.pending.find(thread, id);
     if (waiting !== undefined) return waiting.files ?? [];
+    const attached = this.uploads.attachedTo(id);
+    if (attached !== undefined) return attached;
     const kept = await this.engine.contents.message(thread, id);
     // It may have disappeared, and nobody told the encryption yet.
     if (kept === undefined || isGone(kept) || this.engine.shown(kept).content === "expired") throw missing();

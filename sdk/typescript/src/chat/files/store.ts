@@ -1,6 +1,6 @@
 // What a device keeps of files: blobs as the cluster has them, and messages whose files are not uploaded yet.
 
-import type { MessageFile } from "../../index.js";
+import type { MessageFile, QueuedMessage } from "../../index.js";
 import type { Extras, Millis } from "../model.js";
 import { rowsIn, type RowChange, type Tables } from "../../storage/tables.js";
 import type { Database } from "../storage/database.js";
@@ -28,7 +28,7 @@ export interface SendingFile {
   about: Omit<MessageFile, "id" | "key" | "size" | "type" | "thumbnail">;
 }
 
-/** A message whose files are not uploaded yet. */
+/** A message whose files are not uploaded yet, or that follows such a message. */
 export interface Sending {
   id: string;
   /** That of the call which sent it. */
@@ -36,11 +36,15 @@ export interface Sending {
   thread: string;
   text: string;
   replyTo: string | null;
-  extras?: Extras | undefined;
+  extras?: (Extras & Pick<QueuedMessage, "poll">) | undefined;
   /** Seconds after which it disappears. */
   ttl: number;
   at: Millis;
   files: SendingFile[];
+  /** The files that the server already has, in a forward between readable threads. */
+  attached?: readonly MessageFile[] | undefined;
+  /** The user has chosen to send later messages without waiting for this one. */
+  mayBeOvertaken?: boolean;
   error: string | null;
 }
 

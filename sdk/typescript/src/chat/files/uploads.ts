@@ -1,10 +1,11 @@
-// Uploads the files of messages, and hands each message to the outbox once all of its files are there.
+// Uploads the files of messages, and passes the messages to the outbox in the order in which they were written.
 //
-// Owns: messages whose files are not uploaded yet. One that takes long holds up no other.
-// Invariants: a message is kept before it is said to be sent, and goes on after a restart where it broke off.
+// Owns: the messages whose files are not uploaded yet, and those that follow them in their thread.
+// Invariants: a message is stored before its call returns, and an upload resumes after a restart. A message overtakes an earlier one
+// only if that one has failed, or if the user has chosen not to wait for it. Uploads themselves run in any order.
 
 import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "../../index.js";
-import { pendingId, type Attachment, type Extras, type Message } from "../model.js";
+import { pendingId, type Attachment, type Message } from "../model.js";
 import type { FileToSend } from "../tabs/calls.js";
 import { failureOf } from "../failure.js";
 import { extrasOf, messageToSend, type Outgoing } from "../messages/messages.js";
@@ -24,8 +25,12 @@ export interface NewMessage {
   key: string;
   text: string;
   replyTo: string | null;
-  extras?: Extras;
-  files: readonly FileToSend[];
+  extras?: Sending["extras"];
+  /** A function is called once the message has its position, so a slow download does not let later messages overtake it. */
+  files: readonly FileToSend[] | (() => Promise<FileToSend[]>);
+  attached?: Sending["attached"];
+  /** Default: the thread's current lifetime. */
+  ttl?: number;
 }
 
 export interface UploadsOwner {
@@ -50,6 +55,8 @@ interface Active {
   readonly sealed: Map<string, Blob>;
   /** How much of each file is there, 0 to 1. */
   readonly progress: Map<SendingFile, number>;
+  /** `behind` means that its files are uploaded, and an earlier message holds it. Pages do not display it while `copying` or `queueing`. */
+  stage: "copying" | "storing" | "uploading" | "behind" | "queueing";
 }
 
 function partsOf({ file, thumbnail }: SendingFile): Part[] {
@@ -73,8 +80,17 @@ function metadataOf({ file, thumbnail, about }: SendingFile, part: Part): About 
   return part === file ? aboutOf({ ...about, ...file }, thumbnail?.asset ?? undefined) : aboutOf(part);
 }
 
+function isUploaded({ done }: Part): boolean {
+  return done !== null && Date.now() - done < KEPT_MS;
+}
+
+function isDisplayed({ stage }: Active): boolean {
+  return stage !== "copying" && stage !== "queueing";
+}
+
 /** What a message says of its files. */
 function filesOf(sending: Sending): MessageFile[] {
+  if (sending.attached?.length) return [...sending.attached];
   return sending.files.map(({ file, thumbnail, about }) => ({
     ...storedOf(file),
     ...about,
@@ -99,12 +115,12 @@ export class Uploads {
 
   /** Goes on with what was kept. */
   resume(sending: Sending): void {
-    const active = this.begin(sending);
+    const active = this.begin(sending, "uploading");
     this.tell(active);
     active.retry.start();
   }
 
-  private begin(sending: Sending): Active {
+  private begin(sending: Sending, stage: Active["stage"]): Active {
     const active: Active = {
       sending,
       retry: new Retry(() => this.work(active)),
@@ -112,42 +128,28 @@ export class Uploads {
       chosen: new Map(),
       sealed: new Map(),
       progress: new Map(),
+      stage,
     };
+    // After a restart, the clock may be behind the stored ids.
+    this.last = Math.max(this.last, parseInt(sending.id.slice(2), 36));
     this.active.set(sending.id, active);
     this.calls.add(sending.call);
     return active;
   }
 
-  /** Shows a message, and comes back when it is kept. */
-  async add({ thread, key, text, replyTo, extras, files }: NewMessage): Promise<void> {
+  /** Gives a message its position at once, and resolves when it is stored. */
+  async add({ thread, key, text, replyTo, extras, files, attached, ttl = this.owner.ttl(thread) }: NewMessage): Promise<void> {
     if (this.calls.has(key)) return;
     const id = this.freshId();
-    const blobs = new Map<string, Blob>();
-    const partOf = (blob: Blob, name: string, type: string, keepLocation = false): Part => {
-      blobs.set(name, blob);
-      return { blob: name, ...(this.owner.isReadable(thread) ? {} : { key: freshFileKey() }), size: blob.size, type, keepLocation, asset: null, done: null };
-    };
-    const sendingFiles = files.map((file, index) => ({
-      file: partOf(file.blob, `${id}.${index}`, file.type, file.keepLocation),
-      thumbnail: file.thumbnail === null ? null : partOf(file.thumbnail, `${id}.${index}.thumbnail`, file.thumbnail.type),
-      about: descriptionOf({ ...file, durationMs: file.duration, voice: file.voice || null, preview: file.preview?.split(",").at(-1) }),
-    }));
-    const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl: this.owner.ttl(thread), at: Date.now(), files: sendingFiles, error: null });
-    for (const [name, blob] of blobs) active.chosen.set(name, blob);
-    this.tell(active);
+    const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl, at: Date.now(), files: [], attached, error: null }, "copying");
     try {
-      for (const file of sendingFiles) {
-        for (const part of partsOf(file)) {
-          const blob = blobs.get(part.blob) as Blob;
-          active.sealed.set(part.blob, await blobToStore(part, blob));
-        }
-      }
+      await this.take(active, typeof files === "function" ? await files() : files);
     } catch (error) {
       this.active.delete(id);
       this.calls.delete(key);
       this.owner.gone(thread, id);
-      if (error instanceof MessengerError) throw error;
-      throw new MessengerError("Cannot read the file", { code: "unreadable_file", cause: error });
+      this.advance(thread);
+      throw error;
     }
     // It was cancelled meanwhile.
     if (active.stop.signal.aborted) return;
@@ -155,30 +157,85 @@ export class Uploads {
       await this.store.save(active.sending, active.sealed);
       active.sealed.clear();
     } catch {
-      // The browser has no room: it is sent for as long as this tab is open.
+      // The browser has no free space, so the message is sent only while this tab is open.
     }
+    active.stage = "uploading";
     active.retry.start();
+  }
+
+  /** Displays a new message with its files, and encrypts them. */
+  private async take(active: Active, files: readonly FileToSend[]): Promise<void> {
+    const { sending, chosen, sealed } = active;
+    const { id, thread } = sending;
+    const partOf = (blob: Blob, name: string, type: string, keepLocation = false): Part => {
+      chosen.set(name, blob);
+      return { blob: name, ...(this.owner.isReadable(thread) ? {} : { key: freshFileKey() }), size: blob.size, type, keepLocation, asset: null, done: null };
+    };
+    sending.files = files.map((file, index) => ({
+      file: partOf(file.blob, `${id}.${index}`, file.type, file.keepLocation),
+      thumbnail: file.thumbnail === null ? null : partOf(file.thumbnail, `${id}.${index}.thumbnail`, file.thumbnail.type),
+      about: descriptionOf({ ...file, durationMs: file.duration, voice: file.voice || null, preview: file.preview?.split(",").at(-1) }),
+    }));
+    active.stage = "storing";
+    this.tell(active);
+    try {
+      for (const part of sending.files.flatMap(partsOf)) sealed.set(part.blob, await blobToStore(part, chosen.get(part.blob) as Blob));
+    } catch (error) {
+      throw error instanceof MessengerError ? error : new MessengerError("Cannot read the file", { code: "unreadable_file", cause: error });
+    }
+  }
+
+  private inThread(thread: string): Active[] {
+    return [...this.active.values()].filter(({ sending }) => sending.thread === thread);
+  }
+
+  /** Returns the messages that one with the id `before` must wait for. Without an id, those that a new message must wait for. */
+  private holding(thread: string, before?: string): Active[] {
+    return this.inThread(thread).filter(
+      ({ sending: { id, error, mayBeOvertaken } }) => error === null && !mayBeOvertaken && (before === undefined || id < before),
+    );
+  }
+
+  holds(thread: string): boolean {
+    return this.holding(thread).length > 0;
+  }
+
+  /** Continues the messages that are no longer held. */
+  private advance(thread: string): void {
+    const [first] = this.holding(thread).map(({ sending }) => sending.id).sort();
+    for (const { sending, stage, retry } of this.inThread(thread)) if (stage === "behind" && sending.id <= (first ?? sending.id)) retry.start();
+  }
+
+  /** Lets messages overtake the unfinished uploads before the message `id`. */
+  async sendNow(thread: string, id: string): Promise<void> {
+    const unfinished = this.holding(thread, id).filter(
+      ({ sending, stage }) => stage === "copying" || !sending.files.flatMap(partsOf).every(isUploaded),
+    );
+    for (const { sending } of unfinished) sending.mayBeOvertaken = true;
+    this.advance(thread);
+    for (const active of unfinished) if (active.stage === "uploading") await this.save(active);
   }
 
   /** The messages of a thread, oldest first. */
   of(thread: string): Message[] {
-    return [...this.active.values()].filter(({ sending }) => sending.thread === thread).map((active) => this.shown(active));
+    return this.inThread(thread).filter(isDisplayed).map((active) => this.shown(active));
   }
 
-  private shown({ sending, progress }: Active): Message {
+  private shown({ sending, progress, stage }: Active): Message {
     const { id, thread, text, replyTo, extras, at, error } = sending;
-    const message = messageToSend({ ...extras, clientSeq: 0, threadId: thread, text, at, error, files: filesOf(sending), as: { id, key: id } }, this.owner.user, this.owner.device);
-    const files = sending.files.map((file, index): Attachment => ({
-      ...(message.files[index] as Attachment),
-      id: file.file.blob,
-      progress: file.file.done === null ? (progress.get(file) ?? 0) : null,
-      error,
-    }));
-    return { ...message, replyTo, files };
+    const delay = stage === "behind" ? "behind_upload" : undefined;
+    const outgoing = { ...extras, clientSeq: 0, threadId: thread, text, at, error, delay, files: filesOf(sending), as: id };
+    const message = messageToSend(outgoing, this.owner.user, this.owner.device);
+    const files = message.files.map((attachment, index): Attachment => {
+      const file = sending.files[index];
+      if (file === undefined) return attachment;
+      return { ...attachment, id: file.file.blob, progress: file.file.done === null ? (progress.get(file) ?? 0) : null, error };
+    });
+    return { ...message, id, replyTo, files };
   }
 
   private tell(active: Active): void {
-    if (this.active.has(active.sending.id)) this.owner.changed(this.shown(active));
+    if (this.active.has(active.sending.id) && isDisplayed(active)) this.owner.changed(this.shown(active));
   }
 
   /** Keeps how far it is. If that fails, some of it is uploaded again after a restart. */
@@ -186,31 +243,41 @@ export class Uploads {
     if (sealed.size === 0 && this.active.has(sending.id)) await this.store.save(sending).catch(() => undefined);
   }
 
-  /** One try; rejects where another may do better. */
-  private work(active: Active): Promise<void> {
+  /** Makes one attempt, and rejects if a retry may succeed. */
+  private async work(active: Active): Promise<void> {
     const { sending, stop } = active;
-    const size = sending.files.reduce((sum, { file }) => sum + file.size, 0);
-    return (size < LARGE ? this.small : this.large).take(async () => {
-      if (stop.signal.aborted || sending.error !== null || !this.active.has(sending.id)) return;
-      try {
-        for (const file of sending.files) for (const part of partsOf(file)) await this.upload(active, file, part);
-        // From here on the outbox has it.
-        this.active.delete(sending.id);
-        await this.owner.ready(sending, filesOf(sending));
-      } catch (error) {
-        if (stop.signal.aborted) return;
-        this.active.set(sending.id, active);
-        if (isTransient(error)) throw error;
-        sending.error = failureOf(error).code;
-        await this.save(active);
-        this.tell(active);
+    const { id, thread, files } = sending;
+    if (stop.signal.aborted || sending.error !== null || !["uploading", "behind"].includes(active.stage)) return;
+    active.stage = "uploading";
+    try {
+      if (!files.flatMap(partsOf).every(isUploaded)) {
+        const size = files.reduce((sum, { file }) => sum + file.size, 0);
+        await (size < LARGE ? this.small : this.large).take(async () => {
+          for (const file of files) for (const part of partsOf(file)) if (!stop.signal.aborted) await this.upload(active, file, part);
+        });
       }
-    });
+      if (!this.active.has(id)) return;
+      active.stage = this.holding(thread, id).length > 0 ? "behind" : "queueing";
+      if (active.stage === "behind") return this.tell(active);
+      // It stays listed until the outbox has it, so that a new message cannot overtake it.
+      await this.owner.ready(sending, filesOf(sending));
+      this.active.delete(id);
+      // A repeated call was already queued, and has left its echo.
+      this.owner.gone(thread, id);
+    } catch (error) {
+      if (!this.active.has(id)) return;
+      active.stage = "uploading";
+      if (isTransient(error)) throw error;
+      sending.error = failureOf(error).code;
+      await this.save(active);
+      this.tell(active);
+    }
+    this.advance(thread);
   }
 
   private async upload(active: Active, file: SendingFile, part: Part): Promise<void> {
     if (part.key === undefined && !this.owner.isReadable(active.sending.thread)) throw new MessengerError("The conversation is encrypted", { code: "kind_changed" });
-    if (part.done !== null && Date.now() - part.done < KEPT_MS) return;
+    if (isUploaded(part)) return;
     if (part.done !== null) part.asset = part.done = null;
     const blob = active.sealed.get(part.blob) ?? (await this.store.blob(part.blob));
     if (blob === undefined) throw new MessengerError("The file is no longer available", { code: "unreadable_file" });
@@ -272,11 +339,12 @@ export class Uploads {
 
   async discard(id: string): Promise<void> {
     const active = this.active.get(id);
-    if (active === undefined) return;
+    if (active === undefined || active.stage === "queueing") return;
     this.active.delete(id);
     active.stop.abort();
     active.retry.close();
     this.owner.gone(active.sending.thread, id);
+    this.advance(active.sending.thread);
     await this.store.drop(active.sending);
     for (const { asset } of active.sending.files.flatMap(partsOf)) {
       // What is left goes by itself after a day.
@@ -290,6 +358,10 @@ export class Uploads {
     const found = active?.sending.files.find((other) => other.file.blob === file);
     const part = isThumbnail ? found?.thumbnail : found?.file;
     return part == null ? undefined : { part, blob: active?.chosen.get(part.blob) };
+  }
+
+  attachedTo(id: string): Sending["attached"] {
+    return this.active.get(id)?.sending.attached;
   }
 
   close(): void {

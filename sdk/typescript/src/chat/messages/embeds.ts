@@ -8,12 +8,12 @@ import type { Poll } from "../../index.js";
 import type { Engine } from "../engine.js";
 import { CallError, type Handlers } from "../tabs/calls.js";
 import type { EmbedCall } from "../tabs/handlers.js";
-import type { Sends } from "./sends.js";
+import type { Intake } from "./intake.js";
 
 const PAGE = 100;
 
-export function embedHandlers(engine: Engine, sends: Sends): Pick<Handlers, EmbedCall> {
-  const { api, contents, pending, people } = engine;
+export function embedHandlers(engine: Engine, intake: Intake): Pick<Handlers, EmbedCall> {
+  const { api, contents, people } = engine;
 
   /** A response has no sequence number, so the counts are left to the frames while those arrive. */
   async function take(thread_id: string, id: string, poll: Poll | undefined): Promise<null> {
@@ -28,9 +28,11 @@ export function embedHandlers(engine: Engine, sends: Sends): Pick<Handlers, Embe
 
   return {
     async sendPoll({ thread, key, question: text, poll, rootId }) {
-      await engine.prepareSend(thread);
-      if (!engine.isReadable(thread)) throw new CallError("invalid_request", "a poll requires a server-readable thread");
-      await sends.once({ key, thread, text }, () => pending.add(thread, text, null, {}, { poll, ...(rootId && { rootId }) }));
+      const preparing = engine.prepareSend(thread).then(() => {
+        if (!engine.isReadable(thread)) throw new CallError("invalid_request", "a poll requires a server-readable thread");
+        return { key, text, replyTo: null, files: [], extras: { poll, ...(rootId && { rootId }) } };
+      });
+      await intake.add(thread, preparing);
       return null;
     },
     async vote({ thread, id, options }) {

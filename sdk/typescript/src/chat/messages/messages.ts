@@ -90,18 +90,18 @@ export interface Outgoing extends QueuedMessage {
   reason?: string | undefined;
   /** Why the last attempt failed, if it will be retried and the server was reachable. */
   delay?: string | undefined;
-  /** What pages know it by, where that was before it had a number. */
-  as?: { id: string; key: string } | undefined;
+  /** Its key, if it was displayed before it had a number. */
+  as?: string | undefined;
 }
 
 export function messageToSend(outgoing: Outgoing, user: string, device: string): Message {
   const { poll } = outgoing;
   return {
-    id: outgoing.as?.id ?? pendingId(outgoing.clientSeq),
+    id: pendingId(outgoing.clientSeq),
     thread: outgoing.threadId,
     seq: 0,
     sender: user,
-    key: outgoing.as?.key ?? keyOf(device, outgoing.clientSeq),
+    key: outgoing.as ?? keyOf(device, outgoing.clientSeq),
     at: outgoing.at,
     content: "encrypted",
     text: outgoing.text,

@@ -7,11 +7,12 @@
 
 import type { OwnThreadSettings, SettingsChange } from "../../generated/schema.js";
 import { isSaid, type Message } from "../model.js";
-import { CallError, type FileToSend, type Handlers } from "../tabs/calls.js";
+import { CallError, type Args, type FileToSend, type Handlers } from "../tabs/calls.js";
 import type { Engine } from "../engine.js";
 import { syncReplyThread } from "../threads/followed.js";
 import type { MessagingCall } from "../tabs/handlers.js";
-import type { Sends } from "./sends.js";
+import type { Intake } from "./intake.js";
+import type { NewMessage } from "../files/uploads.js";
 import { withSettings } from "../threads/threads.js";
 import type { HistoryFilter } from "../../messages/cleartext.js";
 import { takeFetched } from "./fetched.js";
@@ -21,7 +22,7 @@ const NEIGHBOURS = 25;
 /** Stored messages that one page of an encrypted thread's gallery examines. */
 const SCANNED = 1000;
 
-export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, MessagingCall> {
+export function messagingHandlers(engine: Engine, intake: Intake): Pick<Handlers, MessagingCall> {
   const { api, contents, isReadable, pending } = engine;
 
   /** Stores one page of the server's filtered history, and returns it oldest first. */
@@ -48,17 +49,24 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
     return copies;
   }
 
+  async function forwardOf({ from, id, to, key }: Args<"forward">): Promise<Omit<NewMessage, "thread">> {
+    const kept = await contents.message(from, id);
+    const message = kept && engine.shown(kept);
+    if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
+    await engine.prepareSend(to);
+    const attached = kept?.files ?? [];
+    const copy = { key, text: message.text, replyTo: null, extras: { forwarded: true } };
+    const isShared = attached.length === 0 || (isReadable(from) && isReadable(to));
+    return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(message) };
+  }
+
   return {
-    async forward({ from, id, to, key }) {
-      const kept = await contents.message(from, id);
-      const message = kept && engine.shown(kept);
-      if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
-      await engine.prepareSend(to);
-      const { text } = message;
-      const files = kept?.files ?? [];
-      const extras = { forwarded: true };
-      if (files.length === 0 || (isReadable(from) && isReadable(to))) await sends.once({ key, thread: to, text }, () => pending.add(to, text, null, { files }, extras));
-      else await (await engine.files()).send({ thread: to, key, text, replyTo: null, files: await copiesOf(message), extras });
+    async forward(args) {
+      await intake.add(args.to, forwardOf(args));
+      return null;
+    },
+    async sendNow({ thread, id }) {
+      await (await engine.files()).sendNow(thread, id);
       return null;
     },
     async moveWaiting({ from, to }) {
@@ -68,7 +76,7 @@ export function messagingHandlers(engine: Engine, sends: Sends): Pick<Handlers, 
         if (!queued || outgoing !== "waiting" || files.length > 0) continue;
         const ttl = await pending.lifetime(queued);
         // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
-        await sends.once({ key: `moved ${key}`, thread: to, text }, () => pending.add(to, text, null, { ttl }, forwarded ? { forwarded } : {}));
+        await intake.add(to, Promise.resolve({ key: `moved ${key}`, text, replyTo: null, files: [], ttl, extras: forwarded ? { forwarded } : {} }));
         await pending.discard(from, id);
       }
       return null;

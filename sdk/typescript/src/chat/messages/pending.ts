@@ -8,7 +8,7 @@ import type { KeptMessage, MessageFile, QueuedMessage } from "../../encryption/t
 import { isRetryable, type MessengerError } from "../../errors.js";
 import type { Engine } from "../engine.js";
 import { failureOf, rejectionOf } from "../failure.js";
-import type { Extras, Message } from "../model.js";
+import { pendingId, type Extras, type Message } from "../model.js";
 import { CallError } from "../tabs/calls.js";
 import { keyOf, messageToSend, writtenAt, type Outgoing } from "./messages.js";
 
@@ -18,11 +18,11 @@ const lifetimeKey = (clientSeq: number): string => `lifetime.${clientSeq}`;
 
 export const suspended = (): CallError => new CallError("suspended", "the user or the device is suspended");
 
-/** The state of a message whose files were uploaded first. */
 export interface Uploaded {
   files: readonly MessageFile[];
-  ttl: number;
-  as: { id: string; key: string };
+  ttl: number | undefined;
+  /** The id and key under which the message was displayed while it waited for an upload. It keeps the key. */
+  as: string | undefined;
 }
 
 export class Pending {
@@ -66,7 +66,9 @@ export class Pending {
   }
 
   find(thread: string, id: string): Outgoing | undefined {
-    return [...this.#waiting.values()].find((outgoing) => outgoing.threadId === thread && this.#shown(outgoing).id === id);
+    return [...this.#waiting.values()].find(
+      (outgoing) => outgoing.threadId === thread && [outgoing.as, pendingId(outgoing.clientSeq)].includes(id),
+    );
   }
 
   /** Stores a message, and returns its `clientSeq`. */
@@ -83,7 +85,11 @@ export class Pending {
     const outgoing = { ...options, clientSeq, threadId, text, at: Date.now(), error: null, as };
     // The message is queued, so the call must not fail. The first attempt stores a missing lifetime.
     await this.lifetime(outgoing, ttl).catch(() => undefined);
-    if (as !== undefined) this.keys.set(keyOf(device, clientSeq), as.key);
+    if (as !== undefined) {
+      this.keys.set(keyOf(device, clientSeq), as);
+      // Its new id sorts before those of later messages in the outbox.
+      this.engine.gone(threadId, as);
+    }
     this.#waiting.set(clientSeq, outgoing);
     this.resend(outgoing);
     return clientSeq;
@@ -107,7 +113,7 @@ export class Pending {
     if (outgoing === undefined) return false;
     await this.engine.contents.giveUp(outgoing.clientSeq);
     this.#forget(outgoing);
-    this.engine.gone(thread, id);
+    this.engine.gone(thread, pendingId(outgoing.clientSeq));
     this.run();
     return true;
   }

@@ -5,6 +5,7 @@
 // Invariant: a call is recorded before its message is queued, and calls run one at a time.
 
 import type { Contents } from "../../messages/contents.js";
+import type { Engine } from "../engine.js";
 import type { Millis } from "../model.js";
 import type { Database } from "../storage/database.js";
 import { writtenAt } from "./messages.js";
@@ -21,6 +22,13 @@ interface Send {
   at: Millis;
   /** Set once the message is known to be queued. */
   clientSeq?: number;
+}
+
+const all = new WeakMap<Engine, Sends>();
+
+export function sendsOf(engine: Engine): Sends {
+  if (!all.has(engine)) all.set(engine, new Sends(engine.database, engine.contents, engine.device));
+  return all.get(engine) as Sends;
 }
 
 export class Sends {

@@ -2,7 +2,7 @@
 // runs the engine closes during it, so calls that create something have a unique `key`.
 
 import type { AppEventResult, Call, GroupStatus, KeyRequest, Membership, Message as WireMessage, NewAppEvent, PollOptions, RawAnswer } from "../../index.js";
-import type { AskingDevice, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus, ReadingPosition } from "../model.js";
+import type { AskingDevice, DraftMode, Extras, FoundPerson, Hit, Kind, Member, MentionableGroup, Message, Millis, NotificationLevel, OpenForm, Person, Presence, Snapshot, UserStatus, ReadingPosition } from "../model.js";
 import type { SectionEdit } from "../workspace/edits.js";
 
 export interface RecipientInfo {
@@ -151,7 +151,9 @@ export interface Calls {
   unmentioned(args: { thread: string; text: string }): Unmentioned;
   /** Returns up to 20 user groups that match `query` and can be mentioned in the thread, best first. */
   findGroups(args: { thread: string; query: string }): MentionableGroup[];
-  send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[]; extras?: Extras }): null;
+  send(args: { thread: string; key: string; text: string; replyTo: string | null; files?: FileToSend[]; extras?: Extras; keepDraft?: boolean | undefined }): null;
+  /** Lets a message with the error `behind_upload`, and all others in its thread, overtake the unfinished uploads before it. */
+  sendNow(args: { thread: string; id: string }): null;
   forward(args: { from: string; id: string; to: string; key: string }): null;
   /** Sends the waiting messages of a thread in another one instead, except those with files. */
   moveWaiting(args: { from: string; to: string }): null;
@@ -219,8 +221,8 @@ export interface Calls {
   active(args: { on: boolean }): null;
   /** Opens or closes the socket. See `Chat.suspend`. */
   connect(args: { on: boolean }): null;
-  /** With `root`, the draft is that of a reply. */
-  draft(args: { thread: string; root?: string | undefined; text: string }): null;
+  /** With `root`, the draft is that of a reply. An omitted `text` or `mode` is unchanged. */
+  draft(args: { thread: string; root?: string | undefined; text?: string; mode?: DraftMode | null }): null;
   /** Stores an entry of `Thread.positions`. `null` means the end of the list. */
   savePosition(args: { thread: string; root?: string | undefined; position: ReadingPosition | null }): null;
   disappear(args: { thread: string; seconds: number }): null;

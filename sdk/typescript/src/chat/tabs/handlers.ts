@@ -4,7 +4,7 @@ import { draftOf } from "../model.js";
 import type { Handlers } from "./calls.js";
 import { listHandlers } from "./list-handlers.js";
 import type { Engine } from "../engine.js";
-import { Sends } from "../messages/sends.js";
+import { Intake } from "../messages/intake.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import { historyOf } from "../messages/history.js";
 import { withDraft } from "../threads/drafts.js";
@@ -19,7 +19,7 @@ const DEVICES = [
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "continueGroup", "revokeGrant", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
-const MESSAGING = ["forward", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
+const MESSAGING = ["forward", "sendNow", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "members", "recipients", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
@@ -39,14 +39,23 @@ export function onDemand<H, N extends keyof H>(names: readonly N[], load: () => 
 
 export function handlersOf(engine: Engine): Handlers {
   const { api, contents, core, pending } = engine;
-  const handlers: Handlers = {
+  const intake = new Intake(engine);
+
+  /** Checks the thread, and turns typed names into mentions. */
+  async function prepared(thread: string, text: string): Promise<string> {
+    await engine.prepareSend(thread);
+    if (!/@(?!\[)|＠/.test(text)) return text;
+    return import("../messages/usernames.js").then((it) => it.withMembersMentioned(engine, thread, text)).catch(() => text);
+  }
+
+  return {
     ...listHandlers(engine),
     ...onDemand(BOTS, async () => (await engine.loadBots()).handlers),
     ...onDemand(DEVICES, async () => (await import("../devices/handlers.js")).deviceHandlers(engine)),
-    ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine, sends)),
+    ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine, intake)),
     ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),
     ...onDemand(MANAGEMENT, async () => (await import("../threads/management.js")).managementHandlers(engine)),
-    ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine, sends)),
+    ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine, intake)),
     ...onDemand(WORKSPACE, async () => (await import("../workspace/handlers.js")).workspaceHandlers(engine)),
 
     syncThread: async ({ thread }) => (await engine.meet(thread), engine.flush(), null),
@@ -58,17 +67,15 @@ export function handlersOf(engine: Engine): Handlers {
       const [taken] = await takeFetched(engine, thread, [wire]);
       return taken === undefined ? null : engine.shown(taken);
     },
-    async send({ thread, key, text: typed, replyTo, files = [], extras = {} }) {
+    async send({ thread, key, text: typed, replyTo, files = [], extras = {}, keepDraft }) {
       const known = engine.threads.get(thread);
       const draft = known && draftOf(known, extras.rootId);
       core.typing.sent(thread);
-      const text = await prepared(thread, typed);
-      if (files.length === 0) await pending.track(sends.once({ key, thread, text }, () => pending.add(thread, text, replyTo, {}, extras)));
-      else await (await engine.files()).send({ thread, key, text, replyTo, files, extras });
+      await intake.add(thread, prepared(thread, typed).then((text) => ({ key, text, replyTo, files, extras })));
       const before = engine.thread(thread);
       if (before.state === "requested") engine.set({ ...before, state: "accepted" });
       // The user may have started the next message in the meantime.
-      if (draftOf(before, extras.rootId) === draft) engine.set(withDraft(engine.thread(thread), extras.rootId, ""));
+      if (!keepDraft && draftOf(before, extras.rootId) === draft) engine.set(withDraft(engine.thread(thread), { root: extras.rootId, text: "" }));
       await engine.save();
       return null;
     },
@@ -87,7 +94,8 @@ export function handlersOf(engine: Engine): Handlers {
       return null;
     },
     async edit({ thread, id, text: typed, reason }) {
-      const kept = await pending.track(contents.edit(thread, id, await prepared(thread, typed), reason || undefined, true));
+      const text = await intake.inTurn(thread, prepared(thread, typed), (text) => text);
+      const kept = await pending.track(contents.edit(thread, id, text, reason || undefined, true));
       if (kept !== null) await engine.took({ ...NOTHING, messages: [kept] });
       return null;
     },
@@ -97,8 +105,8 @@ export function handlersOf(engine: Engine): Handlers {
       return null;
     },
     typing: ({ thread, stop }) => (core.typing[stop ? "stopped" : "typed"](thread), null),
-    async draft({ thread, root, text }) {
-      engine.set(withDraft(engine.thread(thread), root, text));
+    async draft({ thread, ...change }) {
+      engine.set(withDraft(engine.thread(thread), change));
       // A controlled text field displays the store again when the call returns.
       engine.flush();
       await engine.save();
@@ -111,23 +119,4 @@ export function handlersOf(engine: Engine): Handlers {
     },
     prepareSignOut: async ({ send }) => (await import("../devices/sign-out.js")).prepareSignOut(engine, send),
   };
-
-  const sends = new Sends(engine.database, contents, engine.device);
-
-  /** The latest preparation in each thread. A message must not overtake one that is waiting for a request. */
-  const preparing = new Map<string, Promise<unknown>>();
-
-  /** Checks the thread, and turns typed names into mentions. */
-  function prepared(thread: string, text: string): Promise<string> {
-    const lookup = engine.prepareSend(thread).then(() => {
-      if (!/@(?!\[)|＠/.test(text)) return text;
-      return import("../messages/usernames.js").then((it) => it.withMembersMentioned(engine, thread, text)).catch(() => text);
-    });
-    const turn = Promise.allSettled([lookup, preparing.get(thread)]);
-    preparing.set(thread, turn);
-    void turn.then(() => preparing.get(thread) === turn && preparing.delete(thread));
-    return pending.track(turn.then(() => lookup));
-  }
-
-  return handlers;
 }
