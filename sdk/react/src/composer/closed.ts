@@ -8,6 +8,7 @@ import { stringsOf } from "../strings/index.js";
 /** Returns the reason to display, or null if the user can write. It is empty for a message request, which has its own prompt. */
 export function whyClosed(ui: Ui, thread: Thread): string | null {
   const { chat, t, me, partner, titleOf, isBlocked } = ui;
+  if (chat.connection.peek() === "suspended") return stringsOf(t, people).cannotSendSuspended;
   if (thread.left) return thread.channel ? t.leftChannel : t.leftGroup;
   if (thread.continuedIn) return t.groupContinued;
   const other = chat.people.peek().get(partner(thread) ?? "");

@@ -1,7 +1,7 @@
 // Where messages are written.
 
 import { mentionsOf } from "messenger-sdk";
-import { may, rejectionOf, slowModeOf, type FileToSend, type Message } from "messenger-sdk/chat";
+import { may, rejectionOf, slowModeOf, type Message } from "messenger-sdk/chat";
 import { endsInFence } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
@@ -21,6 +21,7 @@ import type { MenuEvent } from "../shared/overlays.js";
 import { replaceable } from "../shared/parts.js";
 import { preview } from "../text/preview.js";
 import { useDrop } from "./drop.js";
+import { post, type Written } from "./post.js";
 import { useText } from "./text.js";
 import { useTyped } from "./typed.js";
 
@@ -54,10 +55,10 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   const [pane] = useState(() => paneOf(chat, thread.id, root));
   const [mode, onMode] = useComposerMode(thread.id, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
-  const { text, setText, currentDraft, clearDraft } = useText(thread, root, pane, mode);
+  const { text, setText, reason: why, setReason: setWhy } = useText(pane, mode);
+  const currentDraft = (): string => pane.text.peek();
   const { labels, channels, typedOf, textOf, finished } = useTyped(mode?.kind === "edit" ? mode : text === "");
   const typed = typedOf(text);
-  const [why, setWhy] = useState("");
   const input = useRef<HTMLTextAreaElement>(null);
   const kindId = useId();
   const isEdit = mode?.kind === "edit";
@@ -73,11 +74,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     return () => void (pane.field === field && (pane.field = null));
   }, []);
   useEffect(() => void ((autoFocus ?? fullPage) && hasMouse() && focus(input.current)), []);
-  useLayoutEffect(() => {
-    if (mode === null) return;
-    setWhy(mode.reason ?? "");
-    focus(input.current);
-  }, [mode]);
+  useLayoutEffect(() => void (mode !== null && !mode.isRestored && focus(input.current)), [mode]);
 
   // As tall as its text, where the browser does not do it.
   useLayoutEffect(() => {
@@ -97,9 +94,11 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
 
   const leaveMode = (): void => {
     onMode(null);
+    pane.draft.store();
     focus(input.current);
   };
 
+  const hasSubmitted = useStore(pane.submitted).length > 0;
   const hasFiles = useStore(pane.chosen).length > 0 && !isEdit;
   const { ScheduleButton } = useStore(extensionsOf(chat));
   const isRecording = useStore(pane.recording) !== null;
@@ -119,42 +118,36 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     else withLazy(filesChunk, () => button.click(), fail);
   };
 
-  const post = (said: string, files: FileToSend[]): void => {
-    if (pane.isDiscarded) return;
+  const postMessage = (said: string, files: Written["files"]): void => {
+    const quote = pane.mode.peek();
+    const onSent = (): void => {
+      setSent(said);
+      pane.list?.toEnd();
+    };
     onMode(null);
-    // Until the files are stored and typed names are looked up, a reload would lose the message.
-    const release = files.length > 0 || AT.test(said) ? guardUnload() : undefined;
-    const sending = chat.send(thread.id, said, { replyTo: mode?.message.id, rootId: root, files });
     setSent("");
-    sending.finally(release).then(
-      () => {
-        setSent(said);
-        pane.list?.toEnd();
-      },
-      (error: unknown) => {
-        if (pane.isDiscarded) return;
-        pane.restoreDraft?.(said);
-        loaded?.giveBack(ui, pane, files);
-        fail(error);
-      },
-    );
+    post(ui, pane, { thread: thread.id, root, text: said, quote, files, onSent });
     focus(input.current);
   };
 
-  const postWritten = (files: FileToSend[]): void => {
+  const submit = (): void => {
     const said = finished(textOf(typedOf(currentDraft())).trim());
-    clearDraft();
-    post(said, files);
+    const files = pane.chosen.peek().length > 0 ? loaded?.collect(pane) : undefined;
+    // A second Enter can arrive before the emptied composer is rendered.
+    if (said === "" && !files) return;
+    pane.text.value = "";
+    postMessage(said, files ?? []);
   };
 
   const saveEdit = (message: Message, said: string): void => {
     const before = currentDraft();
     const saving = chat.call("edit", { thread: thread.id, id: message.id, text: said, reason: why.trim() }).then(() => setSent(said));
-    saving.catch((error: unknown) => {
+    // An edit is not queued, so a reload would lose it.
+    saving.finally(guardUnload()).catch((error: unknown) => {
       if (isClosed(error)) return;
       const reason = t.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
       const reopen = (): void => onMode({ kind: "edit", message, text: said, reason: why });
-      if (input.current === null || pane.mode.peek()?.kind === "edit") return notify(reason);
+      if (pane.mode.peek()?.kind === "edit") return notify(reason);
       // The edit is reopened only if that does not interrupt the user.
       if (pane.mode.peek() || currentDraft() !== before) return notify(reason, { label: t.edit, run: reopen });
       notify(reason);
@@ -191,10 +184,6 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       leaveMode();
       return;
     }
-    const submit = (): void => {
-      if (!hasFiles) postWritten([]);
-      else void loaded?.collect(pane).then((files) => files !== null && postWritten(files));
-    };
     const [start = "", name] = COMMAND.exec(said) ?? [];
     if (name === undefined) return submit();
     const isCurrent = (): boolean => input.current !== null && currentDraft() === text;
@@ -333,8 +322,9 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       </p>
       {!isEdit && extras && <extras.SlowMode thread={thread} />}
       {isDropping && <div className="drop">{t.dropHere}</div>}
+      {hasSubmitted && loaded && <loaded.SubmittedMessages pane={pane} />}
       {hasFiles && loaded && <loaded.Tray pane={pane} thread={thread} />}
-      {isRecording && loaded && <loaded.Recorder pane={pane} onDone={(file) => post("", [file])} />}
+      {isRecording && loaded && <loaded.Recorder pane={pane} onDone={(file) => postMessage("", [file])} />}
       <div className="write" hidden={isRecording}>
         <IconButton icon="smile" label={t.emoji} onClick={(event) => pickEmoji(ui, event, t.emoji, insert)} />
         <textarea

@@ -2,6 +2,7 @@
 
 import { effect, signal, type Signal } from "@preact/signals-core";
 import { holdDraft, type Chat, type Message, type ReadingPosition } from "messenger-sdk/chat";
+import { syncDraft, type DraftSync } from "../composer/draft.js";
 import type { Chosen } from "../files/chosen.js";
 import type { Press, Recording } from "../files/recorder.js";
 import { useChat } from "../hooks/provider.js";
@@ -13,16 +14,34 @@ import { perUser } from "../shared/local.js";
 export interface ComposerMode {
   kind: "reply" | "edit";
   message: Message;
-  /** The text and reason of an edit that could not be saved. */
-  text?: string;
-  reason?: string;
+  /** The text and reason of an edit that was unfinished or could not be saved. */
+  text?: string | undefined;
+  reason?: string | undefined;
+  /** The mode comes from the stored draft, and not from an action of the user in this tab. */
+  isRestored?: boolean;
+}
+
+export type Tray = Signal<readonly Chosen[]>;
+
+/** A message that waits until its own files, or those of an earlier message, are prepared. */
+export interface Submitted {
+  key: number;
+  text: string;
+  files: Tray | undefined;
+  done: Promise<void>;
 }
 
 export interface Pane {
   /** Unique among all users and chats, for use as a React key. */
   key: number;
   mode: Signal<ComposerMode | null>;
-  chosen: Signal<readonly Chosen[]>;
+  /** The draft's text, including what the engine has not stored yet. */
+  text: Signal<string>;
+  /** The user's changes to an edit. They apply only while `mode` is the pane's mode. */
+  edit: Signal<{ mode: ComposerMode; text: string; reason: string } | null>;
+  draft: DraftSync;
+  chosen: Tray;
+  submitted: Signal<readonly Submitted[]>;
   /** The press that started a recording, or the recording that remained when its composer was unmounted. */
   recording: Signal<Press | Recording | null>;
   /** The id of a message that the list scrolls to as soon as it has a row. */
@@ -33,10 +52,6 @@ export interface Pane {
   mounted: Signal<number>;
   /** The number of mounted lists, each of which displays the security warnings. */
   warned: Signal<number>;
-  /** Appends a text that could not be sent to the draft of the most recent composer. */
-  restoreDraft?: (text: string) => void;
-  /** A draft that the engine has not stored yet. */
-  unsaved?: string | undefined;
   /** Where the user is reading in this tab, or `null` at the end. It is unset once the list is closed and has stored it. */
   position?: ReadingPosition | null;
   field?: HTMLTextAreaElement | null;
@@ -47,18 +62,40 @@ export interface Pane {
 
 let lastKey = 0;
 
-/** `active` is the pane whose composer was used last. */
+interface Panes {
+  all: Map<string, Pane>;
+  /** The pane whose composer was used last. */
+  active?: Pane;
+  unlisten(): void;
+}
+
 export const panesOf = /* @__PURE__ */ perUser(
-  (): { all: Map<string, Pane>; active?: Pane } => ({ all: new Map() }),
-  ({ all }) => {
-    for (const pane of all.values()) {
+  (): Panes => {
+    const all = new Map<string, Pane>();
+    // A hidden page may be closed without another event, and its timers may never run.
+    const store = (): void => all.forEach((pane) => pane.draft.store());
+    const events = ["pagehide", "visibilitychange"];
+    for (const name of events) globalThis.addEventListener?.(name, store, true);
+    return { all, unlisten: () => events.forEach((name) => globalThis.removeEventListener?.(name, store, true)) };
+  },
+  (panes) => {
+    panes.unlisten();
+    for (const pane of panes.all.values()) {
       pane.isDiscarded = true;
-      for (const { picture } of pane.chosen.peek()) if (picture) URL.revokeObjectURL(picture);
-      pane.chosen.value = [];
+      pane.draft.stop();
+      for (const tray of traysOf(pane)) {
+        for (const { picture } of tray.peek()) if (picture) URL.revokeObjectURL(picture);
+        tray.value = [];
+      }
       pane.recording.value = pane.mode.value = null;
     }
   },
 );
+
+/** Returns the composer's files, and those of each submitted message. */
+export function traysOf({ chosen, submitted }: Pane): Tray[] {
+  return [chosen, ...submitted.peek().flatMap(({ files }) => files ?? [])];
+}
 
 /** Makes the browser confirm before it leaves the page, until the returned function is called. */
 export function guardUnload(): () => void {
@@ -71,23 +108,25 @@ export function paneOf(chat: Chat, thread: string, root = ""): Pane {
   const { all } = panesOf(chat);
   const known = all.get(`${thread} ${root}`);
   if (known) return known;
-  const pane: Pane = {
+  const state: Omit<Pane, "draft"> = {
     key: ++lastKey,
     mode: signal(null),
+    text: signal(""),
+    edit: signal(null),
     chosen: signal([]),
+    submitted: signal([]),
     recording: signal(null),
     target: signal(null),
     redirect: signal(null),
     mounted: signal(0),
     warned: signal(0),
   };
+  const pane: Pane = Object.assign(state, { draft: syncDraft(chat, state, thread, root || undefined) });
   all.set(`${thread} ${root}`, pane);
-  // Only this tab has the chosen files and the recording.
-  effect(() => (pane.chosen.value.length > 0 || pane.recording.value ? guardUnload() : undefined));
-  effect(() => {
-    const hasInput = pane.chosen.value.length > 0 || pane.recording.value || pane.mode.value?.kind === "edit";
-    return hasInput ? holdDraft(chat.me.peek()?.id ?? "", thread, root) : undefined;
-  });
+  // Only this tab has the chosen files, the submitted messages and the recording.
+  const hasFiles = (): boolean => pane.chosen.value.length + pane.submitted.value.length > 0 || pane.recording.value !== null;
+  effect(() => (hasFiles() ? guardUnload() : undefined));
+  effect(() => (hasFiles() || pane.mode.value?.kind === "edit" ? holdDraft(chat.me.peek()?.id ?? "", thread, root) : undefined));
   return pane;
 }
 

@@ -30,8 +30,6 @@ export function useListPane(pane: Pane, jump: (id: string) => void) {
       if (pane.list === own) pane.list = undefined;
     };
   }, [pane]);
-  // A layout cleanup would also run when Suspense hides the list.
-  useEffect(() => () => void (pane.mode.value = null), [pane]);
   const onKeyDown = (event: React.KeyboardEvent): void => {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     const row = event.target as HTMLElement;

@@ -21,7 +21,12 @@ vi.mock("./prepare", () => ({
     return { blob: file, name: file.name, type: file.type, width: null, thumbnail: null, isOriginal };
   },
 }));
-const { choose, collect, setKeepLocation, setOriginal } = await import("./chosen");
+const { choose, collect: take, setKeepLocation, setOriginal, whenReady } = await import("./chosen");
+const collect = (from: typeof pane): ReturnType<typeof whenReady> => {
+  const files = take(from);
+  from.submitted.value = [...from.submitted.peek(), { key: 0, text: "", files, done: Promise.resolve() }];
+  return whenReady(files);
+};
 
 const photo = (name: string): File => new File(["x"], name, { type: "image/jpeg" });
 const next = async (): Promise<void> => {
@@ -39,6 +44,16 @@ test("what is chosen meanwhile changes nothing of the photos before it, and hold
   expect((await sent)?.map(({ name }) => name)).toEqual(["a", "b", "c"]);
   expect(prepared.splice(0)).toEqual(["a anew", "b anew", "c as it is"]);
   expect(await collect(pane)).toBeNull();
+});
+
+test("a file that is chosen after the message was submitted stays for the next one", async () => {
+  choose(ui, pane, [photo("a")]);
+  const sent = collect(pane);
+  choose(ui, pane, [photo("b")]);
+  await next();
+  expect((await sent)?.map(({ name }) => name)).toEqual(["a"]);
+  await next();
+  expect((await collect(pane))?.map(({ name }) => name)).toEqual(["b"]);
 });
 
 test("who wants originals gets them, also while they are being drawn anew", async () => {

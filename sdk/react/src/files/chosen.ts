@@ -1,8 +1,9 @@
 // Files that were chosen for a message and are not sent yet, for each conversation. They stay while another conversation is open, and go with the account.
 
+import { signal } from "@preact/signals-core";
 import type { FileToSend } from "messenger-sdk/chat";
 import { printable } from "messenger-sdk/text";
-import type { Pane } from "../conversation/pane.js";
+import { traysOf, type Pane, type Tray } from "../conversation/pane.js";
 import type { Ui } from "../shared/context.js";
 import { wordsOf } from "../strings/words.js";
 import { prepare } from "./prepare.js";
@@ -33,8 +34,13 @@ function forget({ picture }: Chosen): void {
   if (picture !== null) URL.revokeObjectURL(picture);
 }
 
+/** Returns the tray that has a file. It changes when the user submits the message. */
+function trayOf(pane: Pane, id: number): Tray {
+  return traysOf(pane).find((tray) => tray.peek().some((item) => item.id === id)) ?? pane.chosen;
+}
+
 export function drop(pane: Pane, id: number): void {
-  const tray = pane.chosen;
+  const tray = trayOf(pane, id);
   tray
     .peek()
     .filter((item) => item.id === id)
@@ -43,7 +49,7 @@ export function drop(pane: Pane, id: number): void {
 }
 
 function set(pane: Pane, id: number, ready: FileToSend, file: File | null = null): void {
-  const tray = pane.chosen;
+  const tray = trayOf(pane, id);
   const picture = ready.thumbnail ?? (ready.width !== null && ready.type.startsWith("image/") ? ready.blob : null);
   tray.value = tray.peek().map((item) => {
     if (item.id !== id) return item;
@@ -69,7 +75,10 @@ function begin(ui: Ui, pane: Pane, { id, file }: Chosen, complain: (text: string
   const words = wordsOf(ui.t);
   if (file === null) return;
   const run = async (): Promise<void> => {
-    const current = (): Chosen | undefined => pane.chosen.peek().find((item) => item.id === id);
+    const current = (): Chosen | undefined =>
+      trayOf(pane, id)
+        .peek()
+        .find((item) => item.id === id);
     const isOriginal = current()?.isOriginal;
     if (isOriginal === undefined) return;
     try {
@@ -128,22 +137,21 @@ export function setKeepLocation(pane: Pane, keepLocation: boolean): void {
   pane.chosen.value = pane.chosen.peek().map((item) => (hasChoice(item) && item.isOriginal ? { ...item, keepLocation } : item));
 }
 
-const collecting = new Set<Pane>();
+/** Moves the chosen files to a separate tray, so that files that are chosen later belong to the next message. */
+export function collect(pane: Pane): Tray {
+  const tray = signal(pane.chosen.peek());
+  pane.chosen.value = [];
+  return tray;
+}
 
-/** Takes what is chosen, once all of it is ready; null if it is being taken already, or nothing is left. */
-export async function collect(pane: Pane): Promise<FileToSend[] | null> {
-  if (collecting.has(pane)) return null;
-  collecting.add(pane);
-  const tray = pane.chosen;
-  try {
-    while (tray.peek().some(({ ready }) => ready === null)) await preparing;
-  } finally {
-    collecting.delete(pane);
-  }
+/** Resolves with the files of a collected tray once all are prepared, or with `null` if none is left. */
+export async function whenReady(tray: Tray): Promise<FileToSend[] | null> {
+  let stop: (() => void) | undefined;
+  await new Promise<void>((resolve) => (stop = tray.subscribe((items) => items.every(({ ready }) => ready !== null) && resolve())));
+  stop?.();
   const items = tray.peek();
-  if (items.length === 0) return null;
   items.forEach(forget);
-  tray.value = [];
+  if (items.length === 0) return null;
   return items.map(({ ready, keepLocation }) => ({ ...(ready as FileToSend), ...(keepLocation && { keepLocation }) }));
 }
 

@@ -2,8 +2,9 @@
 
 export { fileSentence } from "./format.js";
 export { openAttachMenu } from "./attach-menu.js";
-export { choose, collect, giveBack } from "./chosen.js";
+export { BehindUpload } from "./behind-upload.js";
+export { choose, collect, giveBack, whenReady } from "./chosen.js";
 export { Files, Small } from "./files.js";
 export { record, Recorder } from "./recorder.js";
 export { saveAll } from "./save.js";
-export { Tray } from "./tray.js";
+export { SubmittedMessages, Tray } from "./tray.js";

@@ -1,8 +1,8 @@
 // Files that go with the message that is being written.
 
-import { printable } from "messenger-sdk/text";
+import { printable, summary } from "messenger-sdk/text";
 import type { ReactElement } from "react";
-import { focusWriting, type Pane } from "../conversation/pane.js";
+import { focusWriting, type Pane, type Submitted } from "../conversation/pane.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
@@ -35,6 +35,44 @@ export const ChosenFile = /* @__PURE__ */ replaceable("ChosenFile", function Cho
     </li>
   );
 });
+
+function SubmittedFiles({ pane, files }: { pane: Pane; files: NonNullable<Submitted["files"]> }): ReactElement {
+  const words = wordsOf(useUi().t);
+  const remove = (id: number): void => {
+    drop(pane, id);
+    focusWriting(pane);
+  };
+  return (
+    <>
+      {useStore(files)
+        .filter(({ ready }) => ready === null)
+        .map(({ id, name }) => (
+          <span key={id} className="row">
+            <bdi className="clip">{printable(name)}</bdi>
+            <IconButton icon="close" label={words.removeFile(printable(name))} onClick={() => remove(id)} />
+          </span>
+        ))}
+    </>
+  );
+}
+
+/** Lists the messages that the user has submitted while files are being prepared. */
+export function SubmittedMessages({ pane }: { pane: Pane }): ReactElement {
+  const words = wordsOf(useUi().t);
+  return (
+    <div className="submitted quiet small" role="status">
+      <p className="row">
+        <span className="spinner" /> {words.sendsWhenPrepared}
+      </p>
+      {useStore(pane.submitted).map(({ key, text, files }) => (
+        <p key={key} className="row">
+          {text !== "" && <bdi className="clip name">{summary(text)}</bdi>}
+          {files && <SubmittedFiles pane={pane} files={files} />}
+        </p>
+      ))}
+    </div>
+  );
+}
 
 /** The server removes the position in a readable thread, so only an encrypted one offers to keep it. */
 export function Tray({ pane, thread }: ThreadProps & { pane: Pane }): ReactElement {

@@ -24,11 +24,12 @@ export function useOpenContinuation(from: string): (thread: string) => Promise<v
   const { onOpenLink } = useContext(AppearanceContext);
   return async (thread) => {
     const pane = paneOf(chat, from);
-    const text = pane.unsaved ?? chat.threads.peek().get(from)?.draft;
+    const text = pane.text.peek();
     // The engine has moved the stored draft, but the user may have typed more since.
     const moved = chat.threads.peek().get(thread)?.draft ?? "";
     if (text && text.startsWith(moved) && (await attempt("draft", { thread, text })) !== undefined) {
-      await attempt("draft", { thread: from, text: "" });
+      pane.text.value = "";
+      pane.draft.store();
     }
     closeDialogs();
     if (onOpenLink) onOpenLink({ thread });

@@ -17,10 +17,10 @@ export const ConnectionNotice = /* @__PURE__ */ replaceable("ConnectionNotice", 
   const extras = useLazy(extrasChunk, Boolean(keyStoreError));
   const isStopped = connection === "replaced" || connection === "refused";
   if (failure === null && !isStopped)
-    return connection === "offline" ? (
+    return connection === "offline" || connection === "suspended" ? (
       <p className="notice" aria-live="polite">
         <Icon name="alert" size={16} />
-        {t.offline}
+        {connection === "offline" ? t.offline : t.errors.suspended}
       </p>
     ) : keyStoreError && extras ? (
       <extras.DamagedKeys error={keyStoreError} />

@@ -35,7 +35,8 @@ const WITHOUT_REPEATS: Components = {
   DeviceWarning: () => <span hidden />,
   LinkNotice: () => null,
   BackupNotice: ({ Default, offer }) => (offer === "suggested" ? <Default offer={offer} /> : null),
-  ConnectionNotice: ({ Default }) => (hasList.value && connection.value === "offline" && startFailure.value === null ? null : <Default />),
+  ConnectionNotice: ({ Default }) =>
+    hasList.value && ["offline", "suspended"].includes(connection.value) && startFailure.value === null ? null : <Default />,
 };
 
 function Selection(props: SelectionProps): JSX.Element | null {
