@@ -19,6 +19,7 @@ import { hasCommand, isComposing, nativeOf } from "../shared/keys.js";
 import { useLazy, withLazy } from "../shared/lazy.js";
 import type { MenuEvent } from "../shared/overlays.js";
 import { replaceable } from "../shared/parts.js";
+import { wordsOf } from "../strings/words.js";
 import { preview } from "../text/preview.js";
 import { useDrop } from "./drop.js";
 import { post, type Written } from "./post.js";
@@ -52,6 +53,7 @@ function delimiterOf(event: React.KeyboardEvent): string | undefined {
 export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function ComposerForm({ thread, root, hidden, autoFocus }) {
   const ui = useUi();
   const { chat, t, fullPage, me, authorOf, titleOf, explain, fail, notify, duration } = ui;
+  const words = wordsOf(t);
   const [pane] = useState(() => paneOf(chat, thread.id, root));
   const [mode, onMode] = useComposerMode(thread.id, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
@@ -145,7 +147,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     // An edit is not queued, so a reload would lose it.
     saving.finally(guardUnload()).catch((error: unknown) => {
       if (isClosed(error)) return;
-      const reason = t.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
+      const reason = words.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
       const reopen = (): void => onMode({ kind: "edit", message, text: said, reason: why });
       if (pane.mode.peek()?.kind === "edit") return notify(reason);
       // The edit is reopened only if that does not interrupt the user.
@@ -167,7 +169,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     const { length } = new TextEncoder().encode(said);
     const most = thread.readable ? READABLE_BYTES_MAX : BYTES_MAX;
     if (length > most) {
-      notify(t.tooLong(length, most));
+      notify(words.tooLong(length, most));
       return;
     }
     const failure = chat.failure.peek();
@@ -176,7 +178,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       return;
     }
     if (!isEdit && mentionsOf(said).mentionAll && !may(thread, me, "mention_all")) {
-      notify(t.adminsMentionAll);
+      notify(words.adminsMentionAll);
       return;
     }
     if (mode?.kind === "edit") {
@@ -285,7 +287,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
         <div className="mode">
           <Icon name={mode.kind === "edit" ? "edit" : "reply"} size={18} />
           <span className="lines">
-            <span className="clip name">{mode.kind === "edit" ? t.editing : t.replyingTo(authorOf(mode.message))}</span>
+            <span className="clip name">{mode.kind === "edit" ? words.editing : words.replyingTo(authorOf(mode.message))}</span>
             <span className="clip quiet small" dir="auto">
               {preview(ui, mode.message)}
             </span>
@@ -321,7 +323,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
         )}
       </p>
       {!isEdit && extras && <extras.SlowMode thread={thread} />}
-      {isDropping && <div className="drop">{t.dropHere}</div>}
+      {isDropping && <div className="drop">{words.dropHere}</div>}
       {hasSubmitted && loaded && <loaded.SubmittedMessages pane={pane} />}
       {hasFiles && loaded && <loaded.Tray pane={pane} thread={thread} />}
       {isRecording && loaded && <loaded.Recorder pane={pane} onDone={(file) => postMessage("", [file])} />}
@@ -332,7 +334,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
           rows={1}
           dir="auto"
           value={typed}
-          placeholder={root !== undefined ? t.replyInThread : thread.readable ? t.message : t.encryptedMessage}
+          placeholder={root !== undefined ? t.replyInThread : thread.readable ? t.message : words.encryptedMessage}
           aria-describedby={kindId}
           aria-label={root === undefined ? t.writeTo(titleOf(thread)) : t.replyInThread}
           onInput={(event) => type(event.currentTarget.value)}
@@ -345,7 +347,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
             <Icon name="timer" size={18} label={t.disappearsAfter(duration(thread.ttl))} />
           </span>
         )}
-        {!isEdit && <IconButton icon="clip" label={t.attach} onClick={attach} />}
+        {!isEdit && <IconButton icon="clip" label={words.attach} onClick={attach} />}
         {ScheduleButton && thread.readable && mode === null && !hasFiles && !isEmpty && (
           <ScheduleButton thread={thread} root={root} text={finished(text)} onScheduled={onScheduled} />
         )}
@@ -353,8 +355,8 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
           <button
             type="button"
             className="send record"
-            aria-label={t.record}
-            title={t.record}
+            aria-label={words.record}
+            title={words.record}
             onPointerDown={(event) => event.button === 0 && record(event)}
             onClick={(event) => event.detail === 0 && record(event)}
             // A touch would be a click on what stands there by then, too.

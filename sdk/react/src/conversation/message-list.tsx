@@ -15,6 +15,7 @@ import { Icon } from "../shared/icons.js";
 import { useLazy } from "../shared/lazy.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
+import { wordsOf } from "../strings/words.js";
 import { useHistory } from "./history.js";
 import { useJump, useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
@@ -46,7 +47,9 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
         <bdi>{titleOf(thread)}</bdi>
       </strong>
       {thread.channel && thread.about && <p dir="auto">{thread.about}</p>}
-      <span className="quiet small">{joinedLate(thread, me) ? t.joinedLate : thread.channel ? t.channelBeginning : t.beginning}</span>
+      <span className="quiet small">
+        {joinedLate(thread, me) ? wordsOf(t).joinedLate : thread.channel ? wordsOf(t).channelBeginning : wordsOf(t).beginning}
+      </span>
       <span className="seal small">
         <Icon name={thread.readable ? "eye" : "lock"} size={15} />
         {thread.readable ? t.readableHere : t.encryptedHere}
@@ -206,7 +209,8 @@ export const Messages = /* @__PURE__ */ replaceable(
               render={(row, index) => {
                 const { newDay, first, last: isLast } = place(rows, index);
                 // A user who joined later may also lack the messages that were sent while they were unverified.
-                if (row.kind === "before") return <p className="note">{joinedLate(thread, me) ? t.notShared : t.beforeDevice}</p>;
+                if (row.kind === "before")
+                  return <p className="note">{joinedLate(thread, me) ? wordsOf(t).notShared : wordsOf(t).beforeDevice}</p>;
                 if (row.kind === "note" || row.kind === "private")
                   return (
                     <>

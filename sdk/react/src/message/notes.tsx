@@ -3,11 +3,12 @@
 import type { Note } from "messenger-sdk/chat";
 import { useUi, type Ui } from "../shared/context.js";
 import { replaceable } from "../shared/parts.js";
+import { wordsOf } from "../strings/words.js";
 
 function describe(ui: Ui, { kind, by, who, title }: Note, isChannel: boolean): string {
   const { t, me, nameOf } = ui;
   const name = (user: string): string | null => (user === me ? null : nameOf(user));
-  const notes = t.notes;
+  const notes = wordsOf(t).notes;
   if (isChannel && (kind === "title" || kind === "about" || kind === "picture")) return notes.channel(name(by));
   switch (kind) {
     case "added":

@@ -11,6 +11,7 @@ import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
 import { useLazy } from "../shared/lazy.js";
 import { replaceable, type ThreadProps } from "../shared/parts.js";
+import { wordsOf } from "../strings/words.js";
 import type { GroupBanners } from "./membership.js";
 
 export const StorageWarning = /* @__PURE__ */ replaceable("StorageWarning", function StorageWarning() {
@@ -96,7 +97,7 @@ function Banner({ thread }: ThreadProps): ReactElement | null {
         group.withheld,
         group.stuck,
         // These states can be permanent, so they must not hide a problem that the user can resolve.
-        thread.disputed && alert(t.disputed),
+        thread.disputed && alert(wordsOf(t).disputed),
         (durability === "memory" || durability === "insecure") && <StorageWarning />,
         offer === "suggested" && backup,
       ]}
