@@ -9,7 +9,6 @@ const all = stage();
 async function setUp() {
   const [ann, ben] = [await member(all, "Ann Smith"), await member(all, "Ben Okafor")];
   await create(ann, "encrypted", "Secret", [ben]);
-  await create(ann, "channel", "town", [ben]);
   for (const { page } of [ann, ben]) await open(page, "Secret");
   await send(ann.page, "before");
   await sent(ann.page, "before");
@@ -25,7 +24,6 @@ async function secondTab({ context }) {
 /** Each function suspends a page, and returns a function that resumes it. */
 const SUSPENSIONS = {
   async frozen(session) {
-    // A page that emulates the focus counts as visible, and cannot be frozen.
     await session.send("Page.setWebLifecycleState", { state: "frozen" });
     return () => session.send("Page.setWebLifecycleState", { state: "active" });
   },
@@ -53,7 +51,7 @@ for (const [name, suspend] of Object.entries(SUSPENSIONS)) {
     await message(ann.page, "from the second tab").waitFor();
     await ann.page.getByRole("navigation").getByText("a draft").waitFor();
     await send(ann.page, "from the first tab");
-    await message(second, "from the first tab").waitFor();
+    for (const page of [second, ben.page]) await message(page, "from the first tab").waitFor();
     await second.close();
     await send(ben.page, "an answer");
     await message(ann.page, "an answer").waitFor();
@@ -63,6 +61,7 @@ for (const [name, suspend] of Object.entries(SUSPENSIONS)) {
 
 test("channels work while a suspended tab keeps the key store, and encrypted chats return when it closes", async () => {
   const { ann, ben, session } = await setUp();
+  await create(ann, "channel", "town", [ben]);
   // The operating system suspends a page together with its worker.
   await ann.page.workers()[0].evaluate(
     () =>

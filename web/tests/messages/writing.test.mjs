@@ -77,7 +77,7 @@ test("the user can send past a long upload", async () => {
   const { ann, ben, page } = await chat("encrypted", "Long upload");
   let finish;
   const finished = new Promise((resolve) => (finish = resolve));
-  await ann.context.route(/\/v1\/(media|assets)$/, (route) => finished.then(() => route.continue()));
+  await ann.context.route(/\/v1\/(media|assets)(\?|$)/, (route) => finished.then(() => route.continue()));
   try {
     await sendFile(page, "#1");
     for (const text of ["#2", "#3"]) await send(page, text);

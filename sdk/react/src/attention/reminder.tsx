@@ -41,7 +41,7 @@ function Proposal({ command, latest, at, note: proposed }: ProposalProps): React
   };
   return (
     <TimeDialog title={words.remind} proposed={at} onPick={set} isIncomplete={note.trim() === "" && !subject}>
-      {at !== null && <p className="quiet typed-command">{words.youTyped(`\u2068${summary(command.rest)}\u2069`)}</p>}
+      {at !== null && <p className="quiet typed-command">{words.youTyped(`\u2068${summary(command.text)}\u2069`)}</p>}
       <label className="field">
         <span>{words.reminderNote}</span>
         <textarea
