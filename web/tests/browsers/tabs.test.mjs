@@ -23,9 +23,16 @@ async function secondTab({ context }) {
 
 /** Each function suspends a page, and returns a function that resumes it. */
 const SUSPENSIONS = {
-  async frozen(session) {
+  async frozen(session, page) {
+    // Chromium does not freeze a page whose focus is emulated. Only Playwright's own session can end that, and it has no public API.
+    const impl = page._connection.toImpl(page);
+    const { _client: own } = (impl.delegate ?? impl._delegate)._mainFrameSession;
+    await own.send("Emulation.setFocusEmulationEnabled", { enabled: false });
     await session.send("Page.setWebLifecycleState", { state: "frozen" });
-    return () => session.send("Page.setWebLifecycleState", { state: "active" });
+    return async () => {
+      await session.send("Page.setWebLifecycleState", { state: "active" });
+      await own.send("Emulation.setFocusEmulationEnabled", { enabled: true });
+    };
   },
   async blocked(session) {
     await session.send("Debugger.enable");
@@ -39,7 +46,7 @@ const SUSPENSIONS = {
 for (const [name, suspend] of Object.entries(SUSPENSIONS)) {
   test(`a second tab takes over from a ${name} one`, async () => {
     const { ann, ben, session } = await setUp();
-    const resume = await suspend(session);
+    const resume = await suspend(session, ann.page);
     const second = await secondTab(ann);
     await open(second, "Secret");
     await message(second, "before").waitFor();

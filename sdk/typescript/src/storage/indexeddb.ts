@@ -71,6 +71,8 @@ function openTables<N extends string>(name: string, schema: Schema<N>, isRecreat
         let result: T;
         try {
           result = act(transaction);
+          // An automatic commit needs the page, which would block the other tabs if it were suspended now.
+          if (durability) transaction.commit();
         } catch (error) {
           // The earlier requests of the batch would be committed otherwise.
           transaction.abort();

@@ -142,6 +142,9 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
 
   const holder = async (): Promise<string | undefined> => (await locks?.query())?.held?.find(({ name }) => name === lockName)?.clientId;
 
+  /** A tab that wakes up can receive the calls of its sleep before it is notified that it has lost the lock. */
+  const holds = async (own: Term): Promise<boolean> => (await holder().catch(() => own.client)) === own.client;
+
   const perform = async ({ lock }: Term, engine: Running, id: string, name: CallName, args: unknown): Promise<unknown> => {
     try {
       return await (engine.handlers[name] as (args: unknown) => unknown)(args);
@@ -161,8 +164,7 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
   };
 
   const answerRemotely = async ({ id, name, args }: Extract<Wire, { t: "call" }>, own: Term, engine: Running): Promise<void> => {
-    // A tab that wakes up can receive the calls of its sleep before it is notified that it has lost the lock.
-    if ((await holder().catch(() => own.client)) !== own.client || !own.engine) return;
+    if (!(await holds(own)) || !own.engine) return;
     post({ t: "taken", id });
     const response = await perform(own, engine, id, name, args).then(
       (value): Wire => ({ t: "result", id, value }),
@@ -202,7 +204,8 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
     } else if (data.t === "signed_out") {
       heard([data]);
     } else if (data.t === "hello") {
-      if (term) post(term.engine ? { t: "started", to: data.from } : PONG);
+      // A frozen page can still receive messages, but its other requests never complete.
+      if (term) void holds(term).then((isHeld) => isHeld && post(term?.engine ? { t: "started", to: data.from } : PONG));
     } else if (data.t === "started" && (data.to ?? me) === me) {
       // Another tab could start an engine, so this one may succeed after it.
       if (broken !== null) begin();
