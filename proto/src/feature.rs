@@ -68,7 +68,7 @@ features! {
         UserHolds: "A legal hold can cover all present and future one-to-one threads of a user.",
         AuditSearch: "Admins can search the audit log, and the record of a deletion names the message's author and thread.",
         WorkspaceName: "The workspace's name is a setting of the cluster, which does not depend on a channel.",
-        BlockFrames: "A user's devices are notified when the user blocks or unblocks someone.",
+        DeviceSync: "A user's devices are notified when the user blocks someone or reads a message request.",
         ClearedPosition: "Every node reports up to which message hiding a thread has cleared it.",
         PartialCounts: "Unread counts that stopped at a limit are marked as partial on every node.",
     }

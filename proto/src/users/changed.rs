@@ -16,7 +16,7 @@ crate::wire_code! {
         5 => ScheduledMessages = "scheduled_messages",
         6 => Inbox = "inbox",
         7 [KeyDelivery] => Trust = "trust",
-        8 [BlockFrames] => Blocks = "blocks",
+        8 [DeviceSync] => Blocks = "blocks",
     }
 }
 

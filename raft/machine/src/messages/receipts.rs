@@ -25,9 +25,9 @@ use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
 use crate::notifications::wake;
-use crate::threads::membership;
 use crate::threads::rows::head::{HeadKey, HeadRow, LastMessage};
 use crate::threads::rows::member::{MemberKey, MemberRow, SettingsRow};
+use crate::threads::{inbox, membership};
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::bug_injection::{self, Bug};
 use messenger_proto::command::{Acknowledge, Command, MarkRead};
@@ -80,6 +80,10 @@ fn mark_read(step: &mut Step<'_>, op: &MarkRead) -> Result<Outcome, Stop> {
     if member.is_request() {
         let read = LastMessage { id: op.up_to, seq: place.seq };
         keep_to_itself(step, (op.thread, &op.user), &member, (place.seq, Some(read)));
+        let before = member.settings.as_ref().and_then(|settings| settings.read.as_ref());
+        if step.has(Feature::DeviceSync) && before.is_none_or(|before| before.seq < place.seq) {
+            inbox::notify_devices(step, op.thread, &op.user)?;
+        }
         return Ok(Outcome::done(None));
     }
     if head.channel {

@@ -29,7 +29,7 @@ use crate::users::rows::thread_view::ThreadViewKey;
 use messenger_proto::command::{Command, OutboxBarrier, RemoveParticipant, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Shown, ThreadEventBody};
-use messenger_proto::ids::{Seq, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, Seq, ThreadId, UserId};
 use messenger_proto::inbox::{SetThreadSettings, SettingsChanged, ThreadSettings, ThreadSettingsReply, ThreadState};
 use messenger_proto::model::ThreadKind;
 
@@ -180,15 +180,37 @@ fn change(step: &mut Step<'_>, op: &SetThreadSettings) -> Result<ThreadSettings,
     Ok(after)
 }
 
+/// Sends the settings to all of a member's devices again, so that they fetch a change of the thread that has no event.
+pub(crate) fn notify_devices(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
+    let Some(view) = View::find(&step.rows, thread, user)? else { return Ok(()) };
+    let settings = view.member.settings.clone().unwrap_or_default();
+    let shown = settings.shown(view.last_message()?.as_ref());
+    let rows = (view.head, view.member);
+    store_from(step, (thread, user), rows, settings, &shown, None).map(drop)
+}
+
 /// Stores a member's settings, notifies their devices, and returns the updated member.
 pub(crate) fn store(
+    step: &mut Step<'_>,
+    ids: (ThreadId, &UserId),
+    rows: (HeadRow, MemberRow),
+    settings: SettingsRow,
+    shown: &ThreadSettings,
+) -> Result<MemberRow, Stop> {
+    let device = step.bearer.as_ref().map(|bearer| bearer.device.clone());
+    store_from(step, ids, rows, settings, shown, device)
+}
+
+/// Like [`store`]. `device` has made the change, and receives the settings in the response.
+fn store_from(
     step: &mut Step<'_>,
     (thread, user): (ThreadId, &UserId),
     (mut head, member): (HeadRow, MemberRow),
     settings: SettingsRow,
     shown: &ThreadSettings,
+    device: Option<DeviceId>,
 ) -> Result<MemberRow, Stop> {
-    let (rev, at, device) = (head.next_rev()?, step.now, step.bearer.as_ref().map(|bearer| bearer.device.clone()));
+    let (rev, at) = (head.next_rev()?, step.now);
     // A device is not notified of its own change, unless it may have messages to erase. It can crash before it handles the response
     // to a deletion, and a replay has only the latest change, which would hide another device's deletion.
     let deleted_before = member.settings.as_ref().map_or(0, |before| before.deleted_for_me);

@@ -86,7 +86,7 @@ pub(crate) fn changed(step: &mut Step<'_>, user: &UserId, change: Change) -> Res
         | Change::Hold => {}
     }
     step.put(&key, &row);
-    let is_announced = change == Change::Blocks && step.has(Feature::BlockFrames);
+    let is_announced = change == Change::Blocks && step.has(Feature::DeviceSync);
     if row.threads == 0 && !begun::any(&step.rows, user)? && !rows::any(&step.rows, &user_holds::retained_range(user))?
     {
         if is_announced {

@@ -21,7 +21,7 @@ messenger_proto::wire_struct! {
         /// The version that all of them have.
         2 => told: u64,
         /// The version of a change of the blocks. The user's devices are notified once all threads have it.
-        3 [BlockFrames] => blocks: u64,
+        3 [DeviceSync] => blocks: u64,
     }
 }
 

@@ -298,6 +298,18 @@ fn nobody_is_told_how_far_a_request_was_taken_and_read_before_it_is_accepted() {
 }
 
 #[test]
+fn reading_a_request_notifies_the_devices_of_its_reader_once() {
+    let (mut shard, sent) = request();
+    shard.version = messenger_proto::version::Versions::SPOKEN.newest;
+    let since = shard.thread_events(PAIR).len();
+    for _ in 0..2 {
+        shard.run(read_in(PAIR, "ann", sent.id)).unwrap();
+    }
+    assert!(matches!(told(&shard, since, "ann")[..], [ThreadEventBody::Settings(_)]));
+    assert_eq!(told(&shard, since, "eve"), []);
+}
+
+#[test]
 fn a_request_is_on_a_list_of_its_own_until_its_user_writes_there() {
     let (mut shard, _) = request();
     assert_eq!((shard.lists("ann"), shard.lists("eve")), ([false, true], [true, false]));

@@ -6,13 +6,14 @@ use crate::users::rows::block::BlockKey;
 use crate::users::rows::blocker::BlockerKey;
 use crate::{answerable, member_snapshot_of, member_snapshots_due, outbox_scan};
 use messenger_proto::command::{IndexMembership, MemberSnapshotBarrier, OutboxBarrier, OutboxDelivered, SetBlock};
-use messenger_proto::event::{Receipt, ThreadEventBody};
+use messenger_proto::event::{Event, Receipt, ThreadEventBody};
 use messenger_proto::limits::USER_BLOCKS_MAX;
-use messenger_proto::member_snapshot::{MemberSnapshot, NewMember, UpdateMemberSnapshot};
+use messenger_proto::member_snapshot::{MemberSnapshot, MemberSnapshotDelivered, NewMember, UpdateMemberSnapshot};
 use messenger_proto::model::{DeliveryState, ReceiptCounts};
 use messenger_proto::query::{
     ActivityQuery, BlocksAnswer, BlocksQuery, IdBound, MessageQuery, PrivacyAnswer, PrivacyQuery, SummariesQuery,
 };
+use messenger_proto::version::Versions;
 
 pub(crate) fn block(name: &str, other: &str, present: bool) -> Op {
     Op::SetBlock(SetBlock { user: user(name), other: user(other), present })
@@ -116,7 +117,7 @@ fn a_list_is_in_order_bounded_and_part_of_the_snapshot() {
 
 #[test]
 fn the_answer_waits_until_threads_were_told_and_so_does_a_repeat() {
-    let mut shard = Shard::new();
+    let mut shard = Shard { version: Versions::SPOKEN.newest, ..Shard::new() };
     let op = IndexMembership {
         user: user("bob"),
         thread: GROUP,
@@ -132,6 +133,13 @@ fn the_answer_waits_until_threads_were_told_and_so_does_a_repeat() {
     assert_eq!(shard.run(block("bob", "ann", true)).unwrap().barrier, expected);
     assert_eq!(shard.run(block("bob", "ann", true)).unwrap().barrier, expected);
     assert_eq!(member_snapshots_due(&shard.tables, None, 9).unwrap(), [(user("bob"), 1)]);
+    // The user's devices are notified at the same point, once.
+    let notices = |shard: &Shard| shard.events.iter().filter(|event| matches!(event, Event::Changed(_))).count();
+    assert_eq!(notices(&shard), 0);
+    for _ in 0..2 {
+        shard.run(MemberSnapshotDelivered { user: user("bob"), version: 1 }.into()).unwrap();
+        assert_eq!(notices(&shard), 1);
+    }
 }
 
 #[test]
