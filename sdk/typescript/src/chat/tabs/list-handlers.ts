@@ -31,8 +31,13 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
     active: ({ on }) => (core.live?.presence(on ? "online" : "away"), null),
     connect: ({ on }) =>
       connecting.take(async () => {
-        if (!on) await core.disconnect().then(() => engine.save());
-        else if (core.live) core.wake();
+        if (!on) {
+          await core.disconnect();
+          // The connection reports its end only after the current frame, which may be waiting for a request.
+          if (engine.connection === "online") engine.setConnection("offline");
+          engine.flush();
+          await engine.save();
+        } else if (core.live) core.wake();
         else if (!engine.isClosed) core.connect();
         return null;
       }),
