@@ -131,6 +131,10 @@ families! {
     messages::vote::VoteKey => Prefix, // one per poll and voter
     messages::voted_poll::VotedPollKey => Prefix, // one per poll and voter
     messages::deleted_poll::DeletedPollKey => Prefix, // one per deleted poll whose votes are not erased yet
+    moderation::user_hold::UserHoldKey => Prefix, // one per user under a legal hold
+    moderation::retained_thread::RetainedThreadKey => Prefix, // one per thread of a user who was deleted during a legal hold
+    moderation::held_members::HeldMembersKey => Prefix, // one per one-to-one thread that a user's legal hold covers
+    moderation::workspace::WorkspaceKey => Prefix, // one in the cluster, if its name was set
     moderation::suspension::SuspensionKey => Prefix, // one per user that is suspended, has devices that are, or was ever deactivated
     moderation::report::ReportKey => Derived(division::reporter), // one per report that is kept
     moderation::user_report::UserReportKey => Prefix, // one per report that is kept, 100 of a user at most
@@ -199,10 +203,6 @@ families! {
     threads::ban_count::BanCountKey => Prefix, // one per thread that has had a ban
     moderation::thread_retention::ThreadRetentionKey => Prefix, // one per thread to which a maximum age has applied
     moderation::legal_hold::LegalHoldKey => Prefix, // one per thread under a legal hold
-    moderation::user_hold::UserHoldKey => Prefix, // one per user under a legal hold
-    moderation::retained_thread::RetainedThreadKey => Prefix, // one per thread of a user who was deleted during a legal hold
-    moderation::held_members::HeldMembersKey => Prefix, // one per one-to-one thread that a user's legal hold covers
-    moderation::workspace::WorkspaceKey => Prefix, // one in the cluster, if its name was set
     moderation::cluster_retention::ClusterRetentionKey => Prefix, // one in the cluster, if its maximum age was set
     messages::reply_thread::ReplyThreadKey => Prefix, // one per message that has replies
     messages::reply::ReplyKey => Prefix, // one per reply
