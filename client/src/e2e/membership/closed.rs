@@ -40,7 +40,7 @@ impl<C: Caller> E2e<C> {
         let Some(successor) = self.key_store.continued_in(thread)? else { return Ok(None) };
         let status = unless_rejected(Box::pin(self.group_status(successor)).await)?.flatten();
         let (group, origin) = (self.key_store.group(thread)?, self.key_store.group(successor)?.origin);
-        // A node that lists a former member as an admin must not be able to lead messages to that member.
+        // A node that lists a former member as an admin must not be able to redirect messages to that member.
         let is_by_member = origin.zip(group.closing()).is_some_and(|(first, closing)| {
             first.author == closing.author && group.member(first.author.as_str()).is_some()
         });

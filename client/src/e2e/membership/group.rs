@@ -112,14 +112,19 @@ impl Group {
     /// signed role remains.
     pub(super) fn compare(&mut self, listed: &[endpoints::Member], now: u64) {
         self.view.compare(listed, now, &mut self.memory);
-        for closing in &self.closings {
-            if listed.iter().any(|participant| participant.user_id == closing.author && participant.is_admin()) {
-                self.memory.accept(closing.id);
-            }
+        let is_admin = |user: &UserId| listed.iter().any(|it| it.user_id == *user && it.is_admin());
+        if self.closing().is_none()
+            && let Some(closing) = self.closings.iter().find(|closing| is_admin(&closing.author))
+        {
+            self.memory.accept(closing.id);
         }
     }
 
+    /// A group is closed only once. Otherwise an admin who was removed from the continuation could redirect the messages.
     fn record_closing(&mut self, closing: Closing, authority: Authority) {
+        if self.closing().is_some() {
+            return;
+        }
         if authority == Authority::Admin {
             self.memory.accept(closing.id);
         }
@@ -338,5 +343,21 @@ impl Group {
         }
         changes.truncate(OVERDUE_MAX);
         changes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_admin_cannot_close_a_group_again_in_favor_of_another() {
+        let mut group = Group::default();
+        for byte in [1, 2] {
+            let closing =
+                Closing { author: UserId::new("ann").unwrap(), successor: ThreadId([byte; 16]), id: [byte; 16] };
+            group.record_closing(closing, Authority::Admin);
+        }
+        assert_eq!(group.closing().map(|closing| closing.successor), Some(ThreadId([1; 16])));
     }
 }

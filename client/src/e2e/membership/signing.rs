@@ -225,9 +225,6 @@ impl<C: Caller> E2e<C> {
             })?;
         }
         fetched?;
-        if action == Action::Remove && !is_leaving {
-            Box::pin(self.remove_from_earlier(thread, subjects)).await?;
-        }
         if action == Action::Open {
             changes.append(&mut Box::pin(self.members_keys(thread)).await?);
         } else if is_leaving && group.authority(me, &self.key_store.account_key()?) == Authority::Admin {
@@ -237,6 +234,10 @@ impl<C: Caller> E2e<C> {
         if action.restricts() && !is_leaving {
             // The grants that a former admin made to non-participants end with the role.
             unless_rejected(Box::pin(self.reconcile(thread)).await)?;
+        }
+        // This is last, so that an outage of an earlier group's shard does not leave the removal unsigned.
+        if action == Action::Remove && !is_leaving {
+            Box::pin(self.remove_from_earlier(thread, subjects)).await?;
         }
         Ok(())
     }

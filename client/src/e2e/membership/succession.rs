@@ -154,7 +154,12 @@ impl<C: Caller> E2e<C> {
         let kept =
             listed.participants.iter().filter(|it| !it.deactivated && group.member(it.user_id.as_str()).is_some());
         let mut users: Vec<UserId> = kept.map(|participant| participant.user_id.clone()).collect();
-        let created = match self.create_continuation(thread, &listed, &users).await {
+        // An interrupted call has closed the group. The members may have changed since, which would create another continuation.
+        let created = match group.closing().filter(|closing| closing.author == *self.key_store.user()) {
+            Some(closing) => Ok(closing.successor),
+            None => self.create_continuation(thread, &listed, &users).await,
+        };
+        let created = match created {
             // One member's privacy setting must not keep the group stuck. The error names them, and they can join by a link.
             Err(E2eError::Client(ClientError::Refused(problem))) if problem.code == "contact_refused" => {
                 let named =
