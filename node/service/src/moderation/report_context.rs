@@ -9,6 +9,7 @@ use crate::actor::Actor;
 use crate::files::assets;
 use messenger_proto::asset::{AssetId, KeptAsset};
 use messenger_proto::compliance::{ExportedThread, ExportedThreadQuery, ExportedVersion, ExportedVersionsQuery};
+use messenger_proto::edit_history::VERSIONS_MAX;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, ReportId, Seq, UserId};
 use messenger_proto::moderation::{ReportSubject, ReportedMessage, ReportsQuery};
@@ -63,13 +64,20 @@ async fn versions(
     of: &ReportedMessage,
     filed_at: Millis,
 ) -> Result<Option<MessageVersions>, Refusal> {
-    let (mut next, mut reported) = (Some(VersionPosition::end_of(Seq(of.seq.0.saturating_sub(1)))), None);
+    let (mut next, mut reported) =
+        (Some(VersionPosition::end_of(Seq(of.seq.0.saturating_sub(1)))), None::<ExportedVersion>);
     while let Some(after) = next {
         let page = actor.ask(ExportedVersionsQuery { thread: of.thread, after, last: of.seq }).await?;
         // After a restore, another message can have the reported number.
         for version in page.versions.into_iter().filter(|version| version.message.id == of.message) {
             match version.removed_at {
-                None => return Ok(Some(MessageVersions { current: version, reported })),
+                None => {
+                    // Only a legal hold keeps a version that no edit replaced, or that is beyond the edit history.
+                    let in_history =
+                        |it: &ExportedVersion| (1..VERSIONS_MAX).contains(&version.number.saturating_sub(it.number));
+                    let reported = reported.filter(in_history);
+                    return Ok(Some(MessageVersions { current: version, reported }));
+                }
                 Some(at) if at >= filed_at && reported.is_none() && version.is_replaced() => reported = Some(version),
                 Some(_) => {}
             }

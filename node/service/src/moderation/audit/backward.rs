@@ -48,7 +48,7 @@ fn read(file: &File, from: u64, to: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// An offset from which on all lines are skipped.
+/// An offset after which all lines are skipped.
 fn find_end(file: &File, is_skipped: impl Fn(&Head) -> bool) -> io::Result<u64> {
     let (mut low, mut high) = (0, file.metadata()?.len());
     while high - low > BLOCK {
