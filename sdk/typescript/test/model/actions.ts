@@ -119,6 +119,10 @@ export const CALLS: { [N in CallName]: Use<N> | string } = {
     (turn) => ({ method: "PATCH", path: `/v1/threads/${turn.thread().id}/me`, body: JSON.stringify({ favourite: turn.chance() }) }),
   ],
   editSections: [0.5, (turn) => ({ edits: [{ t: "name", id: turn.pick(["a", "b"]), name: turn.word() }] })],
+  sendNow: [
+    1,
+    (turn) => (({ id, last }) => ({ thread: id, id: last?.id ?? "" }))(turn.thread(({ last }) => last?.error === "behind_upload")),
+  ],
   resend: [1, failed],
   discard: [1, failed],
   moveWaiting: [RARE, (turn) => ({ from: turn.thread().id, to: turn.thread(({ readable }) => readable).id })],

@@ -107,7 +107,7 @@ export class Database {
     ]);
     // Earlier releases stored threads without notes, pictures and tallies.
     const upgraded = threads.map((thread) => {
-      const tally = { upTo: thread.newest, unread: thread.unread + (thread.held ?? 0), mentions: thread.mentioned ? 1 : 0, arrivals: [] };
+      const tally = { upTo: thread.newest, unread: thread.unread + (thread.held ?? 0), mentions: thread.mentioned ? 1 : 0, isPartial: thread.unreadPartial, arrivals: [] };
       const isInDoubt = thread.unannounced || (!thread.tally && thread.mentioned);
       return Object.assign({ notes: [], picture: null, tally }, thread, isInDoubt && { doubts: 1, unannounced: 0 });
     });

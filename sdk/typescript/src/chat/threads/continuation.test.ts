@@ -4,13 +4,14 @@ import { engineOf } from "../../../test/support/engine.js";
 import type { Chat } from "../chat.js";
 import type { StoredThread } from "../storage/database.js";
 import { historyStore } from "../stores/history.js";
+import { NO_UNREAD } from "./counts.js";
 import { linkContinuations } from "./continuation.js";
 
 /** The first user is the admin. */
 function group(id: string, users: string[], fields: Partial<StoredThread> = {}): StoredThread {
   const members = users.map((user, index) => ({ id: user, admin: index === 0, joined: 0 }));
   const metadata = id === "old" ? {} : { continues: "old" };
-  return { id, group: true, members, metadata, notes: [], last: null, mutedUntil: null, ttl: 0, draft: "", ...fields } as StoredThread;
+  return { id, group: true, members, metadata, notes: [], tally: NO_UNREAD, last: null, mutedUntil: null, ttl: 0, draft: "", ...fields } as StoredThread;
 }
 
 /** Links groups that all claim to continue `old`. The encryption rejects the claim of `forged`. */

@@ -53,7 +53,7 @@ export function inReplies({ followed = {} }: StoredThread, count: "unread" | "me
 
 /** Derives the displayed values. A message that was displayed is not unread, even if the read marker is held back before it. */
 export function withCounts(thread: StoredThread): StoredThread {
-  const { tally = NO_UNREAD, read, seen = "", left } = thread;
+  const { tally, read, seen = "", left } = thread;
   const shownTo = left ? "~" : later(read, seen);
   const held = seen > read ? (thread.held ?? 0) : 0;
   const { upTo, unread, mentions, isPartial } = tally.upTo > shownTo ? tally : NO_UNREAD;
