@@ -11,7 +11,7 @@ export function whyClosed(ui: Ui, thread: Thread): string | null {
   const { chat, t, me, partner, titleOf, isBlocked } = ui;
   if (chat.connection.peek() === "suspended") return stringsOf(t, people).cannotSendSuspended;
   if (thread.left) return thread.channel ? wordsOf(t).leftChannel : wordsOf(t).leftGroup;
-  if (thread.continuedIn) return t.groupContinued;
+  if (thread.continuedIn) return wordsOf(t).groupContinued;
   const other = chat.people.peek().get(partner(thread) ?? "");
   if (other?.deleted) return `${t.errors.user_deleted} ${wordsOf(t).cannotReply}`;
   if (other?.deactivated && thread.state === "accepted") return `${stringsOf(t, people).isDeactivated} ${wordsOf(t).cannotReply}`;

@@ -343,8 +343,8 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
           onPaste={paste}
         />
         {thread.ttl !== 0 && (
-          <span className="ttl quiet" title={t.disappearsAfter(duration(thread.ttl))}>
-            <Icon name="timer" size={18} label={t.disappearsAfter(duration(thread.ttl))} />
+          <span className="ttl quiet" title={words.disappearsAfter(duration(thread.ttl))}>
+            <Icon name="timer" size={18} label={words.disappearsAfter(duration(thread.ttl))} />
           </span>
         )}
         {!isEdit && <IconButton icon="clip" label={words.attach} onClick={attach} />}

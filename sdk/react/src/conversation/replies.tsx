@@ -140,7 +140,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
           <VirtualList
             {...reading.props}
             estimate={(row) => estimate(row)}
-            label={t.replies(count)}
+            label={wordsOf(t).replies(count)}
             handle={list}
             onSeen={(row) => setSeen(row.upTo)}
             header={
@@ -169,7 +169,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
                     count === 0 ? (
                       words.noReplies
                     ) : (
-                      t.replies(count)
+                      wordsOf(t).replies(count)
                     )
                   ) : reading.isLoading || (!timeline.ready && !error) ? (
                     t.loading

@@ -28,6 +28,7 @@ import { perUser } from "../shared/local.js";
 import { replaceable, type ThreadMessageProps } from "../shared/parts.js";
 import limits from "../strings/generated/limits.js";
 import { stringsOf } from "../strings/index.js";
+import { wordsOf } from "../strings/words.js";
 import { preview, spoken } from "../text/preview.js";
 import { canReact, openActions, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
 import { Attachments } from "./attachments.js";
@@ -69,7 +70,7 @@ export function ReplyCount({
   return (
     <button type="button" className="reply-count link" onClick={() => actions.openReplies?.(root)}>
       <Icon name="thread" size={16} />
-      {t.replies(count)}
+      {wordsOf(t).replies(count)}
       {unread === 0 && unreadPartial && <span className="count dot" role="img" aria-label={t.unread} />}
       {unread > 0 && (
         <span className="count">
@@ -77,7 +78,7 @@ export function ReplyCount({
             {mentions > 0 && "@ "}
             {lowerBound(unread, unreadPartial)}
           </span>
-          <span className="sr">, {lowerBound(t.unreadReplies(unread), unreadPartial)}</span>
+          <span className="sr">, {lowerBound(wordsOf(t).unreadReplies(unread), unreadPartial)}</span>
         </span>
       )}
     </button>
@@ -167,10 +168,11 @@ function Unsent({ thread, message }: { thread: Thread; message: Message }): Reac
     if (error === "behind_upload") return files ? <files.BehindUpload message={message} /> : null;
     if (error === "nobody") return extras ? <extras.Held thread={thread} /> : null;
     if (error === "keys_changed") return extras ? <extras.HeldForKeys thread={thread} /> : <p className="held">{sentence(error)}</p>;
-    return <p className="held">{t.delayed(t.delays[error] ?? t.failedWith(error))}</p>;
+    return <p className="held">{wordsOf(t).delayed(t.delays[error] ?? wordsOf(t).failedWith(error))}</p>;
   }
   const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;
-  const reason = given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? t.failedWith(error);
+  const reason =
+    given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? wordsOf(t).failedWith(error);
   const isFinal = error === "user_deleted";
   return (
     <button
@@ -198,7 +200,7 @@ const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ 
             .slice(0, 20)
             .map((user) => (user === me ? t.you : nameOf(user)))
             .join(", ")}
-          aria-label={t.reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
+          aria-label={wordsOf(t).reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
           disabled={message.lost}
           onClick={() => toggleReaction(ui, message, emoji)}
         >

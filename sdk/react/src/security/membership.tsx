@@ -11,6 +11,7 @@ import { Icon, IconButton } from "../shared/icons.js";
 import type { ThreadProps } from "../shared/parts.js";
 import catalogue from "../strings/generated/membership.js";
 import { stringsOf } from "../strings/index.js";
+import { wordsOf } from "../strings/words.js";
 import { ContinueButton, mustContinue, OpenContinuation } from "./continuation.js";
 
 export { OpenContinuation };
@@ -214,7 +215,7 @@ export function CannotSign({ thread, membership, hasAction = true }: StatusProps
   if (thread.continuedIn) {
     return (
       <p role="note">
-        {t.groupContinued} {hasAction && <OpenContinuation thread={thread} />}
+        {wordsOf(t).groupContinued} {hasAction && <OpenContinuation thread={thread} />}
       </p>
     );
   }

@@ -19,7 +19,7 @@ export const StorageWarning = /* @__PURE__ */ replaceable("StorageWarning", func
   return (
     <p className="warning small" role="note">
       <Icon name="alert" />
-      <span className="grow">{useUi().t.notStored}</span>
+      <span className="grow">{wordsOf(useUi().t).notStored}</span>
       {extras && <extras.OpenBackup />}
     </p>
   );
