@@ -90,7 +90,9 @@ async fn user_holds(scene: &Scene, admin: &Device) {
     let threads = format!("{hold}/threads");
     let _ = admin.put(&hold, &json!({"reason": "Case"})).await.expect(204);
     assert_eq!(admin.get(list).await.expect(200)["user_holds"][0]["user_id"], *ann.user);
-    assert_eq!(admin.get(&threads).await.expect(200)["threads"][0]["thread_id"], *thread);
+    // Finding a suitable pair may have given the user further threads.
+    let covered = admin.get(&threads).await.expect(200);
+    assert!(covered["threads"].as_array().into_iter().flatten().any(|held| held["thread_id"] == *thread), "{covered}");
     admin.put(&format!("{list}/{}", scene.user("typo")), &json!({})).await.expect_problem(404, "not_found");
     for path in [list, &threads] {
         admin.get(&format!("{path}?cursor=x")).await.expect_problem(400, "invalid_cursor");
