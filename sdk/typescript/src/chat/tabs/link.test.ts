@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { CallName, Handlers } from "./calls.js";
+import { CallError, type Args, type CallName, type Handlers } from "./calls.js";
+import { journalOf } from "./journal.js";
 import { connect as connectTo, type Failure, type Link, type Running, type Start } from "./link.js";
 import type { Change } from "../model.js";
 
@@ -149,13 +150,18 @@ test("a tab takes over from one that does not respond, which then executes none 
   expect(engine.stop).toHaveBeenCalledOnce();
 });
 
-test("the next engine receives the text of a page that was closed before it got a response", async () => {
+function stubLocalStorage(): Record<string, string> {
   const storage = Object.create({
     getItem: (key: string) => storage[key],
     setItem: (key: string, value: string) => (storage[key] = value),
     removeItem: (key: string) => delete storage[key],
   }) as Record<string, string>;
   vi.stubGlobal("localStorage", storage);
+  return storage;
+}
+
+test("the next engine receives the text of a page that was closed before it got a response", async () => {
+  const storage = stubLocalStorage();
   const page = connect("reloaded", () => Promise.resolve(engineOf([], () => new Promise(ignore))), ignore, ignore);
   void page.call("send", { thread: "t", key: "k", text: "one", replyTo: null }).catch(ignore);
   void page.call("leave", { thread: "t" }).catch(ignore);
@@ -167,4 +173,44 @@ test("the next engine receives the text of a page that was closed before it got 
   const asked: string[] = [];
   links.push(connect("reloaded", () => Promise.resolve(engineOf(asked, () => Promise.resolve(null))), ignore, ignore));
   await vi.waitFor(() => expect([asked, Object.keys(storage)]).toEqual([["send", "draft"], []]));
+});
+
+/** Starts an engine on the journal `replayed`. It has the thread `t`, and rejects every `send` with `code` if that is given. */
+function replayWith(code?: string) {
+  const thread = { id: "t", draft: "", replyDrafts: {} as Record<string, string> };
+  const send = vi.fn(() => (code ? Promise.reject(new CallError(code, "rejected")) : Promise.resolve(null)));
+  const draft = ({ root, text = "" }: Args<"draft">): null => (root ? (thread.replyDrafts[root] = text) : (thread.draft = text), null);
+  const handlers = { send, draft, snapshot: () => ({ threads: [thread] }) } as unknown as Handlers;
+  const link = connect("replayed", () => Promise.resolve({ handlers, stop: () => Promise.resolve() }), ignore, ignore);
+  links.push(link);
+  return { link, thread, send };
+}
+
+test("a replayed message waits for an engine that has the keys, and then leaves the draft unchanged", async () => {
+  stubLocalStorage();
+  const journal = journalOf("replayed");
+  const message = { thread: "t", key: "k", text: "one", replyTo: null };
+  journal.add("1", "send", message);
+  journal.add("2", "draft", { thread: "t", text: "" });
+  const first = replayWith("keys_damaged");
+  await vi.waitFor(() => expect(journal.entries()).toEqual([["1", "send", { ...message, keepDraft: true }]]));
+  expect(first.thread.draft).toBe("");
+  await first.link.close();
+
+  const { send } = replayWith();
+  await vi.waitFor(() => expect(journal.entries()).toEqual([]));
+  expect(send.mock.calls).toEqual([[{ ...message, keepDraft: true }]]);
+});
+
+test("the text of a rejected replay is appended to the draft that the replay leaves", async () => {
+  stubLocalStorage();
+  const journal = journalOf("replayed");
+  journal.add("1", "send", { thread: "t", key: "a", text: "one" });
+  journal.add("2", "send", { thread: "t", key: "b", text: "reply", extras: { rootId: "r" } });
+  journal.add("3", "send", { thread: "t", key: "c", text: "two" });
+  journal.add("4", "send", { thread: "t", key: "d", text: "someone" });
+  journal.add("5", "draft", { thread: "t", text: "someone" });
+  const { thread } = replayWith("suspended");
+  await vi.waitFor(() => expect(thread).toMatchObject({ draft: "someone\none\ntwo", replyDrafts: { r: "reply" } }));
+  await vi.waitFor(() => expect(journal.entries()).toEqual([]));
 });

@@ -11,7 +11,7 @@
 import { failureOf } from "../failure.js";
 import type { Change } from "../model.js";
 import { CallError, type Args, type CallName, type Handlers, type Result } from "./calls.js";
-import { journalOf } from "./journal.js";
+import { journalOf, type Entry } from "./journal.js";
 
 /** A visible tab takes over after this many unanswered pings in a row. Counting them keeps the tab's own pauses from being blamed. */
 const PINGS_MAX = 3;
@@ -154,6 +154,21 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
     }
   };
 
+  /** Repeats the calls of pages that were reloaded or closed. A rejected `send` stays in the journal until its text is safe. */
+  const replay = async (own: Term, engine: Running): Promise<void> => {
+    const rejected = new Map<string, unknown>();
+    const repeat = async ([id, name, args]: Entry): Promise<void> => {
+      try {
+        await (engine.handlers[name] as (args: unknown) => unknown)(args);
+      } catch (error) {
+        if (name === "send") return void rejected.set(id, error);
+      }
+      if (!own.lock.signal.aborted && !isClosed) journal.remove(id);
+    };
+    await Promise.all(journal.entries().map(async (entry) => waiting.has(entry[0]) || repeat(entry)));
+    if (rejected.size > 0) await (await import("./rejected-sends.js")).keepTexts(journal, rejected, () => own.engine?.handlers);
+  };
+
   const answerLocally = (id: string, call: Waiting, own: Term, engine: Running): void => {
     waiting.delete(id);
     own.executing.set(id, call);
@@ -239,8 +254,8 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
     own.engine = engine;
     // The lock is held until this promise resolves.
     const released = new Promise<void>((resolve) => (own.release = () => resolve((own.engine = undefined))));
-    // These calls come from pages that were reloaded or closed, and so precede the waiting ones.
-    for (const entry of journal.entries()) if (!waiting.has(entry[0])) perform(own, engine, ...entry).catch(() => undefined);
+    // The journal's calls precede the waiting ones. The next engine repeats those that remain.
+    replay(own, engine).catch(() => undefined);
     post({ t: "started", to: null });
     for (const [id, call] of unanswered()) answerLocally(id, call, own, engine);
     onStart();
