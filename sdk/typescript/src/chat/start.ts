@@ -79,8 +79,10 @@ export async function startEngine(options: StartOptions): Promise<Engine> {
   // The threads in this engine's memory are outdated once another tab has taken over.
   options.lock?.addEventListener("abort", () => options.database.close());
   try {
+    options.lock?.throwIfAborted();
     return await load(options).catch(async (error: unknown) => {
       if (!(error instanceof EncryptionError && (error.inStore || (error.code === "in_use" && options.lock)))) throw error;
+      options.lock?.throwIfAborted();
       const engine = await load({ ...options, openEncryption: undefined });
       engine.keyStoreError = error.inStore ? error.message : error.code;
       // If the module cannot be loaded, the user can still try again.

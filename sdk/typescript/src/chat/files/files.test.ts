@@ -68,6 +68,7 @@ function uploadsOf(cluster: Cluster, store: FileStore, isReadable = (): boolean 
     user: "me",
     device: "phone",
     isReadable,
+    lacksKeys: () => false,
     ttl: () => 0,
     changed: (message) => void shown.set(message.text, message),
     gone: (_thread, id) => [...shown].forEach(([text, message]) => message.id === id && shown.delete(text)),
@@ -263,4 +264,28 @@ test("a preview is a picture, whatever its sender says", () => {
   for (const wrong of ["", "PHN2Zz4=", '/9j/"), url(https://example.org/', "UklGR\n"]) expect(previewOf(wrong)).toBeNull();
   expect(attachmentOf({ id: "a", size: 1, type: "audio/ogg", waveform: "AP8=" }).waveform).toEqual([0, 255]);
   expect(attachmentOf({ id: "a", size: 1, type: "audio/ogg", waveform: "???" }).waveform).toBeNull();
+});
+
+test.each(["copied", "encrypted", "stored", "not added yet"])("closing rejects a message whose files are %s", async (moment) => {
+  const { store } = storeOf();
+  const { uploads } = uploadsOf(new Cluster(), store);
+  store.save = () => {
+    uploads.close();
+    return Promise.reject(new Error("the database is closed"));
+  };
+  if (moment === "not added yet") uploads.close();
+  const files = [file(made(300))];
+  const adding = uploads.add({ ...message("photo", []), files: moment === "copied" ? () => Promise.resolve(files) : files });
+  if (moment === "copied" || moment === "encrypted") uploads.close();
+  await expect(adding).rejects.toMatchObject({ code: "interrupted" });
+});
+
+test("a message that is cancelled while it is encrypted is not rejected by a later close", async () => {
+  const { store, sending } = storeOf();
+  const { uploads, shown } = uploadsOf(new Cluster(), store);
+  const adding = uploads.add(message("photo", [file(made(300))]));
+  void uploads.discard(shown.get("photo")?.id ?? "");
+  uploads.close();
+  await adding;
+  expect(sending.size).toBe(0);
 });

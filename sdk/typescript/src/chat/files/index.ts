@@ -47,6 +47,7 @@ export class DeviceFiles {
       user,
       device,
       isReadable: engine.isReadable,
+      lacksKeys: (thread) => engine.keyStoreError !== null && !engine.isReadable(thread),
       ttl: (thread) => engine.thread(thread).ttl,
       changed: (message) => engine.waits(message),
       gone: (thread, id) => engine.gone(thread, id),

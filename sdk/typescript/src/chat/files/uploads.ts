@@ -6,7 +6,7 @@
 
 import { FileCipher, freshFileKey, giveUpUpload, MessengerError, upload, type About, type Api, type MessageFile, type StoredFile } from "../../index.js";
 import { pendingId, type Attachment, type Message } from "../model.js";
-import type { FileToSend } from "../tabs/calls.js";
+import { CallError, type FileToSend } from "../tabs/calls.js";
 import { failureOf } from "../failure.js";
 import { extrasOf, messageToSend, type Outgoing } from "../messages/messages.js";
 import { Retry } from "../retry.js";
@@ -37,6 +37,8 @@ export interface UploadsOwner {
   readonly user: string;
   readonly device: string;
   isReadable(thread: string): boolean;
+  /** Whether the thread is encrypted and the key store is unavailable. */
+  lacksKeys(thread: string): boolean;
   /** Seconds after which what is written in a thread now disappears. */
   ttl(thread: string): number;
   changed(message: Message): void;
@@ -58,6 +60,8 @@ interface Active {
   /** `behind` means that its files are uploaded, and an earlier message holds it. Pages do not display it while `copying` or `queueing`. */
   stage: "copying" | "storing" | "uploading" | "behind" | "queueing";
 }
+
+const interrupted = (): CallError => new CallError("interrupted", "the chat was closed or restarted before the message was stored");
 
 function partsOf({ file, thumbnail }: SendingFile): Part[] {
   // The larger one last: what goes wrong shows early.
@@ -104,6 +108,7 @@ export class Uploads {
   private readonly small = new Turns(1);
   private readonly large = new Turns(1);
   private last = 0;
+  private isClosed = false;
   /** The keys of all calls that this engine has accepted or resumed. A repeat may arrive after its upload has finished. */
   private readonly calls = new Set<string>();
 
@@ -137,13 +142,17 @@ export class Uploads {
     return active;
   }
 
-  /** Gives a message its position at once, and resolves when it is stored. */
+  /** Gives a message its position at once, and resolves when it is stored or cancelled. Rejects with `interrupted` if `close` comes first. */
   async add({ thread, key, text, replyTo, extras, files, attached, ttl = this.owner.ttl(thread) }: NewMessage): Promise<void> {
+    if (this.isClosed) throw interrupted();
     if (this.calls.has(key)) return;
     const id = this.freshId();
     const active = this.begin({ id, call: key, thread, text, replyTo, extras, ttl, at: Date.now(), files: [], attached, error: null }, "copying");
+    const { signal } = active.stop;
+    // The rejection must not wait for the files, because another tab repeats an unanswered call for the next engine.
+    const closing = new Promise<never>((_, reject) => signal.addEventListener("abort", () => signal.reason instanceof CallError && reject(signal.reason)));
     try {
-      await this.take(active, typeof files === "function" ? await files() : files);
+      await Promise.race([closing, typeof files === "function" ? files().then((copies) => this.take(active, copies)) : this.take(active, files)]);
     } catch (error) {
       this.active.delete(id);
       this.calls.delete(key);
@@ -151,12 +160,14 @@ export class Uploads {
       this.advance(thread);
       throw error;
     }
-    // It was cancelled meanwhile.
-    if (active.stop.signal.aborted) return;
+    if (signal.reason instanceof CallError) throw signal.reason;
+    // The user has cancelled it.
+    if (signal.aborted) return;
     try {
       await this.store.save(active.sending, active.sealed);
       active.sealed.clear();
     } catch {
+      if (signal.reason instanceof CallError) throw signal.reason;
       // The browser has no free space, so the message is sent only while this tab is open.
     }
     active.stage = "uploading";
@@ -248,6 +259,8 @@ export class Uploads {
     const { sending, stop } = active;
     const { id, thread, files } = sending;
     if (stop.signal.aborted || sending.error !== null || !["uploading", "behind"].includes(active.stage)) return;
+    // The engine that opens the key store resumes the message.
+    if (this.owner.lacksKeys(thread)) return;
     active.stage = "uploading";
     try {
       if (!files.flatMap(partsOf).every(isUploaded)) {
@@ -365,9 +378,10 @@ export class Uploads {
   }
 
   close(): void {
+    this.isClosed = true;
     for (const { retry, stop } of this.active.values()) {
       retry.close();
-      stop.abort();
+      stop.abort(interrupted());
     }
     this.active.clear();
   }

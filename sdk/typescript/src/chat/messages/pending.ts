@@ -31,6 +31,8 @@ export class Pending {
   /** The number of edits in progress, and of messages that are not in the outbox yet. */
   inProgress = 0;
   readonly #waiting = new Map<number, Outgoing>();
+  /** The stored failures of messages that were not in the queue, which lacks the encrypted ones while the key store is unavailable. */
+  #unlisted: [string, string][] = [];
   #isStarted = false;
 
   constructor(private readonly engine: Engine) {}
@@ -44,6 +46,7 @@ export class Pending {
         error: failures?.[queued.clientSeq] ?? null,
       });
     }
+    this.#unlisted = Object.entries(failures ?? {}).filter(([clientSeq]) => !this.#waiting.has(+clientSeq));
   }
 
   /** Passes the stored messages to the outbox, or retries them immediately. */
@@ -170,6 +173,7 @@ export class Pending {
     this.engine.waits(this.#shown(Object.assign(outgoing, { error, reason, delay: undefined })));
     if (!isChanged) return;
     const failures = [...this.#waiting.values()].flatMap(({ clientSeq, error }) => (error === null ? [] : [[clientSeq, error]]));
+    if (this.engine.keyStoreError !== null) failures.push(...this.#unlisted);
     // If this fails, the messages are tried again at the next start.
     this.engine.database.setValue(FAILURES, Object.fromEntries(failures)).catch(() => undefined);
   }

@@ -276,7 +276,10 @@ export interface Calls {
   approveDevice(args: { device: string }): null;
   hasAccountKey(args: Record<string, never>): boolean;
   resetAccountKey(args: Record<string, never>): null;
-  /** Restarts the engine if `Chat.keyStoreError` is set. `reset` first deletes the keys and the encrypted messages of this device. */
+  /**
+   * Restarts the engine if `Chat.keyStoreError` is set. `reset` first deletes the keys and the encrypted messages of this device, unless
+   * the error is `in_use`.
+   */
   reopenKeyStore(args: { reset: boolean }): null;
   commands(args: { thread: string }): Command[];
   /** Runs a private slash command, without storing a message. It is never retried. */

@@ -148,7 +148,8 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     async reopenKeyStore({ reset }) {
       // Another tab may have repaired the store, and a working store must never be deleted.
       if (engine.keyStoreError === null) return null;
-      await engine.database.setValue(RESET_KEYS, reset || undefined);
+      // A store that another tab has open is intact.
+      if (engine.keyStoreError !== "in_use") await engine.database.setValue(RESET_KEYS, reset || undefined);
       engine.push({ t: "restart" });
       return null;
     },
