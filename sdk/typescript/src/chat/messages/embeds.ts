@@ -6,13 +6,22 @@
 
 import type { Poll } from "../../index.js";
 import type { Engine } from "../engine.js";
-import { CallError, type Handlers } from "../tabs/calls.js";
+import type { NewMessage } from "../files/uploads.js";
+import { CallError, type Args, type Handlers } from "../tabs/calls.js";
 import type { EmbedCall } from "../tabs/handlers.js";
-import type { Intake } from "./intake.js";
 
 const PAGE = 100;
 
-export function embedHandlers(engine: Engine, intake: Intake): Pick<Handlers, EmbedCall> {
+export async function pollOf(
+  engine: Engine,
+  { thread, key, question, poll, rootId }: Args<"sendPoll">,
+): Promise<Omit<NewMessage, "thread">> {
+  await engine.prepareSend(thread);
+  if (!engine.isReadable(thread)) throw new CallError("invalid_request", "a poll requires a server-readable thread");
+  return { key, text: question, replyTo: null, files: [], extras: { poll, ...(rootId && { rootId }) } };
+}
+
+export function embedHandlers(engine: Engine): Pick<Handlers, EmbedCall> {
   const { api, contents, people } = engine;
 
   /** A response has no sequence number, so the counts are left to the frames while those arrive. */
@@ -27,14 +36,6 @@ export function embedHandlers(engine: Engine, intake: Intake): Pick<Handlers, Em
   }
 
   return {
-    async sendPoll({ thread, key, question: text, poll, rootId }) {
-      const preparing = engine.prepareSend(thread).then(() => {
-        if (!engine.isReadable(thread)) throw new CallError("invalid_request", "a poll requires a server-readable thread");
-        return { key, text, replyTo: null, files: [], extras: { poll, ...(rootId && { rootId }) } };
-      });
-      await intake.add(thread, preparing);
-      return null;
-    },
     async vote({ thread, id, options }) {
       return take(thread, id, await api.put("/v1/messages/{message_id}/poll/vote", { path: { message_id: id }, body: { options } }));
     },

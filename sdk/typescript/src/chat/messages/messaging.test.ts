@@ -186,3 +186,15 @@ test("an exchange of keys does not move an encrypted thread, but a message does,
   expect(listed.active).toBe(Date.parse(AT));
   expect(withPreview(listed, message(2, later)).active).toBe(Date.parse(later));
 });
+
+test("a text does not overtake an earlier forward or poll", async () => {
+  const { engine, calls, take } = await start();
+  await take(msg(1));
+  const add = vi.spyOn(engine.pending, "add").mockResolvedValue(1);
+  await Promise.all([
+    calls.forward({ from: "town", id: idOf(1), to: "town", key: "a" }),
+    calls.sendPoll({ thread: "town", key: "b", question: "poll", poll: { options: ["yes", "no"] } }),
+    calls.send({ thread: "town", key: "c", text: "last", replyTo: null }),
+  ]);
+  expect(add.mock.calls.map(([, text]) => text)).toEqual(["text 1", "poll", "last"]);
+});

@@ -22,6 +22,29 @@ const NEIGHBOURS = 25;
 /** Stored messages that one page of an encrypted thread's gallery examines. */
 const SCANNED = 1000;
 
+async function copiesOf(engine: Engine, { thread, id: message, files }: Message): Promise<FileToSend[]> {
+  const store = await engine.files();
+  const copies: FileToSend[] = [];
+  for (const { id, name, type, width, height, duration, voice, waveform, preview, hasThumbnail } of files) {
+    const blob = await store.file({ thread, message, id, thumbnail: false });
+    const thumbnail = hasThumbnail ? await store.file({ thread, message, id, thumbnail: true }).catch(() => null) : null;
+    copies.push({ blob, thumbnail, name, type, width, height, duration, voice, waveform, preview });
+  }
+  return copies;
+}
+
+export async function forwardOf(engine: Engine, { from, id, to, key }: Args<"forward">): Promise<Omit<NewMessage, "thread">> {
+  const { contents, isReadable } = engine;
+  const kept = await contents.message(from, id);
+  const message = kept && engine.shown(kept);
+  if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
+  await engine.prepareSend(to);
+  const attached = kept?.files ?? [];
+  const copy = { key, text: message.text, replyTo: null, extras: { forwarded: true } };
+  const isShared = attached.length === 0 || (isReadable(from) && isReadable(to));
+  return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(engine, message) };
+}
+
 export function messagingHandlers(engine: Engine, intake: Intake): Pick<Handlers, MessagingCall> {
   const { api, contents, isReadable, pending } = engine;
 
@@ -38,33 +61,7 @@ export function messagingHandlers(engine: Engine, intake: Intake): Pick<Handlers
     return engine.lists.unannounced(thread, () => api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: thread }, body }));
   }
 
-  async function copiesOf({ thread, id: message, files }: Message): Promise<FileToSend[]> {
-    const store = await engine.files();
-    const copies: FileToSend[] = [];
-    for (const { id, name, type, width, height, duration, voice, waveform, preview, hasThumbnail } of files) {
-      const blob = await store.file({ thread, message, id, thumbnail: false });
-      const thumbnail = hasThumbnail ? await store.file({ thread, message, id, thumbnail: true }).catch(() => null) : null;
-      copies.push({ blob, thumbnail, name, type, width, height, duration, voice, waveform, preview });
-    }
-    return copies;
-  }
-
-  async function forwardOf({ from, id, to, key }: Args<"forward">): Promise<Omit<NewMessage, "thread">> {
-    const kept = await contents.message(from, id);
-    const message = kept && engine.shown(kept);
-    if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
-    await engine.prepareSend(to);
-    const attached = kept?.files ?? [];
-    const copy = { key, text: message.text, replyTo: null, extras: { forwarded: true } };
-    const isShared = attached.length === 0 || (isReadable(from) && isReadable(to));
-    return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(message) };
-  }
-
   return {
-    async forward(args) {
-      await intake.add(args.to, forwardOf(args));
-      return null;
-    },
     async sendNow({ thread, id }) {
       await (await engine.files()).sendNow(thread, id);
       return null;

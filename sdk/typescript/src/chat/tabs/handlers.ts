@@ -19,10 +19,10 @@ const DEVICES = [
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "continueGroup", "revokeGrant", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
-const MESSAGING = ["forward", "sendNow", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
+const MESSAGING = ["sendNow", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "members", "recipients", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
-const EMBEDS = ["sendPoll", "vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
+const EMBEDS = ["vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
 export type EmbedCall = (typeof EMBEDS)[number];
 const BOTS = ["syncStream", "stopStream", "runCommand", "click", "submitForm", "closeForm", "dismissPrivate", "runShortcut", "reportAppEvent"] as const;
 export type BotCall = (typeof BOTS)[number];
@@ -52,7 +52,7 @@ export function handlersOf(engine: Engine): Handlers {
     ...listHandlers(engine),
     ...onDemand(BOTS, async () => (await engine.loadBots()).handlers),
     ...onDemand(DEVICES, async () => (await import("../devices/handlers.js")).deviceHandlers(engine)),
-    ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine, intake)),
+    ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine)),
     ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),
     ...onDemand(MANAGEMENT, async () => (await import("../threads/management.js")).managementHandlers(engine)),
     ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine, intake)),
@@ -79,6 +79,9 @@ export function handlersOf(engine: Engine): Handlers {
       await engine.save();
       return null;
     },
+    // These two take their turn before their module is loaded, so that a later message cannot overtake them.
+    forward: (args) => intake.add(args.to, import("../messages/messaging.js").then((it) => it.forwardOf(engine, args))).then(() => null),
+    sendPoll: (args) => intake.add(args.thread, import("../messages/embeds.js").then((it) => it.pollOf(engine, args))).then(() => null),
     file: async (args) => (await engine.files()).file(args),
     part: async (args) => (await engine.files()).part(args),
     async resend({ thread, id }) {
