@@ -203,7 +203,7 @@ test("/remind displays the time that it understood, and saves the user's correct
   const corrected = new Date(Date.parse(`${await time.inputValue()}Z`) + 30 * 60_000).toISOString().slice(0, 16);
   await time.fill(corrected);
   await form.getByText(/\(in (89|90) minutes\)/).waitFor();
-  await form.getByLabel("Remind me of").fill("call Ben");
+  await form.getByLabel("Remind me about").fill("call Ben");
   await button(form, "Set").click();
   await holds(composer(page), "");
   assert.deepEqual(
