@@ -94,14 +94,22 @@ impl<C: Caller> E2e<C> {
         Ok(self.saved_knowledge(key, DEVICES).await?.into_iter().map(|(_, identity)| identity).collect())
     }
 
-    /// Fetches a contact's devices if another of the user's devices has seen their keys being replaced. The outdated keys would
-    /// otherwise cause a warning.
+    /// Fetches a contact's devices if another of the user's devices has seen other keys of them. Outdated keys would cause a false
+    /// warning, or end a true one, which the other device would then raise again.
     async fn update_contact(&self, user: &UserId, other: UserRow) -> Result<(), E2eError> {
         let mut row = self.key_store.user_row(user)?;
         row.merge(other);
-        let is_outdated =
-            |peer: &PeerRow| !peer.gone && !peer.is_suspect && !row.trusts(&peer.identity, &peer.account_key);
-        if row.has_undisputed_key() && self.key_store.peers(user)?.iter().any(|(_, peer)| is_outdated(peer)) {
+        let may_be_outdated = |peer: &PeerRow| {
+            let mut warnings = row.warnings.iter().filter(|warning| warning.identity == peer.identity);
+            if row.trusts(&peer.identity, &peer.account_key) {
+                warnings.next().is_some()
+            } else if peer.is_suspect {
+                warnings.all(|warning| warning.account_key != peer.account_key)
+            } else {
+                row.has_undisputed_key()
+            }
+        };
+        if self.key_store.peers(user)?.iter().any(|(_, peer)| !peer.gone && may_be_outdated(peer)) {
             unless_rejected(Box::pin(self.find_out(user)).await)?;
         }
         Ok(())

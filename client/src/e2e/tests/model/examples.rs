@@ -402,3 +402,17 @@ fn a_restore_fails_while_a_thread_is_unavailable() {
         trial.restore_in_outage(new, DIRECT, 503);
     });
 }
+
+#[test]
+fn a_device_with_a_contacts_outdated_key_does_not_end_the_warning_of_another() {
+    check(|trial| {
+        trial.write(ANN, trial.truth.group_id);
+        for (old, name) in [(BEN, "ben"), (ANN, "ann")] {
+            let new = trial.sign_in(name);
+            trial.link(old, new);
+            trial.write(new, DIRECT);
+        }
+        trial.reset_keys(ANN);
+        trial.write(BEN, trial.truth.group_id);
+    });
+}
