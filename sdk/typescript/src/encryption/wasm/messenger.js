@@ -250,7 +250,7 @@ function __wbg_get_imports() {
             arg0.write(arg1, getArrayU8FromWasm0(arg2, arg3));
         }, arguments); },
         __wbindgen_generic_0000000000000001: function(arg0, arg1) {
-            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 53, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
+            // Cast intrinsic for `Closure(Closure { owned: true, function: Function { arguments: [Externref], shim_idx: 56, ret: Result(Unit), inner_ret: Some(Result(Unit)) }, mutable: true }) -> Externref`.
             const ret = makeMutClosure(arg0, arg1, wasm_bindgen_e5149cd1ec53aaf___convert__closures_____invoke___wasm_bindgen_e5149cd1ec53aaf___JsValue__core_70defc23acd9a8e9___result__Result_____wasm_bindgen_e5149cd1ec53aaf___JsError___true_);
             return ret;
         },
