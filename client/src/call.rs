@@ -165,5 +165,5 @@ pub(crate) fn to_json<T: Serialize>(value: &T) -> Result<Vec<u8>, ClientError> {
 }
 
 pub(crate) fn from_json<T: DeserializeOwned>(answer: &Answer) -> Result<T, ClientError> {
-    serde_json::from_slice(&answer.body).map_err(|e| ClientError::Protocol(e.to_string()))
+    crate::json::from_slice(&answer.body).map_err(|e| ClientError::Protocol(e.to_string()))
 }

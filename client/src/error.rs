@@ -97,13 +97,13 @@ impl Problem {
     /// Parses a problem document. Returns `None` if `body` is not one.
     #[must_use]
     pub fn parse(body: &[u8]) -> Option<Self> {
-        let document: ProblemDocument = serde_json::from_slice(body).ok()?;
+        let document: ProblemDocument = crate::json::from_slice(body).ok()?;
         let existing = match document.code.as_str() {
-            "duplicate_client_seq" => serde_json::from_slice(body).ok().map(Box::new),
+            "duplicate_client_seq" => crate::json::from_slice(body).ok().map(Box::new),
             _ => None,
         };
         let mismatch = match document.code.as_str() {
-            "device_mismatch" => serde_json::from_slice(body).ok().map(Box::new),
+            "device_mismatch" => crate::json::from_slice(body).ok().map(Box::new),
             _ => None,
         };
         Some(Self {

@@ -49,6 +49,8 @@ mod group_endpoints;
 mod http1;
 #[cfg(feature = "os")]
 pub mod integrations;
+#[doc(hidden)]
+pub mod json;
 #[cfg(feature = "os")]
 mod live;
 #[cfg(feature = "os")]

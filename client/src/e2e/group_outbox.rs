@@ -86,7 +86,7 @@ impl OwnKey {
         let Some(row) = tx.get::<OwnKeyRow>(OWN_KEYS, &thread.0)? else { return Ok(None) };
         let holders: HoldersRow = tx.get(KEY_HOLDERS, &thread.0)?.unwrap_or_default();
         let pickle =
-            serde_json::from_slice(&row.pickle).map_err(|_| StoreError::Damaged("a group key cannot be read"))?;
+            crate::json::from_slice(&row.pickle).map_err(|_| StoreError::Damaged("a group key cannot be read"))?;
         let session = GroupSession::from_pickle(pickle);
         let is_usable = session.message_index() < MESSAGES_MAX
             && now().0.abs_diff(row.created_at.0) < AGE_MAX_MS

@@ -300,7 +300,7 @@ impl KeyStore {
     /// Returns [`StoreError`] if the store fails.
     pub fn remembered(&self, name: &str) -> Result<Option<Thread>, StoreError> {
         let row: Option<ThreadRow> = self.store.read(|view| view.get(THREADS, name.as_bytes()))?;
-        Ok(row.and_then(|row| serde_json::from_slice(&row.json).ok()))
+        Ok(row.and_then(|row| crate::json::from_slice(&row.json).ok()))
     }
 }
 

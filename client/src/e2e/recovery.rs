@@ -316,7 +316,7 @@ pub(super) fn repeat_requests(tx: &mut Tx<'_>) -> Result<(), StoreError> {
 /// Whether this device knows a thread as a conversation of two, with this user.
 fn is_pair(tx: &Tx<'_>, thread: ThreadId, user: &UserId) -> Result<bool, StoreError> {
     let known = tx.with_prefix::<ThreadRow>(THREADS, b"")?;
-    let known = known.iter().filter_map(|(_, row)| serde_json::from_slice::<Members>(&row.json).ok());
+    let known = known.iter().filter_map(|(_, row)| crate::json::from_slice::<Members>(&row.json).ok());
     let mut pairs = known.filter(|known| known.id == thread && known.kind == "1_TO_1");
     Ok(pairs.any(|known| known.users().contains(user)))
 }

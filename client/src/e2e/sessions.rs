@@ -27,7 +27,7 @@ fn config() -> SessionConfig {
 
 fn restore(pickle: &[u8]) -> Result<Session, StoreError> {
     let pickle: SessionPickle =
-        serde_json::from_slice(pickle).map_err(|_| StoreError::Damaged("a session cannot be read"))?;
+        crate::json::from_slice(pickle).map_err(|_| StoreError::Damaged("a session cannot be read"))?;
     Ok(Session::from_pickle(pickle))
 }
 
@@ -56,7 +56,7 @@ fn read_behind(row: &SessionRow, message: &OlmMessage) -> Result<Option<Vec<u8>>
 
 pub(super) fn restore_account(pickle: &[u8]) -> Result<Account, StoreError> {
     let pickle: AccountPickle =
-        serde_json::from_slice(pickle).map_err(|_| StoreError::Damaged("the keys cannot be read"))?;
+        crate::json::from_slice(pickle).map_err(|_| StoreError::Damaged("the keys cannot be read"))?;
     Ok(Account::from_pickle(pickle))
 }
 

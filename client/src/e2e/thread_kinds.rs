@@ -99,7 +99,7 @@ impl KeyStore {
     #[cfg(feature = "os")]
     fn is_remembered(&self, thread: ThreadId) -> Result<bool, StoreError> {
         let rows = self.store.read(|view| view.with_prefix::<super::rows::ThreadRow>(super::rows::THREADS, b""))?;
-        let parse = |json| serde_json::from_slice::<crate::endpoints::Members>(json);
+        let parse = |json| crate::json::from_slice::<crate::endpoints::Members>(json);
         Ok(rows.iter().any(|(_, row)| parse(&row.json).is_ok_and(|known| known.id == thread)))
     }
 }

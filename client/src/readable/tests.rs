@@ -13,7 +13,7 @@ fn message(more: &Value) -> crate::Message {
     let mut message = json!({"id": MessageId(1).to_string(), "thread_id": THREAD.to_string(), "seq": 1, "sender_id": "ann",
         "sender_device_id": "pc", "client_seq": 1, "ciphertext": null, "created_at": "2030-01-01T10:00:00.000Z"});
     message.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-    serde_json::from_slice(message.to_string().as_bytes()).unwrap()
+    crate::json::from_slice(message.to_string().as_bytes()).unwrap()
 }
 
 #[test]
@@ -65,9 +65,9 @@ fn a_thread_is_readable_only_if_the_server_names_that_kind() {
     let kind = |more: &str| {
         let json =
             format!(r#"{{"id":"{THREAD}","type":"GROUP","created_at":"","participants":[],"unread_count":2{more}}}"#);
-        let listed: ListedThread = serde_json::from_slice(json.as_bytes()).unwrap();
+        let listed: ListedThread = crate::json::from_slice(json.as_bytes()).unwrap();
         assert_eq!(listed.summary.unread_count, 2);
-        assert_eq!(serde_json::from_slice::<ThreadInfo>(json.as_bytes()).unwrap().encryption, listed.encryption);
+        assert_eq!(crate::json::from_slice::<ThreadInfo>(json.as_bytes()).unwrap().encryption, listed.encryption);
         listed.encryption
     };
     assert_eq!(kind(r#","encryption":"server""#), Encryption::Server);

@@ -18,7 +18,7 @@ pub(crate) fn id<T: FromStr<Err: Display>>(text: &str) -> Result<T, Failure> {
 
 /// As bytes, which the rest of the program reads as well: else all of it would be there twice.
 pub(crate) fn read<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, Failure> {
-    serde_json::from_slice(text.as_bytes()).map_err(Failure::argument)
+    messenger_client::json::from_slice(text.as_bytes()).map_err(Failure::argument)
 }
 
 /// Arguments of a method, read one by one: so there is code for each type, and not for each list of types.
