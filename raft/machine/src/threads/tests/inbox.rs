@@ -188,11 +188,11 @@ fn a_sender_does_not_notice_that_its_messages_were_cleared() {
 fn whoever_turns_to_a_hidden_pair_has_it_on_its_list_and_no_history_back() {
     let mut shard = pair();
     shard.send(PAIR, "bob", 1);
-    shard.change(hide("ann"));
+    let cleared = shard.change(hide("ann")).cleared;
     shard.run(create(PAIR, ThreadKind::OneToOne, "bob", &["ann"])).unwrap();
     assert!(!shard.is_listed("ann"), "the other did");
     let reply = shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
-    assert_eq!(thread_of(&reply).0.settings, Some(ThreadSettings::default()));
+    assert_eq!(thread_of(&reply).0.settings, Some(ThreadSettings { cleared, ..ThreadSettings::default() }));
     assert!(shard.is_listed("ann") && shard.history(PAIR, "ann").unwrap().is_empty());
     shard.change(hide("ann"));
     assert!(!shard.change(SetThreadSettings { hidden: Some(false), ..keep("ann") }).hidden && shard.is_listed("ann"));
