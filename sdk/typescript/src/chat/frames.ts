@@ -13,7 +13,16 @@ import { takeImport } from "./messages/imported.js";
 import type { Message } from "./model.js";
 import { withArrival, withDoubt } from "./threads/counts.js";
 import { countReply, takeReplyThread } from "./threads/followed.js";
-import { withDeletion, withExpiry, withFrame, withMark, withNewest, withNotes, withReadElsewhere, withSettings } from "./threads/threads.js";
+import {
+  withDeletion,
+  withExpiry,
+  withFrame,
+  withMark,
+  withNewest,
+  withNotes,
+  withReadElsewhere,
+  withSettings,
+} from "./threads/threads.js";
 import { personOf } from "./users/people.js";
 
 /** The limit on threads with unapplied frames, and on such frames per thread. */

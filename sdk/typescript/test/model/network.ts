@@ -17,7 +17,10 @@ async function exchange(url: string, { method, headers, body }: RequestInit): Pr
   const sending = request(url, { method, headers: headers as Record<string, string> }).end(sent);
   const [response] = (await once(sending, "response")) as [IncomingMessage];
   const chunks: Buffer[] = [];
-  await once(response.on("data", (chunk: Buffer) => chunks.push(chunk)), "end");
+  await once(
+    response.on("data", (chunk: Buffer) => chunks.push(chunk)),
+    "end",
+  );
   const [status = 0, bytes] = [response.statusCode, Buffer.concat(chunks)];
   const readers = { text: () => Promise.resolve(bytes.toString()), blob: () => Promise.resolve(new Blob([bytes])) };
   return { status, ok: status < 300, headers: new Headers(response.headers as Record<string, string>), ...readers } as Response;

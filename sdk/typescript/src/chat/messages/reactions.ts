@@ -131,7 +131,8 @@ export class Reactions {
       if (failure.code === "signed_out") throw Object.assign(failure, { retryable: true });
       return failure;
     }
-    if (!this.#overtaken.has(change)) await this.engine.apply({ t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
+    if (!this.#overtaken.has(change))
+      await this.engine.apply({ t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
     return undefined;
   }
 

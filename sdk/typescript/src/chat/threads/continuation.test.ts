@@ -11,7 +11,19 @@ import { linkContinuations } from "./continuation.js";
 function group(id: string, users: string[], fields: Partial<StoredThread> = {}): StoredThread {
   const members = users.map((user, index) => ({ id: user, admin: index === 0, joined: 0 }));
   const metadata = id === "old" ? {} : { continues: "old" };
-  return { id, group: true, members, metadata, notes: [], tally: NO_UNREAD, last: null, mutedUntil: null, ttl: 0, draft: "", ...fields } as StoredThread;
+  return {
+    id,
+    group: true,
+    members,
+    metadata,
+    notes: [],
+    tally: NO_UNREAD,
+    last: null,
+    mutedUntil: null,
+    ttl: 0,
+    draft: "",
+    ...fields,
+  } as StoredThread;
 }
 
 /** Links groups that all claim to continue `old`. The encryption rejects the claim of `forged`. */
