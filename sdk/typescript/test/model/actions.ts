@@ -227,16 +227,53 @@ const ELSEWHERE: Record<string, (turn: Turn) => Promise<unknown>> = {
 
 const AROUND_THE_APP: Record<string, Action> = {
   "open a conversation": [4, (turn) => turn.device.open(turn.thread().id)],
-  "close the conversations": [1, ({ device }) => void device.closeConversations()],
-  "delay responses": [4, ({ device }) => void device.line.responses.close()],
-  "delay frames": [3, ({ device }) => void device.line.frames.close()],
-  "release responses": [2, ({ device }) => void device.line.responses.open()],
-  "drop connections": [2, ({ device }) => void device.line.cut()],
-  "repair the line": [3, ({ device }) => (device.line.repair(), void device.chat.resume())],
+  "close the conversations": [
+    1,
+    ({ device }) => {
+      device.closeConversations();
+    },
+  ],
+  "delay responses": [
+    4,
+    ({ device }) => {
+      device.line.responses.close();
+    },
+  ],
+  "delay frames": [
+    3,
+    ({ device }) => {
+      device.line.frames.close();
+    },
+  ],
+  "release responses": [
+    2,
+    ({ device }) => {
+      device.line.responses.open();
+    },
+  ],
+  "drop connections": [
+    2,
+    ({ device }) => {
+      device.line.cut();
+    },
+  ],
+  "repair the line": [
+    3,
+    ({ device }) => {
+      device.line.repair();
+      device.chat.resume();
+    },
+  ],
   reload: [1.5, ({ device }) => device.reload(false)],
   crash: [1, ({ device }) => device.reload(true)],
   // The first list of a new engine is then overtaken by frames.
-  "reload slowly": [1.5, ({ device }) => device.reload(false).then(() => void device.line.responses.close())],
+  "reload slowly": [
+    1.5,
+    ({ device }) =>
+      device.reload(false).then(() => {
+        device.line.responses.close();
+      }),
+  ],
 };
 
 function logged(name: string, [weight, run]: Action): Action {

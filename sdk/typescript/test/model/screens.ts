@@ -73,11 +73,12 @@ export async function expectedConversations(fresh: Device): Promise<object> {
       });
     return { ready: true, messages: byKey(entries), pins: pins.map(({ message_id }) => message_id).sort(), preview: "the newest message" };
   };
-  const opened = listed(fresh).map(async ({ id, readable }) => {
+  const opened = listed(fresh).map(async (thread) => {
+    const { id, readable } = thread;
     if (!readable) return [id, await encrypted(id)] as const;
     fresh.open(id);
     await Promise.all([fresh.chat.timeline(id).loadOlder(), fresh.chat.call("members", { thread: id })]);
-    return [id, conversationOf(fresh, fresh.chat.threads.peek().get(id) as Thread)] as const;
+    return [id, conversationOf(fresh, fresh.chat.threads.peek().get(id) ?? thread)] as const;
   });
   return byKey(await Promise.all(opened));
 }

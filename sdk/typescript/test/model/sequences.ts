@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 
 test("the model covers every call of the engine", () => {
-  expect(Object.keys(CALLS).sort()).toEqual(Object.keys(handlersOf({} as Engine)).sort());
+  expect(Object.keys(CALLS).sort()).toEqual(Object.keys(handlersOf(Object.create(null) as Engine)).sort());
 });
 
 const seeds = Array.from({ length: Number(MODEL_SEQUENCES) }, (_, index) => Number(MODEL_SEED) + index);

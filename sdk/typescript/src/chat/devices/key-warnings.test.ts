@@ -112,7 +112,7 @@ test("a decision on another device ends a warning without a reconnect", async ()
   await engine.core.upkeep?.published();
   await settle();
   publishIfGone.mockImplementation(() => ((store.warnings = []), Promise.resolve(false)));
-  await engine.core.take({ t: "changed", what: "trust", frame_seq: 1 } as LiveFrame);
+  await engine.core.take({ t: "changed", what: "trust", frame_seq: 1 });
   await settle();
   expect(shown()).toEqual([]);
 });
