@@ -1,5 +1,6 @@
 /** What a device displays, in a form that two devices of one user must agree on. */
-import { isSaid, type Message, type Thread } from "../../src/chat/index.js";
+import { isSaid, joinedLate, type Message, type Thread } from "../../src/chat/index.js";
+import { isSignedGroup } from "../../src/messages/kinds.js";
 import type { Device } from "./device.js";
 
 const byKey = <T>(entries: Iterable<readonly [string, T]>): Record<string, T> => Object.fromEntries(entries);
@@ -30,16 +31,21 @@ export function listOf(device: Device): object {
 const reactionsOf = (reactions: readonly { emoji: string; by: readonly string[] }[]): string[] =>
   reactions.flatMap(({ emoji, by }) => by.map((user) => `${emoji} ${user}`)).sort();
 
+/** A user who is added to a signed group receives keys only once the other members have verified the addition. */
+const mayLackKeys = (thread: Thread, user: string): boolean => isSignedGroup(thread.id) && joinedLate(thread, user);
+
 /** A device without the keys of an encrypted message knows everything about it except its text. */
-function entryOf(message: Message, isReadable: boolean): object | string {
+function entryOf(message: Message, isReadable: boolean, mayLackKey = false): object | string {
   const { content, sender, rootId, text, edited, reactions, poll } = message;
   if (content === "deleted" || content === "expired") return "deleted";
   const common = { sender, rootId, isEdited: edited !== null, reactions: reactionsOf(reactions) };
+  if (mayLackKey) return { ...common, rootId: undefined };
   if (!isReadable) return { ...common, isReadable: isSaid(message) };
   return { ...common, text, files: message.files.length, votes: poll?.options.map(({ votes }) => votes), isClosed: poll?.closed };
 }
 
-function conversationOf(device: Device, { id, readable = false, pins, last }: Thread): object {
+function conversationOf(device: Device, thread: Thread): object {
+  const { id, readable = false, pins, last } = thread;
   const { messages, ready } = device.open(id);
   const shown = messages.filter(({ hidden, outgoing }) => !hidden && outgoing === null);
   const newest = shown.findLast(({ rootId }) => rootId === undefined);
@@ -48,7 +54,7 @@ function conversationOf(device: Device, { id, readable = false, pins, last }: Th
   const previewOf = (message: Message | null | undefined): string => JSON.stringify(message ? [message.id, entryOf(message, true)] : null);
   return {
     ready,
-    messages: byKey(shown.map((message) => [message.id, entryOf(message, readable)])),
+    messages: byKey(shown.map((message) => [message.id, entryOf(message, readable, mayLackKeys(thread, device.user))])),
     pins: [...pins].sort(),
     preview: isReplaced || previewOf(last) === previewOf(newest) ? "the newest message" : previewOf(last),
   };
@@ -61,21 +67,22 @@ export function conversationsOf(device: Device): object {
 
 /** The same for a new device. It has no keys, so it requests the encrypted conversations from the API. */
 export async function expectedConversations(fresh: Device): Promise<object> {
-  const encrypted = async (thread_id: string): Promise<object> => {
-    const path = { thread_id };
+  const encrypted = async (thread: Thread): Promise<object> => {
+    const path = { thread_id: thread.id };
     const { messages } = await fresh.chat.api.get("/v1/threads/{thread_id}/messages", { path, query: { page_size: 100 } });
     const { pins } = await fresh.chat.api.get("/v1/threads/{thread_id}/pins", { path });
     const entries = messages
       .filter(({ envelope_type }) => envelope_type !== "control")
       .map(({ id, deleted, sender_id: sender, root_id: rootId, edited_at, reactions }) => {
-        const entry = { sender, rootId, isEdited: edited_at !== null, reactions: reactionsOf(reactions), isReadable: true };
+        const withKey = !mayLackKeys(thread, fresh.user) && { rootId, isReadable: true };
+        const entry = { sender, isEdited: edited_at !== null, reactions: reactionsOf(reactions), ...withKey };
         return [id, deleted ? "deleted" : entry] as const;
       });
     return { ready: true, messages: byKey(entries), pins: pins.map(({ message_id }) => message_id).sort(), preview: "the newest message" };
   };
   const opened = listed(fresh).map(async (thread) => {
     const { id, readable } = thread;
-    if (!readable) return [id, await encrypted(id)] as const;
+    if (!readable) return [id, await encrypted(thread)] as const;
     fresh.open(id);
     await Promise.all([fresh.chat.timeline(id).loadOlder(), fresh.chat.call("members", { thread: id })]);
     return [id, conversationOf(fresh, fresh.chat.threads.peek().get(id) ?? thread)] as const;

@@ -5,6 +5,7 @@
 // Invariant: a thread's `erased` count advances only after the copies are erased, so a crash repeats the work.
 
 import type { KeptMessage } from "../../index.js";
+import { NOTHING } from "../../messages/cleartext.js";
 import type { Notes } from "../../messages/marked.js";
 import type { Engine } from "../engine.js";
 
@@ -43,7 +44,12 @@ export class HiddenMessages {
     const { engine } = this;
     for (const id of ids) this.#ids.add(id);
     await engine.database.setValue(HIDDEN, [...this.#ids]);
-    for (const id of ids) await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+    for (const id of ids) {
+      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+      // The key store reports no change of a message that was deleted already.
+      const kept = await engine.contents.message(thread, id);
+      if (kept) await engine.took({ ...NOTHING, messages: [kept] });
+    }
   }
 
   /** If a thread's last message is hidden or a reply, previews the latest visible message of the conversation itself. */

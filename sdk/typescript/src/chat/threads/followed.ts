@@ -23,7 +23,9 @@ export function setFollowed(engine: Engine, id: string, root: string, state: Fol
   // The server's figures include the mentions of a reply thread before the device knows that the user follows it.
   const added = state && state.last <= thread.tally.upTo ? state.mentions - (thread.followed?.[root]?.mentions ?? 0) : 0;
   const tally = { ...thread.tally, mentions: Math.max(0, thread.tally.mentions - Math.max(0, added)) };
-  engine.lists.update(id, () => ({ ...thread, followed, tally }));
+  // Following moves a reply thread's mentions of everyone out of the conversation's count.
+  const changed = withoutArrivals({ ...thread, followed, tally }, (it) => it.root === root && state !== undefined);
+  engine.lists.update(id, () => (tally.mentions > 0 && !thread.followed?.[root] ? withDoubt(changed) : changed));
 }
 
 /** Applies a response or a `reply_thread` frame. `isCurrent` is set if nothing can have overtaken it. */
@@ -38,7 +40,7 @@ export function takeReplyThread(engine: Engine, wire: ReplyThread, isCurrent = f
   setFollowed(engine, thread, root, wire.following ? counts : undefined);
   if (known === undefined || (wire.following && engine.thread(thread) === known)) return;
   // Following, unfollowing and reading move mentions between the reply thread and the conversation, or end them.
-  const moved = withoutArrivals(engine.thread(thread), (it) => it.root === root && (wire.following || it.id <= read));
+  const moved = withoutArrivals(engine.thread(thread), (it) => it.root === root && it.id <= read);
   engine.set(known.mentioned || moved.mentioned ? withDoubt(moved) : moved);
   if (!wire.following && (before || known.mentioned)) engine.push({ t: "changed", what: "inbox" });
 }
