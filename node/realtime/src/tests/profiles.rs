@@ -61,6 +61,7 @@ async fn those_who_share_a_thread_and_one_s_other_devices_hear_of_a_profile_once
             match frame["t"].as_str() {
                 Some("msg") => messages += 1,
                 Some("user") => heard.push(told(&frame)),
+                Some("changed") => assert_eq!(frame["what"], "blocks"),
                 other => assert_eq!(other, Some("presence")),
             }
         }

@@ -82,7 +82,10 @@ async fn threads_that_are_listed_by_id_include_hidden_ones_and_omit_those_of_oth
         page["threads"].as_array().unwrap().iter().map(|it| json!([it["id"], it["unread_count"]])).collect();
     assert_eq!((rows, &page["next_cursor"]), (vec![json!([hidden, 0]), json!([unread, 1])], &Value::Null));
     for ids in ["nonsense".to_owned(), [unread.as_str(); 101].join(",")] {
-        assert_eq!(alice.get(&format!("/v1/threads?ids={ids}")).await.expect(400)["errors"][0]["field"], "ids");
+        assert_eq!(
+            alice.get(&format!("/v1/threads?ids={ids}")).await.problem(400, "invalid_request")["errors"][0]["field"],
+            "ids"
+        );
     }
 }
 
