@@ -8,6 +8,7 @@ import type { KeptMessage } from "../../index.js";
 import { NOTHING } from "../../messages/cleartext.js";
 import type { Notes } from "../../messages/marked.js";
 import type { Engine } from "../engine.js";
+import { setFollowed } from "../threads/followed.js";
 
 const HIDDEN = "hidden_messages";
 const ROOTS = "deleted_replies";
@@ -45,6 +46,8 @@ export class HiddenMessages {
     for (const id of ids) this.#ids.add(id);
     await engine.database.setValue(HIDDEN, [...this.#ids]);
     for (const id of ids) {
+      // The server omits the reply thread of a root that the user cannot see.
+      setFollowed(engine, thread, id, undefined);
       await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
       // The key store reports no change of a message that was deleted already.
       const kept = await engine.contents.message(thread, id);
