@@ -47,7 +47,7 @@ pub async fn read(actor: Actor<'_>, reporter: &UserId, id: ReportId) -> Result<R
     };
     let (thread, message) = match kept.report.subject {
         ReportSubject::Message(message) => (message.thread, Some(message)),
-        ReportSubject::Thread(reported) => (reported.thread, None),
+        ReportSubject::Thread(subject) => (subject.thread, None),
         ReportSubject::User(_) => return Ok(ReportContext::default()),
     };
     let thread = actor.ask(ExportedThreadQuery { thread, from: None, to: None, members: Some(Vec::new()) }).await?;

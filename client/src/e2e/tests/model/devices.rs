@@ -133,7 +133,9 @@ impl Trial {
     /// Resets the account key. The devices that share the backup then check the account, without reconnecting.
     pub(super) fn reset_while_running(&mut self, at: usize) {
         let mut linked = self.sharing_backup(&self.app(at).user);
-        linked.iter().for_each(|other| self.sync(*other));
+        for other in &linked {
+            self.sync(*other);
+        }
         self.reset_keys(at);
         if linked.contains(&at) {
             linked.sort_by_key(|other| *other != at);

@@ -36,6 +36,22 @@ impl Thread {
         self.rules.get(rule).is_some_and(|audience| audience == "admins")
     }
 
+    /// Returns a page of the membership log, or appends to it.
+    fn membership_log(&mut self, me: &str, method: &str, start: usize, body: &Value) -> Result<Value, ClientError> {
+        match method {
+            "GET" => {
+                let entries: Vec<_> = self.log.iter().skip(start).take(PAGE).collect();
+                Ok(json!({ "entries": entries, "length": self.log.len() }))
+            }
+            _ if body["position"] != self.log.len() => Err(refuse(409, "conflict")),
+            _ if self.is_log_full => Err(refuse(409, "quota_exceeded")),
+            _ => {
+                self.log.push(json!({ "user_id": me, "entry": body["entry"] }));
+                Ok(Value::Null)
+            }
+        }
+    }
+
     /// Handles the requests for settings and roles.
     fn configure(&mut self, me: &str, method: &str, route: &[&str], body: &Value) -> Result<Value, ClientError> {
         match (method, route) {
@@ -258,18 +274,7 @@ impl Node {
             (method, ["participants" | "rules" | "bans" | "retention", ..]) => {
                 thread.configure(&me, method, route, &body)?
             }
-            ("GET", ["membership-log"]) => {
-                let entries: Vec<_> = thread.log.iter().skip(number("start")).take(PAGE).collect();
-                json!({ "entries": entries, "length": thread.log.len() })
-            }
-            ("POST", ["membership-log"]) if body["position"] != thread.log.len() => {
-                return Err(refuse(409, "conflict"));
-            }
-            ("POST", ["membership-log"]) if thread.is_log_full => return Err(refuse(409, "quota_exceeded")),
-            ("POST", ["membership-log"]) => {
-                thread.log.push(json!({ "user_id": me, "entry": body["entry"] }));
-                Value::Null
-            }
+            (method, ["membership-log"]) => thread.membership_log(&me, method, number("start"), &body)?,
             ("GET", ["messages"]) => {
                 if let Some((_, status)) = self.outage.filter(|(thread, _)| *thread == id) {
                     return Err(refuse(status, "unavailable"));

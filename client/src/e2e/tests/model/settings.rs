@@ -26,14 +26,18 @@ impl Trial {
             });
             old.map(|(id, _)| *id).collect()
         };
-        due.into_iter().for_each(|id| self.delete(id));
+        for id in due {
+            self.delete(id);
+        }
     }
 
     /// Deletes all of the group's messages, including those that carried keys, while their senders are connected.
     pub(super) fn purge(&mut self) {
         let mut messages = self.data().messages.clone();
         messages.retain(|_, it| it.thread == self.truth.group_id && !it.is_deleted);
-        messages.keys().for_each(|id| self.delete(*id));
+        for id in messages.keys() {
+            self.delete(*id);
+        }
         for at in self.live() {
             if messages.values().any(|it| it.from == self.app(at).connection.1) {
                 self.sync(at);

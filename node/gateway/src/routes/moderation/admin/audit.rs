@@ -215,12 +215,11 @@ async fn list(State(state): State<GatewayState>, Admin(staff): Admin, uri: Uri) 
     state.router().require(Feature::AuditSearch)?;
     let list = List::Admin(xxhash_rust::xxh3::xxh3_64(&[&b"audit"[..], &query.to_wire()].concat()));
     let seal = CursorSeal::new(&state.secret()?, &staff.who.user, list);
-    let from: PagePosition = match cursor {
-        Some(cursor) => serde_json::from_slice(&seal.open(&cursor)?).map_err(|_| invalid_cursor())?,
-        None => {
-            let until = query.until.0.min(state.now().0.saturating_add(cluster::CLOCKS_DIFFER_MS));
-            PagePosition { until, nodes: Vec::new() }
-        }
+    let from: PagePosition = if let Some(cursor) = cursor {
+        serde_json::from_slice(&seal.open(&cursor)?).map_err(|_| invalid_cursor())?
+    } else {
+        let until = query.until.0.min(state.now().0.saturating_add(cluster::CLOCKS_DIFFER_MS));
+        PagePosition { until, nodes: Vec::new() }
     };
     let (transport, nodes) = state.peers()?;
     let found =

@@ -121,12 +121,12 @@ async fn context(
     let (reporter, id) = (reporter.id(&staff.who)?, report_in(&staff, &path)?);
     let found = report_context::read(state.actor(&staff.who), &reporter, id).await?;
     let current = found.message.as_ref().map(|versions| &versions.current.message);
-    let reported = found.message.as_ref().and_then(|versions| Some(&versions.reported.as_ref()?.message));
-    let size = 1_024 + current.into_iter().chain(reported).map(MessageView::size_hint).sum::<usize>();
+    let earlier = found.message.as_ref().and_then(|versions| Some(&versions.reported.as_ref()?.message));
+    let size = 1_024 + current.into_iter().chain(earlier).map(MessageView::size_hint).sum::<usize>();
     let view = Context {
         thread: found.thread.as_ref().map(ThreadView::of),
         message: current.map(MessageView::of),
-        reported_message: reported.map(MessageView::of),
+        reported_message: earlier.map(MessageView::of),
     };
     json(&state, StatusCode::OK, &view, size).map(uncached)
 }
