@@ -327,9 +327,8 @@ fn assemble(
     let (cross, recorded) = (Arc::new(RouterCross::default()), Arc::new(OnceLock::new()));
     mailer.join(cross.clone());
     let mails = Mails { mailer: mailer.clone(), clock: clock.clone(), cross: cross.clone(), record: recorded.clone() };
-    let (sessions, send_parts, ldap_parts) = (Arc::new(NodeSessions::default()), Arc::default(), LdapParts::default());
-    let (webhooks, audit, scrubber) =
-        (Webhooks::new(webhook_sender, mails.clone()), AuditSlot::default(), ScrubberSlot::default());
+    let (sessions, webhooks) = (Arc::new(NodeSessions::default()), Webhooks::new(webhook_sender, mails.clone()));
+    let (send_parts, ldap_parts, audit, scrubber): (_, LdapParts, AuditSlot, ScrubberSlot) = Default::default();
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
     let jobs = with_senders(jobs, config, &sessions, (mails, &pusher, &webhooks), media.clone(), &audit);
     let jobs = scrub::register(crate::jobs::ldap::register(jobs, &cross, &ldap_parts), &scrubber);
@@ -358,9 +357,8 @@ fn assemble(
     sessions.report(Arc::clone(&settings));
     let handler = NodeHandler::new(host.clone(), links.clone(), Arc::clone(&sessions) as _, readiness.clone(), main);
     let transport = NodeTransport::new(identity.node, handler.clone(), links.clone());
-    let router = Router::new(transport.clone(), host.record());
+    let (router, meta) = (Router::new(transport.clone(), host.record()), MetaClient::new(host.clone(), links.clone()));
     cross.connect(router.clone());
-    let meta = MetaClient::new(host.clone(), links.clone());
     Ok(Node {
         history: Arc::new(HistoryWatch::new(locations, (&host, &meta), &runs, (&clock, readiness))?),
         meta,
