@@ -54,7 +54,13 @@ pub async fn app_token(cluster: &Cluster) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_admin_route_rejects_every_other_kind_of_caller() {
-    const FOR_MODERATORS: [&str; 3] = ["GET /v1/admin", "GET /v1/admin/users", "GET /v1/admin/users/{user_id}"];
+    const FOR_MODERATORS: [&str; 5] = [
+        "GET /v1/admin",
+        "GET /v1/admin/users",
+        "GET /v1/admin/users/{user_id}",
+        "GET /v1/admin/reports/{user_id}/{report_id}/context",
+        "GET /v1/admin/reports/{user_id}/{report_id}/files/{asset_id}",
+    ];
     let cluster = Cluster::start(SIZE);
     let (admin, former) = (with_role(&cluster, "admin").await, with_role(&cluster, "admin").await);
     let (moderator, suspended) = (with_role(&cluster, "moderator").await, with_role(&cluster, "admin").await);
