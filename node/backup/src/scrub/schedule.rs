@@ -2,7 +2,7 @@
 //!
 //! Owns: that loop, and the scrubber's gauges.
 //! Must not know: what a job does.
-//! Invariants: a running pass gets a job whoever started it, so a crash before the job is enqueued loses nothing. Between passes, the
+//! Invariants: every running pass gets a job, so a crash before the job is enqueued loses nothing. Between passes, the
 //! loop reads only this node's replica. Only the leader's gauges are not 0.
 
 use super::{REQUEST_WITHIN, Scrubber, Stored, TICK, progress};

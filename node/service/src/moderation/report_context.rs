@@ -1,4 +1,4 @@
-//! What a moderator needs to judge a report: the reported thread and message.
+//! The context of a report for moderators: the reported thread and message.
 //!
 //! Owns: reading them without being a member, and choosing the version that was reported.
 //! Must not know: who is a moderator, which the caller has checked.
