@@ -27,9 +27,12 @@ function place({ isPersistent = true, values = inMemory() } = {}): {
   engine: Engine;
   keep: Record<"publish" | "publishIfGone", ReturnType<typeof vi.fn<() => Promise<void>>>>;
   get: ReturnType<typeof vi.fn<Asked>>;
+  /** Responds to the requests for the thread list, so that no background request can consume a scripted page. */
+  list: ReturnType<typeof vi.fn<() => Promise<unknown>>>;
   post: ReturnType<typeof vi.fn<Asked>>;
 } {
-  const get = vi.fn<Asked>((path) => Promise.resolve(path === "/v1/threads" ? { threads: [], next_cursor: null } : { users: [], blocks: [] }));
+  const list = vi.fn<() => Promise<unknown>>(() => Promise.resolve({ threads: [], next_cursor: null }));
+  const get = vi.fn<Asked>((path) => (path === "/v1/threads" ? list() : Promise.resolve({ users: [], blocks: [] })));
   const post = vi.fn<Asked>(() => Promise.resolve(null));
   const nothing = (): Promise<null> => Promise.resolve(null);
   const keep = { publish: vi.fn(() => Promise.resolve()), publishIfGone: vi.fn(() => Promise.resolve()) };
@@ -53,7 +56,7 @@ function place({ isPersistent = true, values = inMemory() } = {}): {
     giveUp: nothing,
   };
   const engine = engineOf({ api: { get, post }, encryption, databases: values });
-  return { engine, keep, get, post };
+  return { engine, keep, get, list, post };
 }
 
 const offline = new MessengerError("No answer", { code: "unreachable", retryable: true });
@@ -66,9 +69,9 @@ afterEach(() => {
 });
 
 test("keys are published, and conversations listed, by the same connection after failures", async () => {
-  const { engine, keep, get } = place();
+  const { engine, keep, list } = place();
   keep.publish.mockRejectedValueOnce(offline).mockRejectedValueOnce(offline);
-  get.mockRejectedValueOnce(offline).mockResolvedValueOnce({ threads: [WIRE], next_cursor: null });
+  list.mockRejectedValueOnce(offline).mockResolvedValueOnce({ threads: [WIRE], next_cursor: null });
   goOnline(engine);
   await vi.advanceTimersByTimeAsync(10_000);
   expect(keep.publish).toHaveBeenCalledTimes(3);
@@ -181,11 +184,11 @@ test.each(["not_a_member", "not_found"] as const)("what comes of a conversation 
 });
 
 test("a displayed message that cannot be decrypted is not unread, and is unread again when it is recovered", async () => {
-  const { engine, get, post } = place();
+  const { engine, list, post } = place();
   const kept = (id: string, kind: string): KeptMessage => ({ id, kind, threadId: "t1", senderId: "ann", text: "", reactions: [] }) as unknown as KeptMessage;
   const unread = (): number => engine.thread("t1").unread;
   const listed = async (unread_count: number, last_msg_id = "m5"): Promise<void> => {
-    get.mockResolvedValueOnce({ threads: [{ ...WIRE, last_msg_id, last_read_msg_id: null, unread_count }], next_cursor: null });
+    list.mockResolvedValueOnce({ threads: [{ ...WIRE, last_msg_id, last_read_msg_id: null, unread_count }], next_cursor: null });
     await engine.lists.list();
   };
   Object.assign(engine.encryption!, { history: () => Promise.resolve([kept("m4", "unreadable"), kept("m5", "encrypted")]) });
