@@ -5,7 +5,6 @@ import { AccountModel } from "../../../test/support/account-model.js";
 import { Device, settle } from "../../../test/support/model-device.js";
 import { MessengerError } from "../../index.js";
 import { messagingHandlers } from "../messages/messaging.js";
-import type { Intake } from "../messages/intake.js";
 
 // Fake timers do not wait for a module that is loaded on demand.
 beforeAll(async () => {
@@ -158,7 +157,7 @@ test("a lost message is not sent as a read marker or as a deletion, even before 
   await settle();
   expect(device.posted).toEqual([]);
   await device.wake();
-  await messagingHandlers(device.engine, {} as Intake).deleteForMe({ thread: thread.id, ids: [lost.id] });
+  await messagingHandlers(device.engine).deleteForMe({ thread: thread.id, ids: [lost.id] });
   expect(device.posted).toEqual([{ up_to_msg_id: thread.messages[2]!.id }]);
   expect((await device.messages(thread.id)).at(-1)).toMatchObject({ id: lost.id, hidden: true });
 });

@@ -29,17 +29,21 @@ export class Intake {
 
   /** Resolves when the message is stored. */
   async add(thread: string, preparing: Promise<Omit<NewMessage, "thread">>): Promise<void> {
+    await (
+      await this.inTurn(thread, preparing, (prepared) => this.place({ ...prepared, thread }))
+    )?.stored;
+  }
+
+  /** Gives a message its position. Call it only during a turn of its thread. It is stored once the result's `stored` resolves, if any. */
+  async place(message: NewMessage): Promise<{ stored: Promise<void> } | undefined> {
     const { engine } = this;
-    const staged = await this.inTurn(thread, preparing, async (prepared) => {
-      if (engine.connection === "suspended") throw suspended();
-      const message = { ...prepared, thread };
-      const { text, replyTo, files, attached = [], ttl, extras } = message;
-      const hasUploads = typeof files === "function" || files.length > 0;
-      // If the uploads cannot be opened, none of them is displayed or running.
-      const uploads = hasUploads ? await engine.files() : engine.hasFiles ? await engine.files().catch(() => undefined) : undefined;
-      if (uploads && (hasUploads || uploads.holds(thread))) return { stored: uploads.send(message) };
-      return sendsOf(engine).once(message, () => engine.pending.add(thread, text, replyTo, { files: attached, ttl }, extras));
-    });
-    if (staged) await staged.stored;
+    if (engine.connection === "suspended") throw suspended();
+    const { thread, text, replyTo, files, attached = [], ttl, extras } = message;
+    const hasUploads = typeof files === "function" || files.length > 0;
+    // If the uploads cannot be opened, none of them is displayed or running.
+    const uploads = hasUploads ? await engine.files() : engine.hasFiles ? await engine.files().catch(() => undefined) : undefined;
+    if (uploads && (hasUploads || uploads.holds(thread))) return { stored: uploads.send(message) };
+    await sendsOf(engine).once(message, () => engine.pending.add(thread, text, replyTo, { files: attached, ttl }, extras));
+    return undefined;
   }
 }

@@ -198,3 +198,13 @@ test("a text does not overtake an earlier forward or poll", async () => {
   ]);
   expect(add.mock.calls.map(([, text]) => text)).toEqual(["text 1", "poll", "last"]);
 });
+
+test("a text does not overtake the messages that are moved from an encrypted chat", async () => {
+  let last = 0;
+  const { engine, calls } = await start({ queue: () => Promise.resolve(++last), giveUp: () => Promise.resolve() });
+  vi.spyOn(engine.core.outbox, "add").mockReturnValue();
+  const send = (thread: string, text: string) => calls.send({ thread, key: text, text, replyTo: null });
+  await Promise.all([send("secret", "1"), send("secret", "2")]);
+  await Promise.all([send("secret", "3"), calls.moveWaiting({ from: "secret", to: "town" }), send("town", "4")]);
+  expect(["secret", "town"].map((thread) => engine.toSend(thread).map(({ text }) => text))).toEqual([[], ["1", "2", "3", "4"]]);
+});

@@ -1,4 +1,4 @@
-// Handles forwarding, deletion, pins, thread settings, the unread marker, reply threads and the gallery. Loaded on demand.
+// Handles unsent messages, forwarding, deletion, pins, thread settings, the unread marker, reply threads and the gallery. Loaded on demand.
 //
 // Owns: their requests.
 // Must not know: how they are displayed.
@@ -45,7 +45,23 @@ export async function forwardOf(engine: Engine, { from, id, to, key }: Args<"for
   return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(engine, message) };
 }
 
-export function messagingHandlers(engine: Engine, intake: Intake): Pick<Handlers, MessagingCall> {
+/** Call it during a turn of the thread `to`. */
+export async function moveWaiting(engine: Engine, intake: Intake, { from, to }: Args<"moveWaiting">): Promise<null> {
+  const { pending } = engine;
+  await engine.prepareSend(to);
+  for (const { id, key, text, files, outgoing, forwarded } of pending.of(from)) {
+    const queued = pending.find(from, id);
+    if (!queued || outgoing !== "waiting" || files.length > 0) continue;
+    const ttl = await pending.lifetime(queued);
+    // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
+    const copy = { thread: to, key: `moved ${key}`, text, replyTo: null, files: [], ttl, extras: forwarded ? { forwarded } : {} };
+    await (await intake.place(copy))?.stored;
+    await pending.discard(from, id);
+  }
+  return null;
+}
+
+export function messagingHandlers(engine: Engine): Pick<Handlers, MessagingCall> {
   const { api, contents, isReadable, pending } = engine;
 
   /** Stores one page of the server's filtered history, and returns it oldest first. */
@@ -66,16 +82,16 @@ export function messagingHandlers(engine: Engine, intake: Intake): Pick<Handlers
       await (await engine.files()).sendNow(thread, id);
       return null;
     },
-    async moveWaiting({ from, to }) {
-      await engine.prepareSend(to);
-      for (const { id, key, text, files, outgoing, forwarded } of pending.of(from)) {
-        const queued = pending.find(from, id);
-        if (!queued || outgoing !== "waiting" || files.length > 0) continue;
-        const ttl = await pending.lifetime(queued);
-        // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
-        await intake.add(to, Promise.resolve({ key: `moved ${key}`, text, replyTo: null, files: [], ttl, extras: forwarded ? { forwarded } : {} }));
-        await pending.discard(from, id);
-      }
+    async resend({ thread, id }) {
+      const queued = pending.find(thread, id);
+      const lacksFiles = queued?.error === "not_found" && queued.files !== undefined && queued.files.length > 0;
+      if (queued === undefined || lacksFiles) await (await engine.files()).resend(id, queued);
+      else pending.resend(queued);
+      return null;
+    },
+    async discard({ thread, id, emoji }) {
+      if (emoji !== undefined) await engine.reactions?.discard(id, emoji);
+      else if (!(await pending.discard(thread, id))) await (await engine.files()).discard(id);
       return null;
     },
     async remove({ thread, id }) {

@@ -19,7 +19,7 @@ const DEVICES = [
 ] as const;
 const LOOKUPS = ["kinds", "commands", "findMessages", "searchServer", "versions", "reactions", "resolveMessages", "readableText", "findGroups", "unmentioned"] as const;
 const MANAGEMENT = ["direct", "group", "addMembers", "membership", "approveMember", "continueGroup", "revokeGrant", "removeMember", "leave", "disappear", "findPeople", "saveProfile", "rename", "blocks", "block", "report", "removeDevice", "reopenKeyStore"] as const;
-const MESSAGING = ["sendNow", "moveWaiting", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
+const MESSAGING = ["sendNow", "resend", "discard", "remove", "pin", "settings", "deleteForMe", "markUnread", "replyThread", "replies", "neighbours", "media"] as const;
 const WORKSPACE = ["loadSections", "editSections", "directory", "saveStatus", "members", "recipients", "loadLimits", "loadPreview"] as const;
 export type WorkspaceCall = (typeof WORKSPACE)[number];
 const EMBEDS = ["vote", "syncVote", "closePoll", "pollVotes", "removeLinkPreview"] as const;
@@ -55,7 +55,7 @@ export function handlersOf(engine: Engine): Handlers {
     ...onDemand(EMBEDS, async () => (await import("../messages/embeds.js")).embedHandlers(engine)),
     ...onDemand(LOOKUPS, async () => (await import("../messages/lookups.js")).lookupHandlers(engine)),
     ...onDemand(MANAGEMENT, async () => (await import("../threads/management.js")).managementHandlers(engine)),
-    ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine, intake)),
+    ...onDemand(MESSAGING, async () => (await import("../messages/messaging.js")).messagingHandlers(engine)),
     ...onDemand(WORKSPACE, async () => (await import("../workspace/handlers.js")).workspaceHandlers(engine)),
 
     syncThread: async ({ thread }) => (await engine.meet(thread), engine.flush(), null),
@@ -79,23 +79,16 @@ export function handlersOf(engine: Engine): Handlers {
       await engine.save();
       return null;
     },
-    // These two take their turn before their module is loaded, so that a later message cannot overtake them.
+    // These three take their turn before their module is loaded, so that a later message cannot overtake them.
     forward: (args) => intake.add(args.to, import("../messages/messaging.js").then((it) => it.forwardOf(engine, args))).then(() => null),
     sendPoll: (args) => intake.add(args.thread, import("../messages/embeds.js").then((it) => it.pollOf(engine, args))).then(() => null),
+    moveWaiting(args) {
+      // The turn in `from` waits for the messages that are still being accepted there.
+      const loading = intake.inTurn(args.from, import("../messages/messaging.js"), (it) => it);
+      return intake.inTurn(args.to, loading, (it) => it.moveWaiting(engine, intake, args));
+    },
     file: async (args) => (await engine.files()).file(args),
     part: async (args) => (await engine.files()).part(args),
-    async resend({ thread, id }) {
-      const queued = pending.find(thread, id);
-      const lacksFiles = queued?.error === "not_found" && queued.files !== undefined && queued.files.length > 0;
-      if (queued === undefined || lacksFiles) await (await engine.files()).resend(id, queued);
-      else pending.resend(queued);
-      return null;
-    },
-    async discard({ thread, id, emoji }) {
-      if (emoji !== undefined) await engine.reactions?.discard(id, emoji);
-      else if (!(await pending.discard(thread, id))) await (await engine.files()).discard(id);
-      return null;
-    },
     async edit({ thread, id, text: typed, reason }) {
       const text = await intake.inTurn(thread, prepared(thread, typed), (text) => text);
       const kept = await pending.track(contents.edit(thread, id, text, reason || undefined, true));
