@@ -69,6 +69,7 @@ function uploadsOf(cluster: Cluster, store: FileStore, isReadable = (): boolean 
     device: "phone",
     isReadable,
     lacksKeys: () => false,
+    follows: (thread, other) => thread === other || (thread === "continued" && other === "t"),
     ttl: () => 0,
     changed: (message) => void shown.set(message.text, message),
     gone: (_thread, id) => [...shown].forEach(([text, message]) => message.id === id && shown.delete(text)),
@@ -203,6 +204,22 @@ test.each(["overtaken", "discarded", "rejected"])("the messages behind an upload
     uploads.run();
   }
   await vi.waitFor(() => expect([[...ready.keys()], uploads.holds("t")]).toEqual([["a", "b"], false]));
+});
+
+test.each(["finished", "overtaken"])("a message in a continued group waits until the old group's upload is %s", async (fate) => {
+  const cluster = new Cluster();
+  const { uploads, ready, shown } = uploadsOf(cluster, storeOf().store);
+  cluster.passes = () => false;
+  await uploads.add(message("video", [file(made(5))]));
+  expect([uploads.holds("continued"), uploads.holds("unrelated")]).toEqual([true, false]);
+  await uploads.add({ ...message("text", []), thread: "continued" });
+  await vi.waitFor(() => expect(shown.get("text")?.error).toBe("behind_upload"));
+  if (fate === "overtaken") await uploads.sendNow("continued", shown.get("text")?.id ?? "");
+  else {
+    cluster.passes = () => true;
+    uploads.run();
+  }
+  await vi.waitFor(() => expect([...ready.keys()]).toEqual(fate === "finished" ? ["video", "text"] : ["text"]));
 });
 
 test("a refusal is shown, and another try goes through; a call that is made twice sends once", async () => {

@@ -48,6 +48,7 @@ export class DeviceFiles {
       device,
       isReadable: engine.isReadable,
       lacksKeys: (thread) => engine.keyStoreError !== null && !engine.isReadable(thread),
+      follows: (thread, other) => thread === other || engine.pending.continues(thread, other),
       ttl: (thread) => engine.thread(thread).ttl,
       changed: (message) => engine.waits(message),
       gone: (thread, id) => engine.gone(thread, id),

@@ -39,6 +39,8 @@ export interface UploadsOwner {
   isReadable(thread: string): boolean;
   /** Whether the thread is encrypted and the key store is unavailable. */
   lacksKeys(thread: string): boolean;
+  /** Whether a message of `thread` must follow an earlier one of `other`: the same thread, or a group that it continues. */
+  follows(thread: string, other: string): boolean;
   /** Seconds after which what is written in a thread now disappears. */
   ttl(thread: string): number;
   changed(message: Message): void;
@@ -157,7 +159,7 @@ export class Uploads {
       this.active.delete(id);
       this.calls.delete(key);
       this.owner.gone(thread, id);
-      this.advance(thread);
+      this.advance();
       throw error;
     }
     if (signal.reason instanceof CallError) throw signal.reason;
@@ -196,14 +198,11 @@ export class Uploads {
     }
   }
 
-  private inThread(thread: string): Active[] {
-    return [...this.active.values()].filter(({ sending }) => sending.thread === thread);
-  }
-
   /** Returns the messages that one with the id `before` must wait for. Without an id, those that a new message must wait for. */
   private holding(thread: string, before?: string): Active[] {
-    return this.inThread(thread).filter(
-      ({ sending: { id, error, mayBeOvertaken } }) => error === null && !mayBeOvertaken && (before === undefined || id < before),
+    return [...this.active.values()].filter(
+      ({ sending: { id, thread: other, error, mayBeOvertaken } }) =>
+        error === null && !mayBeOvertaken && (before === undefined || id < before) && this.owner.follows(thread, other),
     );
   }
 
@@ -212,9 +211,10 @@ export class Uploads {
   }
 
   /** Continues the messages that are no longer held. */
-  private advance(thread: string): void {
-    const [first] = this.holding(thread).map(({ sending }) => sending.id).sort();
-    for (const { sending, stage, retry } of this.inThread(thread)) if (stage === "behind" && sending.id <= (first ?? sending.id)) retry.start();
+  private advance(): void {
+    for (const { sending, stage, retry } of this.active.values()) {
+      if (stage === "behind" && this.holding(sending.thread, sending.id).length === 0) retry.start();
+    }
   }
 
   /** Lets messages overtake the unfinished uploads before the message `id`. */
@@ -223,13 +223,13 @@ export class Uploads {
       ({ sending, stage }) => stage === "copying" || !sending.files.flatMap(partsOf).every(isUploaded),
     );
     for (const { sending } of unfinished) sending.mayBeOvertaken = true;
-    this.advance(thread);
+    this.advance();
     for (const active of unfinished) if (active.stage === "uploading") await this.save(active);
   }
 
   /** The messages of a thread, oldest first. */
   of(thread: string): Message[] {
-    return this.inThread(thread).filter(isDisplayed).map((active) => this.shown(active));
+    return [...this.active.values()].filter((it) => it.sending.thread === thread && isDisplayed(it)).map((it) => this.shown(it));
   }
 
   private shown({ sending, progress, stage }: Active): Message {
@@ -285,7 +285,7 @@ export class Uploads {
       await this.save(active);
       this.tell(active);
     }
-    this.advance(thread);
+    this.advance();
   }
 
   private async upload(active: Active, file: SendingFile, part: Part): Promise<void> {
@@ -357,7 +357,7 @@ export class Uploads {
     active.stop.abort();
     active.retry.close();
     this.owner.gone(active.sending.thread, id);
-    this.advance(active.sending.thread);
+    this.advance();
     await this.store.drop(active.sending);
     for (const { asset } of active.sending.files.flatMap(partsOf)) {
       // What is left goes by itself after a day.

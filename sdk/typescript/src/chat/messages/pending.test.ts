@@ -1,10 +1,11 @@
 import { MessengerError, problemOf, type KeptMessage } from "../../index.js";
 import { expect, test, vi } from "vitest";
 import { engineOf } from "../../../test/support/engine.js";
+import type { StoredThread } from "../storage/database.js";
 import type { Pending } from "./pending.js";
 
 /** An outbox whose deliveries go as `fate` says, and the texts that were sent. */
-function outboxOf(fate: (text: string) => void): { outbox: Pending; sent: string[] } {
+function outboxOf(fate: (text: string) => void, threads: Partial<StoredThread>[] = []): { outbox: Pending; sent: string[] } {
   const texts: string[] = [];
   const sent: string[] = [];
   const keep = {
@@ -16,7 +17,9 @@ function outboxOf(fate: (text: string) => void): { outbox: Pending; sent: string
       return { text } as KeptMessage;
     },
   };
-  const engine = engineOf({ encryption: { ...keep, close: vi.fn() } });
+  const engine = engineOf({ encryption: { ...keep, giveUp: vi.fn(), close: vi.fn() } });
+  for (const thread of threads as StoredThread[]) engine.threads.set(thread.id, thread);
+  engine.recipients = () => Promise.resolve([]);
   engine.sent = ({ text }) => Promise.resolve(void sent.push(text));
   return { outbox: engine.pending, sent };
 }
@@ -61,4 +64,37 @@ test("a rejected message has the server's reason", async () => {
   for (const text of Object.keys(problems)) await outbox.add("t", text, null);
   await vi.waitFor(() => expect(outbox.of("t").map(({ outgoing }) => outgoing)).toEqual(["failed", "failed", "failed"]));
   expect(outbox.of("t").map(({ reason }) => reason)).toEqual(["It contains a password.", "use /deploy@a or /deploy@b", undefined]);
+});
+
+const GROUPS = [
+  { id: "old", created: 1, continuedIn: "next" },
+  { id: "next", created: 2, continues: "old" },
+  { id: "unconfirmed", created: 3, metadata: { continues: "next" } },
+];
+
+test.each(["sent", "rejected", "discarded"])("messages of a continued group wait until the old group's message is %s", async (fate) => {
+  let error: MessengerError | undefined = new MessengerError("not now", { code: "unreachable", retryable: true });
+  const { outbox, sent } = outboxOf((text) => {
+    if (text === "1" && error) throw error;
+  }, GROUPS);
+  await outbox.add("old", "1", null);
+  await outbox.add("unconfirmed", "2", null);
+  await outbox.add("unrelated", "other", null);
+  await vi.waitFor(() => expect(sent).toContain("other"));
+  expect([sent, outbox.of("unconfirmed")]).toMatchObject([["other"], [{ outgoing: "waiting", error: null }]]);
+
+  if (fate === "discarded") await outbox.discard("old", outbox.of("old")[0]?.id ?? "");
+  else error = fate === "sent" ? undefined : new MessengerError("no", { code: "forbidden" });
+  outbox.run();
+  await vi.waitFor(() => expect(sent).toEqual(fate === "sent" ? ["other", "1", "2"] : ["other", "2"]));
+});
+
+test("a group's messages do not wait for a later group, or for one that is not older", async () => {
+  const cycle = [GROUPS, { id: "a", metadata: { continues: "b" } }, { id: "b", metadata: { continues: "a" } }].flat();
+  const { outbox, sent } = outboxOf((text) => {
+    if (text === "stuck") throw new MessengerError("not now", { code: "unreachable", retryable: true });
+  }, cycle);
+  for (const thread of ["next", "a"]) await outbox.add(thread, "stuck", null);
+  for (const thread of ["old", "b"]) await outbox.add(thread, thread, null);
+  await vi.waitFor(() => expect(sent).toEqual(["old", "b"]));
 });

@@ -2,7 +2,8 @@
 //
 // Owns: how unsent messages are displayed, which of them have failed, and their lifetimes.
 // Must not know: when a message is retried.
-// Invariant: a failed message is sent again only at the user's request, also after a restart.
+// Invariants: a failed message is sent again only at the user's request, also after a restart. A group and its continuation are one
+// conversation, whose messages are sent in the order in which they were written.
 
 import type { KeptMessage, MessageFile, QueuedMessage } from "../../encryption/types.js";
 import { isRetryable, type MessengerError } from "../../errors.js";
@@ -34,6 +35,8 @@ export class Pending {
   /** The stored failures of messages that were not in the queue, which lacks the encrypted ones while the key store is unavailable. */
   #unlisted: [string, string][] = [];
   #isStarted = false;
+  /** Whether a message waits for one of an earlier group. */
+  #isHolding = false;
 
   constructor(private readonly engine: Engine) {}
 
@@ -72,6 +75,17 @@ export class Pending {
     return [...this.#waiting.values()].find(
       (outgoing) => outgoing.threadId === thread && [outgoing.as, pendingId(outgoing.clientSeq)].includes(id),
     );
+  }
+
+  /**
+   * Whether `thread` continues the group `other`, directly or not. An unconfirmed claim counts, because the user can write before it is
+   * checked, and a false one delays only the claiming thread. The creation times rule out a cycle.
+   */
+  continues(thread: string, other: string): boolean {
+    const { threads } = this.engine;
+    const later = threads.get(thread);
+    const earlier = threads.get(later?.continues ?? (later?.metadata?.["continues"] as string));
+    return !!earlier && (earlier.created ?? 0) < (later?.created ?? 0) && (earlier.id === other || this.continues(earlier.id, other));
   }
 
   /** Stores a message, and returns its `clientSeq`. */
@@ -126,6 +140,12 @@ export class Pending {
     const { engine } = this;
     const outgoing = this.#waiting.get(clientSeq);
     if (outgoing?.error !== null) return null;
+    // The outbox orders the messages of one thread, but those of a closed group are committed in its continuation.
+    for (const other of this.#waiting.values()) {
+      if (other.error !== null || other.clientSeq > clientSeq || !this.continues(outgoing.threadId, other.threadId)) continue;
+      this.#isHolding = true;
+      throw Object.assign(new Error("an earlier message is waiting"), { retryable: true });
+    }
     try {
       if (engine.connection === "suspended") throw suspended();
       const ttlSeconds = await this.lifetime(outgoing);
@@ -159,6 +179,13 @@ export class Pending {
   failed({ clientSeq }: QueuedMessage, error: unknown): void {
     const outgoing = this.#waiting.get(clientSeq);
     if (outgoing !== undefined) this.#setError(outgoing, failureOf(error).code, rejectionOf(error));
+    this.#release();
+  }
+
+  /** Retries the messages that wait for one of an earlier group. */
+  #release(): void {
+    if (this.#isHolding) this.run();
+    this.#isHolding = false;
   }
 
   /** Records when slow mode allows the next message: after `retryAfter` seconds, or after its whole interval. */
@@ -187,6 +214,7 @@ export class Pending {
 
   #forget({ clientSeq }: Outgoing): void {
     this.#waiting.delete(clientSeq);
+    this.#release();
     this.engine.database.setValue(lifetimeKey(clientSeq), undefined).catch(() => undefined);
   }
 
