@@ -89,9 +89,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     loadEncryptionClasses: () => encryptionClasses,
     forgetEncryption: async (...ids) => (await import("#sdk/encryption/keep")).forgetKeptDevice(...ids),
     onState(state) {
-      // Unsent messages are most likely without a connection, when this module could not be loaded.
-      if (state.state === "online") import("#sdk/chat/devices/sign-out").catch(() => undefined);
-      else if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : state.detail === ACCOUNT_DELETED ? DELETED : REVOKED);
+      if (state.state === "ended" && state.reason === "signed_out") void signedOut(isDeactivation(state.detail) ? DEACTIVATED : state.detail === ACCOUNT_DELETED ? DELETED : REVOKED);
     },
   });
   const preparing = new Retry(async () => (await retention()).prepare(api, database, user, device));

@@ -39,14 +39,71 @@ async function sendFile(page, text) {
   await send(page, text);
 }
 
+/** Reloads the page, and waits for the code that it fetches in the background once it is connected. */
+async function reloadFully(page) {
+  const urls = [];
+  const record = (request) => /\/assets\/(?!worker-).*\.js$/.test(request.url()) && urls.push(request.url());
+  page.on("request", record);
+  await page.reload();
+  const names = ["usernames", "extras", "highlight", "paste", "on-demand"];
+  await eventually("the modules are requested", () => names.every((name) => urls.some((url) => url.includes(`/assets/${name}-`))));
+  page.off("request", record);
+  // An import of a requested module resolves when its dependencies have arrived too.
+  await page.evaluate((urls) => Promise.all(urls.map((url) => import(url).then(() => undefined))), urls);
+}
+
+test("files, pictures, mentions, quotes, polls and forwards can be written offline without a service worker", async () => {
+  const { ann, ben, page, id } = await chat("readable", "First visit");
+  await create(ann, "encrypted", "First copies", [ben]);
+  await ben.api("POST", `/v1/threads/${id}/messages`, { client_seq: 1, content: "#0" });
+  await message(page, "#0").waitFor();
+  const buffer = await photo(page, 400, 300);
+  await toList(page);
+  await reloadFully(page);
+  await row(page, "First copies").waitFor();
+  const failed = [];
+  const record = (request) => /\/assets\/.*\.(js|css)$/.test(request.url()) && failed.push(request.url());
+  page.on("requestfailed", record);
+  all.site.cut(true);
+  try {
+    await open(page, "First visit");
+    await choose(page, "#0", "Reply");
+    await send(page, `@${ben.username} #1`);
+    assert.deepEqual(failed, []);
+    await sendFile(page, "#2");
+    await attach(page, "Photo or video", [{ name: "beach.jpg", mimeType: "image/jpeg", buffer }]);
+    await page.getByRole("list", { name: "Files to send" }).getByText("beach.jpg").waitFor();
+    await send(page, "#3");
+    await send(page, "```js\nlet n = '#4';\n```");
+    await button(page, "Attach").click();
+    await page.getByRole("menuitem", { name: "Poll" }).click();
+    const poll = page.getByRole("dialog");
+    for (const [index, text] of ["#5", "yes", "no"].entries()) await poll.getByRole("textbox").nth(index).fill(text);
+    await poll.locator("button[type=submit]").click();
+    await message(page, "#5").waitFor();
+    await choose(page, "#0", "Forward");
+    await page.getByRole("dialog").getByRole("checkbox", { name: "First copies" }).check();
+    await button(page.getByRole("dialog"), "Forward").click();
+    await row(page, "First copies").getByText("#0").waitFor();
+    assert.deepEqual(failed, []);
+  } finally {
+    all.site.cut(false);
+    page.off("requestfailed", record);
+  }
+  await message(ben.page, "#5").waitFor();
+  const { messages } = await ben.api("GET", `/v1/threads/${id}/messages`);
+  const received = messages.sort((a, b) => a.seq - b.seq);
+  assert.equal(received.map(({ content }) => /#\d/.exec(content)[0]).join(" "), "#0 #1 #2 #3 #4 #5");
+  assert.deepEqual([received[1].mentions, received[1].reply_to_msg_id], [[ben.id], received[0].id]);
+  await row(ben.page, "First copies").getByText("#0").waitFor();
+});
+
 for (const kind of ["encrypted", "readable"]) {
   test(`messages that are written offline, and their forwards, keep their order (${kind})`, async () => {
     const { ann, ben, page } = await chat(kind, `Order ${kind}`);
     await create(ann, "encrypted", `Copies ${kind}`, [ben]);
     await row(page, `Copies ${kind}`).waitFor();
-    // This loads the code for files while it is reachable.
-    await sendFile(page, "ready");
-    await sent(page, "ready");
+    await reloadFully(page);
     all.site.cut(true);
     await send(page, "#1");
     await sendFile(page, "#2");

@@ -1,16 +1,15 @@
-// A block of code. The highlighter is loaded when the first block that names a language is displayed.
+// A block of code. The highlighter is loaded on demand.
 
 import { useMemo, type ReactElement } from "react";
+import { highlightChunk } from "../chunks.js";
 import { useUi } from "../shared/context.js";
 import { copy } from "../shared/copy.js";
 import { IconButton } from "../shared/icons.js";
-import { useLazy, type Lazy } from "../shared/lazy.js";
-
-const highlighter: Lazy<typeof import("../text/highlight.js")> = { load: () => import("../text/highlight.js") };
+import { useLazy } from "../shared/lazy.js";
 
 export function CodeBlock({ text, language }: { text: string; language: string }): ReactElement {
   const ui = useUi();
-  const loaded = useLazy(highlighter, language !== "");
+  const loaded = useLazy(highlightChunk, language !== "");
   const pieces = useMemo(() => loaded?.highlighted(text, language) ?? [{ text, kind: "" }], [loaded, text, language]);
   return (
     <span className="code" dir="ltr">

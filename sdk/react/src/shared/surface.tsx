@@ -15,7 +15,7 @@ import {
   type JSX,
   type ReactNode,
 } from "react";
-import { cardsChunk, menusChunk } from "../chunks.js";
+import { cardsChunk } from "../chunks.js";
 import { useChat } from "../hooks/provider.js";
 import { useStore } from "../hooks/store.js";
 import { directionOf, validLocale } from "../strings/format.js";
@@ -23,7 +23,7 @@ import { useStrings, type StringOverrides } from "../strings/index.js";
 import { createUi, UiContext } from "./context.js";
 import { containComposition } from "./keys.js";
 import { Dialogs, Menu, Toast } from "./layers.js";
-import { useLazy, withLazy } from "./lazy.js";
+import { useLazy } from "./lazy.js";
 import { createOverlays, type Overlays } from "./overlays.js";
 import { Parts, type Components } from "./parts.js";
 
@@ -83,9 +83,9 @@ function Outermost({ overlays: given, fullPage = false, children }: ChatSurfaceP
   const { linkBase } = appearance;
   const inputs = [me, today, linkBase, useStore(chat.people), useStore(chat.blocks), useStore(chat.connection)];
   const ui = useMemo(() => createUi(chat, t, locale, overlays, fullPage, linkBase), [chat, t, locale, overlays, fullPage, ...inputs]);
-  // The first screen does not wait for the menus, but they must open at once, and after the connection is lost.
-  const ignore = (): void => undefined;
-  useEffect(() => void (ui.isOnline && withLazy(menusChunk, ignore, ignore)), [ui.isOnline]);
+  useEffect(() => {
+    if (ui.isOnline) import("../offline.js").then((it) => it.loadOfflineModules()).catch(() => undefined);
+  }, [ui.isOnline]);
   const hasForms = useStore(chat.forms).length > 0;
   return today ? (
     <UiContext.Provider value={ui}>

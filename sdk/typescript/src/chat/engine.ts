@@ -494,8 +494,9 @@ export class Engine {
     const isOutdated = ({ holes }: StoredThread): boolean => holes.length === 1 && holes[0]?.after === "" && holes[0].before === END;
     this.held = new Set([...this.threads.values()].filter((thread) => thread.last !== null && !isOutdated(thread)).map(({ id }) => id));
     this.lists.connected();
-    // The module could not be fetched once the device is offline.
+    // These modules could not be fetched once the device is offline.
     this.loadReactions().catch(() => undefined);
+    import("./offline.js").then((it) => it.loadOfflineModules()).catch(() => undefined);
     this.reading.sending.start();
     this.#erasing.start();
     this.#continuing.start();
@@ -563,7 +564,8 @@ export class Engine {
 
   /** Closes everything except `database`, which another engine can then use. */
   async stop(): Promise<void> {
-    this.isClosed = true;
+    // A later retry would make a change that the next engine does not receive, because no frame reports a device's own changes.
+    this.isClosed = this.api.isClosed = true;
     this.openFiles?.close();
     this.#openingPictures?.then((pictures) => pictures.close()).catch(() => undefined);
     for (const work of [this.#changes, this.ownKeys, this.lists, this.lost, this.reading.sending, this.#erasing, this.#continuing, this.keys, this.ownDevices, this.backup, this.reactions]) work?.close();

@@ -4,7 +4,7 @@ import "#react/styles/chat.css";
 import { extensionsOf } from "#react/attention/extensions";
 import { IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
-import { signal } from "@preact/signals";
+import { effect, signal } from "@preact/signals";
 import { Conversation, type Components } from "messenger-react";
 import type { Message } from "messenger-sdk/chat";
 import type { JSX } from "preact";
@@ -27,6 +27,11 @@ const SELECTED_MAX = 100;
 const narrow = matchMedia("(max-width: 50rem)");
 const hasList = signal(!narrow.matches);
 narrow.addEventListener("change", () => (hasList.value = !narrow.matches));
+
+// Without a service worker, the dialogs, forwarding and videos could not be loaded once the connection is lost.
+effect(() => {
+  if (connection.value === "online") void Promise.allSettled([loadExtras(), import("./film"), import("../pages")]);
+});
 
 /** The page and the list already display these warnings and the offline notice. */
 const WITHOUT_REPEATS: Components = {
