@@ -157,4 +157,5 @@ test("a page without HTTPS and a browser without IndexedDB work, and say that th
   await dan.page.getByRole("link", { name: "Eve Long" }).getByText("from memory").waitFor();
   await eve.page.reload();
   await eve.page.getByText("You were signed out.").waitFor();
+  await eve.page.getByText("Your messages are no longer in this browser.").waitFor();
 });

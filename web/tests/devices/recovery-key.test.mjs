@@ -81,7 +81,8 @@ test("signing out another device asks first, and that device does not promise it
 
   await button(other, "Sign out this device").click();
   await confirm(other, "Sign out");
-  await ann.page.getByText("unless you signed this browser out from another device").waitFor();
+  await ann.page.getByText("may have been signed out from another device").waitFor();
+  await ann.page.getByText("the copy can’t be unlocked").waitFor();
   await lookAtBoth(ann.page, "signed-out-remotely");
 });
 
