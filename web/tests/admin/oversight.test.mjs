@@ -84,6 +84,21 @@ test("a report shows its message, its chat and its time to a moderator who is no
   await button(mo.page, "Resolved").click();
   await first.getByText("This message was deleted or has expired.").waitFor();
   await absent(button(first, "Delete message"));
+
+  // The server does not report whether an encrypted message still exists.
+  await button(mo.page, "Open").click();
+  const encrypted = items(mo.page, "Reports").filter({ hasText: "Secret" });
+  await second.scrollIntoViewIfNeeded();
+  await button(encrypted, "Delete message").click();
+  await confirm(mo.page, "Delete message");
+  await encrypted.waitFor({ state: "detached" });
+  await mo.page.reload();
+  await button(mo.page, "Resolved").click();
+  await button(second, "Reopen").scrollIntoViewIfNeeded();
+  await encrypted.getByText("End-to-end encrypted.").waitFor();
+  await absent(button(encrypted, "Delete message"));
+  await encrypted.getByText("reopen the report").waitFor();
+  await lookAtBothSizes(mo.page, "report-resolved");
 });
 
 test("a moderator deletes from a message's menu, and the audit log names the author and the channel", async () => {
@@ -126,6 +141,12 @@ test("a moderator deletes from a message's menu, and the audit log names the aut
   await button(deletion, "Eve Evans").waitFor();
   assert.match(await deletion.innerText(), /By\s+Mo Moderator\s+Author\s+Eve Evans\s+Chat\s+#lounge/);
   await lookAtBothSizes(page, "audit");
+
+  await page.getByLabel("Action").selectOption({ label: "All" });
+  await records.getByText("Join channel").first().waitFor();
+  assert.doesNotMatch((await records.locator("strong").allInnerTexts()).join(), /\//);
+  await lookAtBothSizes(page, "audit-all");
+  await page.getByLabel("Action").selectOption({ label: "Admin changes" });
 
   await page.getByLabel("Outcome").selectOption({ label: "Rejected" });
   await deletion.waitFor({ state: "detached" });

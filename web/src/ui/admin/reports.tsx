@@ -7,6 +7,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { ta } from "../../i18n/admin";
+import { tv } from "../../i18n/oversight";
 import { authorOf, nameOf } from "../../state/store";
 import { ask } from "../shared/dialog";
 import { ListEnd, Progress, usePaged, useValue } from "../team/loading";
@@ -46,8 +47,9 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
   const card = useRef<HTMLLIElement>(null);
   const wasVisible = useWasVisible(card);
   const context = useValue(() => (wasVisible ? loadContext(report) : Promise.resolve(undefined)), String(wasVisible));
-  // The server cannot read an encrypted message, and so does not report whether it still exists.
-  const canDelete = context.value?.message !== undefined || context.value?.thread?.encryption === "e2e" || context.error !== null;
+  // The server does not report whether an encrypted message still exists. Deleting one resolves its report.
+  const mayExist = message !== undefined && (context.value?.thread?.encryption === "e2e" || context.error !== null);
+  const canDelete = context.value?.message !== undefined || (mayExist && resolver === undefined);
   return (
     <li ref={card} class="stack admin-card">
       <div class="row">
@@ -60,6 +62,7 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
         {(webhook !== undefined || system) && <bdi class="block">{ta().authorOwner(nameOf(sender))}</bdi>}
         <bdi>{ta().reportedBy(nameOf(report.reporter), dateOf(report.at))}</bdi>
         {resolver !== undefined && resolvedAt !== undefined && <bdi class="block">{ta().resolvedBy(nameOf(resolver), dateOf(resolvedAt))}</bdi>}
+        {mayExist && !canDelete && <span class="block">{tv().reopenToDelete}</span>}
       </p>
       <div class="admin-actions">
         <button type="button" class="button" onClick={() => act(admin.setResolved(report, resolver === undefined), onChange)}>{resolver === undefined ? ta().resolve : ta().reopen}</button>

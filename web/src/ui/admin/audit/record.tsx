@@ -40,12 +40,11 @@ export function RecordRow({ record, chatName, onPerson, onChat }: Props): JSX.El
     );
   }
   const person = (id: string): JSX.Element => <Filter by={{ id, name: nameOf(id) }} onChoose={onPerson} />;
-  const request = <code dir="ltr">{requestOf(record)}</code>;
   const ids = [record.message_id, record.report_id, record.webhook_id, record.target_device_id].filter((id) => id !== null);
   return (
     <li class="admin-record">
       <div class="row">
-        <strong class="grow">{actionOf(record) ?? request}</strong>
+        <strong class="grow">{actionOf(record)}</strong>
         {status !== null && status >= 400 && <span class="badge bad">{tv().failed}</span>}
         {time}
       </div>
@@ -65,7 +64,7 @@ export function RecordRow({ record, chatName, onPerson, onChat }: Props): JSX.El
         <summary class="quiet small">{tv().technical}</summary>
         <Facts
           of={[
-            [tv().request, request],
+            [tv().request, <code dir="ltr">{requestOf(record)}</code>],
             [tv().outcome, status === null ? tv().unknownOutcome : `${status} ${record.code ?? ""}`],
             ["UTC", record.at],
             record.address !== null && [tv().address, record.address],
