@@ -1,4 +1,5 @@
-// The first steps of the README in stock Firefox: sign up in a normal and in a private window, chat, and reload.
+// The first steps of the README in stock Firefox: sign up in a normal and in a private window, chat, and reload. A second tab then
+// takes over from a suspended one.
 //
 // Playwright needs its own build of Firefox, so this file uses Puppeteer, which speaks WebDriver BiDi. FIREFOX names the browser.
 
@@ -27,6 +28,14 @@ async function signUp(page, url, name, username) {
   await type(page, "input[name=password]", PASSWORD);
   await page.keyboard.press("Enter");
   await shows(page, "h2", "No conversations yet");
+}
+
+/** Firefox runs no timer of a page and delivers no message to it while it shows an alert. Returns a function that resumes the page. */
+async function suspend(page) {
+  const opened = new Promise((resolve) => page.once("dialog", resolve));
+  await page.evaluate(() => void setTimeout(() => window.alert("suspended")));
+  const dialog = await opened;
+  return () => dialog.dismiss();
 }
 
 async function send(page, text, recipient) {
@@ -81,5 +90,25 @@ test("two users chat in a normal and a private Firefox window, and keep their me
     assert.equal(await page.$(".warning"), null);
     assert.doesNotMatch(await page.$eval(".timeline", (element) => element.textContent), /not encrypted/);
   }
+
+  const second = await ann.browser().newPage();
+  second.setDefaultTimeout(WAIT_MS);
+  second.on("pageerror", (error) => problems.push(error.message));
+  const holder = () => second.evaluate(async () => (await navigator.locks.query()).held.find(({ name }) => name.startsWith("messenger.")).clientId);
+  await second.goto(new URL("icon.svg", site.url).href);
+  const first = await holder();
+  const address = ann.url();
+  const resume = await suspend(ann);
+  await second.bringToFront();
+  await second.goto(address);
+  await shows(second, ".message", "Still here");
+  await send(second, "From the second tab", ben);
+  assert.notEqual(await holder(), first);
+  await resume();
+  await ann.bringToFront();
+  await shows(ann, ".message", "From the second tab");
+  await send(ann, "From the first tab", ben);
+  await shows(second, ".message", "From the first tab");
+  assert.equal((await texts(ben)).length, 6);
   assert.deepEqual(problems, []);
 });
