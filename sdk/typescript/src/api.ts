@@ -108,6 +108,8 @@ export class Api {
   readonly servers: Servers;
   /** @internal Whether this client signs with the secret of an invite code, instead of sending it. */
   declare readonly isSigning?: boolean;
+  /** @internal Once it is set, no further attempt is made. */
+  declare isClosed?: boolean;
   readonly #tokens: TokenSource | undefined;
   readonly #deadline: number;
   readonly #attempt: number;
@@ -227,7 +229,7 @@ export class Api {
     directory: { hasWaited: boolean },
   ): Promise<RawAnswer | MessengerError> {
     const server = this.servers.at(at);
-    if (call.signal?.aborted) throw aborted(call.signal);
+    if (call.signal?.aborted || this.isClosed) throw aborted(call.signal);
     let limit = Math.max(1, Math.min(this.#attempt + (call.extra ?? 0), until - Date.now()));
     const controller = new AbortController();
     const abort = (): void => {

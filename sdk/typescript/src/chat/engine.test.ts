@@ -1,5 +1,5 @@
-import { MessengerError, type KeptMessage, type LiveFrame } from "../index.js";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { Api, MessengerError, type KeptMessage, type LiveFrame } from "../index.js";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { backupOf } from "./devices/backup.js";
 import type { Message } from "./model.js";
 import { engineOf, goOnline, inMemory } from "../../test/support/engine.js";
@@ -385,4 +385,17 @@ test("a late first list does not undo the removal of this user", async () => {
   await frame(4, "removed", ME);
   list(3, ["ann"]);
   expect([engine.thread("t1").left, memberIds(engine)]).toEqual([true, ["ann"]]);
+});
+
+test("a closed engine does not retry a request, because its successor would not receive the change", async () => {
+  const fetch = vi.fn(() => Promise.reject(new TypeError("offline")));
+  vi.stubGlobal("fetch", fetch);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const engine = engineOf({ api: new Api({ servers: "http://127.0.0.1" }) });
+  const changing = engine.api.patch("/v1/threads/{thread_id}/me", { path: { thread_id: "t1" }, body: { favourite: true } }).catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(0);
+  await engine.close();
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(fetch).toHaveBeenCalledOnce();
+  expect(await changing).toMatchObject({ code: "aborted" });
 });
