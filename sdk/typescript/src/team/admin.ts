@@ -81,7 +81,6 @@ export interface ManagedAccount {
   readonly sign_in_methods: readonly ("password" | "provider" | "two_factor")[];
   /** Null in a list. */
   readonly files_bytes: number | null;
-  /** Servers of earlier releases omit this and the following fields. */
   readonly deactivated_at?: string | null;
   readonly directories?: readonly DirectorySource[];
   readonly is_bot?: boolean;

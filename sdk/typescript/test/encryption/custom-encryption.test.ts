@@ -1,4 +1,4 @@
-/** A program that supplies its own `Encryption`, written for release 0.2.0. `npm run check` verifies that it still compiles. */
+/** A program that supplies its own `Encryption`, with the members that release 0.5.0 requires. `npm run check` verifies that it still compiles. */
 import assert from "node:assert/strict";
 import { Messenger, type Encryption, type EncryptionOptions, type KeptMessage } from "messenger-sdk";
 import { openEncryption } from "messenger-sdk/encryption";
