@@ -32,6 +32,7 @@ import { may, type Change, type Connection, type Durability, type KeyNews, type 
 import { Retry } from "./retry.js";
 import { RevisionTracker } from "./revisions.js";
 import { PUBLISHED, REACTIONS, type Database, type Known, type StoredThread } from "./storage/database.js";
+import { migrateQueue } from "./storage/migrations.js";
 import { ReadableCache } from "./storage/readable-cache.js";
 import { CallError } from "./tabs/calls.js";
 import { withCounts, withDoubt } from "./threads/counts.js";
@@ -258,7 +259,7 @@ export class Engine {
     [this.blocks = [], this.hasFiles = false] = await Promise.all([
       database.value<string[]>(BLOCKS),
       database.value<boolean>(HAS_FILES),
-      this.cache.migrateQueue(this.contents.plain).then(() => this.pending.load()),
+      migrateQueue(this.cache.tables, this.contents.plain).then(() => this.pending.load()),
       Promise.all([this.hidden.load(), this.lost.load()]).then(() => this.#loadPreviews()),
       this.ownDevices?.load(),
       this.keys?.load(),

@@ -8,10 +8,9 @@ import type { DeviceNews, Encryption } from "../../index.js";
 import type { Engine } from "../engine.js";
 import type { KeyNews } from "../model.js";
 import { Retry } from "../retry.js";
+import { migrateVerified } from "./migrations.js";
 
 const NOTICES = "key_news";
-/** The prefix under which release 0.4.0 stored verified safety numbers. */
-const VERIFIED = "verified.";
 
 const isChange = ({ kind }: KeyNews): boolean => kind.startsWith("new_");
 const isSameDevice = (a: KeyNews, b: Pick<KeyNews, "user" | "device">): boolean => a.user === b.user && a.device === b.device;
@@ -32,15 +31,9 @@ export class KeyWarnings {
 
   /** Runs before any send, so that a contact who was verified with an earlier release is protected too. */
   async load(): Promise<void> {
-    const { store } = this;
     const { database } = this.engine;
     this.#notices = (await database.value<KeyNews[]>(NOTICES)) ?? [];
-    for (const [key, number] of await database.tables.entries<string>("values", VERIFIED)) {
-      if (!store?.setVerified) break;
-      const user = key.slice(VERIFIED.length);
-      if (!(await store.verifiedNumber?.(user))) await store.setVerified(user, number);
-      await database.setValue(key, undefined).catch(() => undefined);
-    }
+    await migrateVerified(database, this.store);
     await this.#read();
   }
 

@@ -4,6 +4,7 @@ import type { Member, Millis, OwnSection, Person, Thread } from "../model.js";
 import type { Hole } from "../messages/holes.js";
 import type { Tally } from "../threads/counts.js";
 import { rowsIn, type Databases, type Tables } from "../../storage/tables.js";
+import { upgradeThread } from "./migrations.js";
 
 export interface StoredThread extends Thread {
   /** Where messages may be missing on this device. */
@@ -105,13 +106,9 @@ export class Database {
       rowsIn<Person>(this.tables, "people"),
       this.value<OwnSection[]>(SECTIONS),
     ]);
-    // Earlier releases stored threads without notes, pictures and tallies.
-    const upgraded = threads.map((thread) => {
-      const tally = { upTo: thread.newest, unread: thread.unread + (thread.held ?? 0), mentions: thread.mentioned ? 1 : 0, isPartial: thread.unreadPartial, arrivals: [] };
-      const isInDoubt = thread.unannounced || (!thread.tally && thread.mentioned);
-      return Object.assign({ notes: [], picture: null, tally }, thread, isInDoubt && { doubts: 1, unannounced: 0 });
-    });
-    return { threads: upgraded, people, sections };
+    // A request that was in flight when the engine stopped may have changed its thread.
+    const current = threads.map(upgradeThread).map((thread) => (thread.unannounced ? { ...thread, doubts: 1, unannounced: 0 } : thread));
+    return { threads: current, people, sections };
   }
 
   put<N extends keyof Stores>(store: N, rows: readonly Stores[N][]): Promise<void> {

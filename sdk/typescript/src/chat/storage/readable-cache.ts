@@ -5,17 +5,8 @@
 // Invariants: an outdated response never undoes an edit or a deletion. A change of history can undo an edit, but not a deletion.
 
 import type { KeptMessage } from "../../encryption/types.js";
-import {
-  apply,
-  isGone,
-  isNewer,
-  withMetadata,
-  type ChangeFrame,
-  type ClearText,
-  type PlainCache,
-  type Queued,
-} from "../../messages/cleartext.js";
-import { rowsIn, type RowChange, type Tables } from "../../storage/tables.js";
+import { apply, isGone, isNewer, withMetadata, type ChangeFrame, type PlainCache } from "../../messages/cleartext.js";
+import type { RowChange, Tables } from "../../storage/tables.js";
 import { Turns } from "../files/turns.js";
 import { END } from "../messages/holes.js";
 import type { Database } from "./database.js";
@@ -46,14 +37,6 @@ export class ReadableCache implements PlainCache {
     private readonly generation: () => number = () => 0,
   ) {
     this.tables = database.open(".readable", { messages: null, queue: "clientSeq", values: null });
-  }
-
-  /** Moves the unsent messages of earlier releases to the outbox. They keep their numbers, so the server recognizes a repeated send. */
-  async migrateQueue(plain: ClearText): Promise<void> {
-    for (const queued of await rowsIn<Queued>(this.tables, "queue")) {
-      await plain.put(queued);
-      await this.tables.write([["queue", queued.clientSeq]], true);
-    }
   }
 
   async store(messages: readonly KeptMessage[], isResponse = false): Promise<KeptMessage[]> {
