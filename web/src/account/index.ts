@@ -5,6 +5,7 @@ import { Retry } from "#sdk/chat/retry";
 import { startEngine } from "#sdk/chat/start";
 import { isDeactivation } from "#sdk/chat/failure";
 import { Database, deleteDatabases } from "#sdk/chat/storage/database";
+import { withDeferred } from "#sdk/chat/tabs/deferred";
 import { listHandlers } from "#sdk/chat/tabs/list-handlers";
 import type { Running, Start } from "#sdk/chat/tabs/link";
 import { ACCOUNT_DELETED } from "#sdk/realtime/live";
@@ -12,7 +13,6 @@ import { Api, Servers } from "messenger-sdk";
 import { CallError, Chat, type Change } from "messenger-sdk/chat";
 import { openEncryption } from "messenger-sdk/encryption";
 import { databases, keepInMemory } from "./databases";
-import { withDeferred } from "./deferred";
 import { identityOf } from "./identity";
 import { serversOf } from "./servers";
 
@@ -139,7 +139,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     await signedOut();
     return null;
   };
-  const handlers = withDeferred({ ...listHandlers(engine), signOut }, async () => (await import("./deferred-handlers")).deferredHandlers(engine, deleting));
+  const handlers = withDeferred({ ...listHandlers(engine), signOut }, async () => (await import("./deferred-handlers")).deferredHandlers(engine, deleting), true);
   engine.core.connect();
   return { handlers, stop };
 }

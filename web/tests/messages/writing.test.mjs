@@ -45,8 +45,10 @@ async function reloadFully(page) {
   const record = (request) => /\/assets\/(?!worker-).*\.js$/.test(request.url()) && urls.push(request.url());
   page.on("request", record);
   await page.reload();
-  const names = ["usernames", "extras", "highlight", "paste", "on-demand"];
-  await eventually("the modules are requested", () => names.every((name) => urls.some((url) => url.includes(`/assets/${name}-`))));
+  const count = (name) => new Set(urls.filter((url) => url.includes(`/assets/${name}-`))).size;
+  const names = ["extras", "highlight", "paste", "on-demand"];
+  // The engine and the components each have a chunk that is named `offline`.
+  await eventually("the modules are requested", () => count("offline") === 2 && names.every(count));
   page.off("request", record);
   // An import of a requested module resolves when its dependencies have arrived too.
   await page.evaluate((urls) => Promise.all(urls.map((url) => import(url).then(() => undefined))), urls);

@@ -29,7 +29,7 @@ function messageItems(ui: Ui, message: Message): MenuItem[] {
 }
 
 function threadItems(ui: Ui, { id, left }: Thread): MenuItem[] {
-  return left ? [] : [{ icon: "bell", label: wordsIn(ui).notifications, run: () => ui.openDialog(<LevelDialog id={id} />) }];
+  return left ? [] : [{ icon: moreIcons.bell, label: wordsIn(ui).notifications, run: () => ui.openDialog(<LevelDialog id={id} />) }];
 }
 
 /** A snoozed reminder gets a new key when it is due again. */

@@ -41,7 +41,7 @@ export function Links({ selected, onSelect }: ViewLinksProps): ReactElement {
   return (
     <div className="view-links">
       {!inbox.unsupported && entry("inbox", moreIcons.inbox, inbox.data?.items.length ?? 0, words.unreadItems, Boolean(inbox.data?.cursor))}
-      {!inbox.unsupported && entry("unread", "unread", unread, words.unreadChats)}
+      {!inbox.unsupported && entry("unread", moreIcons.unread, unread, words.unreadChats)}
       {!reminders.unsupported && entry("later", moreIcons.bookmark, due + failed, words.dueItems)}
     </div>
   );

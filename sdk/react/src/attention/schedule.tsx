@@ -7,7 +7,7 @@ import { useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { IconButton } from "../shared/icons.js";
-import { wordsOf } from "../strings/words.js";
+import { conversationWords } from "../strings/conversation.js";
 import { TimeDialog, TimeField, useTimeAction } from "./time-dialog.js";
 import { dateAndTime, fromField, PRESETS, toField } from "./times.js";
 import { wordsIn } from "./words.js";
@@ -30,7 +30,7 @@ export function ScheduleButton({ thread, root, text, onScheduled }: ScheduleButt
     notify(words.scheduledFor(dateAndTime(locale, at)));
   };
   const open = (): void => {
-    if (mentionsOf(text).mentionAll && !may(thread, me, "mention_all")) notify(wordsOf(t).adminsMentionAll);
+    if (mentionsOf(text).mentionAll && !may(thread, me, "mention_all")) notify(conversationWords(t).adminsMentionAll);
     else openDialog(<TimeDialog title={words.schedule} onPick={schedule} />);
   };
   return <IconButton icon="clock" label={words.schedule} onClick={open} />;

@@ -5,6 +5,7 @@ import { useMemo, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { ask } from "../shared/dialog.js";
+import { wordsOf } from "../strings/words.js";
 import type { ViewProps } from "./public.js";
 import { ActionButton, Content, destinationOf, Excerpt, Frame, Items, useChatNames } from "./view.js";
 import { report, wordsIn } from "./words.js";
@@ -30,7 +31,7 @@ export function UnreadView({ onOpen, onBack }: ViewProps): ReactElement {
                   <bdi>{item.root ? words.threadIn(nameOfChat(item.thread)) : nameOfChat(item.thread)}</bdi>
                 </button>
               </h3>
-              <ActionButton label={t.markRead} onClick={() => report(ui, markItemRead(chat, item))} />
+              <ActionButton label={wordsOf(t).markRead} onClick={() => report(ui, markItemRead(chat, item))} />
             </div>
             {item.messages.map((message) => (
               <Excerpt key={message.id} by={message} at={message.at} onOpen={() => onOpen(destinationOf(message))}>

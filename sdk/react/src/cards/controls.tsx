@@ -139,7 +139,7 @@ function ValueButton(props: ControlProps<Valued>): ReactElement {
     void (clicks.pending ?? openDialog(<ValueDialog title={name} element={element} chosen={chosen} onApply={choose} />));
   return (
     <button type="button" className="button" aria-haspopup="dialog" {...stateOf(props)} onClick={open}>
-      <Icon name={source === "users" ? "person" : source ? "hash" : "clock"} size={16} />
+      <Icon name={source === "users" ? moreIcons.person : source ? "hash" : "clock"} size={16} />
       {labels && <span className="sr">{name}: </span>}
       <bdi>{labels || name}</bdi>
     </button>

@@ -1,25 +1,25 @@
 // Where messages are written.
 
 import { mentionsOf } from "messenger-sdk";
-import { may, rejectionOf, slowModeOf, type Message } from "messenger-sdk/chat";
+import { may, slowModeOf } from "messenger-sdk/chat";
 import { endsInFence } from "messenger-sdk/text";
 import type * as React from "react";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "react";
 import { extensionsOf } from "../attention/extensions.js";
 import { extrasChunk, filesChunk } from "../chunks.js";
 import { useApp } from "../conversation/apps.js";
-import { guardUnload, paneOf, panesOf, stepFocus, useComposerMode } from "../conversation/pane.js";
+import { paneOf, panesOf, stepFocus, useComposerMode } from "../conversation/pane.js";
 import { pickEmoji } from "../emoji/pick-emoji.js";
 import { useStore } from "../hooks/store.js";
 import { Attachments } from "../message/attachments.js";
-import { isClosed, useUi } from "../shared/context.js";
+import { useUi } from "../shared/context.js";
 import { focus, hasMouse } from "../shared/dom.js";
 import { Icon, IconButton } from "../shared/icons.js";
 import { hasCommand, isComposing, nativeOf } from "../shared/keys.js";
 import { useLazy, withLazy } from "../shared/lazy.js";
 import type { MenuEvent } from "../shared/overlays.js";
 import { replaceable } from "../shared/parts.js";
-import { wordsOf } from "../strings/words.js";
+import { conversationWords } from "../strings/conversation.js";
 import { preview } from "../text/preview.js";
 import { useDrop } from "./drop.js";
 import { post, type Written } from "./post.js";
@@ -53,7 +53,7 @@ function delimiterOf(event: React.KeyboardEvent): string | undefined {
 export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function ComposerForm({ thread, root, hidden, autoFocus }) {
   const ui = useUi();
   const { chat, t, fullPage, me, authorOf, titleOf, explain, fail, notify, duration } = ui;
-  const words = wordsOf(t);
+  const words = conversationWords(t);
   const [pane] = useState(() => paneOf(chat, thread.id, root));
   const [mode, onMode] = useComposerMode(thread.id, root);
   // `text` is the message as it is sent, and `typed` is what the field displays.
@@ -67,7 +67,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   const isCommand = !isEdit && text.startsWith("/");
   const mayComplete = /(?:^|[\s(])(?:#|:[\w+-])/.test(typed);
   const mayMention = AT.test(typed);
-  const extras = useLazy(extrasChunk, isCommand || mayComplete || mayMention || slowModeOf(thread, me) > 0);
+  const extras = useLazy(extrasChunk, isEdit || isCommand || mayComplete || mayMention || slowModeOf(thread, me) > 0);
   /** The text that was last sent, saved as an edit or scheduled. */
   const [sent, setSent] = useState("");
 
@@ -141,22 +141,6 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
     postMessage(said, files ?? []);
   };
 
-  const saveEdit = (message: Message, said: string): void => {
-    const before = currentDraft();
-    const saving = chat.call("edit", { thread: thread.id, id: message.id, text: said, reason: why.trim() }).then(() => setSent(said));
-    // An edit is not queued, so a reload would lose it.
-    saving.finally(guardUnload()).catch((error: unknown) => {
-      if (isClosed(error)) return;
-      const reason = words.editFailed((thread.readable ? rejectionOf(error) : undefined) ?? explain(error));
-      const reopen = (): void => onMode({ kind: "edit", message, text: said, reason: why });
-      if (pane.mode.peek()?.kind === "edit") return notify(reason);
-      // The edit is reopened only if that does not interrupt the user.
-      if (pane.mode.peek() || currentDraft() !== before) return notify(reason, { label: t.edit, run: reopen });
-      notify(reason);
-      reopen();
-    });
-  };
-
   const onScheduled = (): void => {
     setSent(finished(text));
     if (currentDraft() === text) setText("");
@@ -182,9 +166,12 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
       return;
     }
     if (mode?.kind === "edit") {
-      if (said !== mode.message.text) saveEdit(mode.message, finished(said));
-      leaveMode();
-      return;
+      if (said === mode.message.text) return leaveMode();
+      const saving = extrasChunk.loaded;
+      // The edit stays open until the code that saves it is loaded.
+      if (!saving) return withLazy(extrasChunk, () => pane.mode.peek() === mode && input.current?.form?.requestSubmit(), fail);
+      saving.saveEdit(ui, pane, { thread, message: mode.message, text: finished(said), reason: why, onSaved: setSent });
+      return leaveMode();
     }
     const [start = "", name] = COMMAND.exec(said) ?? [];
     if (name === undefined) return submit();

@@ -11,7 +11,7 @@ import { lowerBound } from "../shared/counts.js";
 import { Icon, IconButton } from "../shared/icons.js";
 import { KindMark } from "../shared/kind.js";
 import { replaceable, type ThreadProps } from "../shared/parts.js";
-import { wordsOf } from "../strings/words.js";
+import { conversationWords } from "../strings/conversation.js";
 import { preview } from "../text/preview.js";
 import { paneOf } from "./pane.js";
 
@@ -63,7 +63,7 @@ export const Pins = /* @__PURE__ */ replaceable("Pins", function Pins({ thread }
     >
       <Icon name="pin" size={18} />
       <span className="lines">
-        <span className="small name">{wordsOf(t).pinnedCount((at % pins.length) + 1, pins.length)}</span>
+        <span className="small name">{conversationWords(t).pinnedCount((at % pins.length) + 1, pins.length)}</span>
         <span className="clip small" dir="auto">
           {message === undefined ? "…" : message === null ? t.unavailable : preview(ui, message)}
         </span>
@@ -86,7 +86,7 @@ export const UnreadReplies = /* @__PURE__ */ replaceable("UnreadReplies", functi
   return (
     <button type="button" className="pins" onClick={onOpen}>
       <Icon name="thread" size={18} />
-      <span className="grow small name">{lowerBound(wordsOf(t).unreadReplies(count), isPartial)}</span>
+      <span className="grow small name">{lowerBound(conversationWords(t).unreadReplies(count), isPartial)}</span>
       <Icon name="forward" size={18} />
     </button>
   );

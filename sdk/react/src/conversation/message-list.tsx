@@ -15,7 +15,7 @@ import { Icon } from "../shared/icons.js";
 import { useLazy } from "../shared/lazy.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
-import { wordsOf } from "../strings/words.js";
+import { conversationWords } from "../strings/conversation.js";
 import { useHistory } from "./history.js";
 import { useJump, useTarget } from "./jump.js";
 import { paneOf } from "./pane.js";
@@ -48,7 +48,11 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
       </strong>
       {thread.channel && thread.about && <p dir="auto">{thread.about}</p>}
       <span className="quiet small">
-        {joinedLate(thread, me) ? wordsOf(t).joinedLate : thread.channel ? wordsOf(t).channelBeginning : wordsOf(t).beginning}
+        {joinedLate(thread, me)
+          ? conversationWords(t).joinedLate
+          : thread.channel
+            ? conversationWords(t).channelBeginning
+            : conversationWords(t).beginning}
       </span>
       <span className="seal small">
         <Icon name={thread.readable ? "eye" : "lock"} size={15} />
@@ -210,7 +214,9 @@ export const Messages = /* @__PURE__ */ replaceable(
                 const { newDay, first, last: isLast } = place(rows, index);
                 // A user who joined later may also lack the messages that were sent while they were unverified.
                 if (row.kind === "before")
-                  return <p className="note">{joinedLate(thread, me) ? wordsOf(t).notShared : wordsOf(t).beforeDevice}</p>;
+                  return (
+                    <p className="note">{joinedLate(thread, me) ? conversationWords(t).notShared : conversationWords(t).beforeDevice}</p>
+                  );
                 if (row.kind === "note" || row.kind === "private")
                   return (
                     <>

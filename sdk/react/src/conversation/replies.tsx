@@ -20,9 +20,11 @@ import { focus, focused } from "../shared/dom.js";
 import { Icon, IconButton } from "../shared/icons.js";
 import { isComposing, nativeOf } from "../shared/keys.js";
 import { useLazy } from "../shared/lazy.js";
+import { moreIcons } from "../shared/more-icons.js";
 import { ConnectionNotice } from "../shared/notice.js";
 import { replaceable } from "../shared/parts.js";
 import { useHandlers } from "../shared/stable.js";
+import { conversationWords } from "../strings/conversation.js";
 import { wordsOf } from "../strings/words.js";
 import { useApp } from "./apps.js";
 import { useTarget } from "./jump.js";
@@ -127,7 +129,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
               aria-pressed={followed !== undefined}
               onClick={() => void attempt("replyThread", { root, following: followed === undefined })}
             >
-              <Icon name="bell" size={16} filled={followed !== undefined} />
+              <Icon name={moreIcons.bell} size={16} filled={followed !== undefined} />
               {followed === undefined ? words.follow : words.following}
             </button>
           )}
@@ -140,7 +142,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
           <VirtualList
             {...reading.props}
             estimate={(row) => estimate(row)}
-            label={wordsOf(t).replies(count)}
+            label={conversationWords(t).replies(count)}
             handle={list}
             onSeen={(row) => setSeen(row.upTo)}
             header={
@@ -169,7 +171,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
                     count === 0 ? (
                       words.noReplies
                     ) : (
-                      wordsOf(t).replies(count)
+                      conversationWords(t).replies(count)
                     )
                   ) : reading.isLoading || (!timeline.ready && !error) ? (
                     t.loading

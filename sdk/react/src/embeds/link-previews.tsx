@@ -5,7 +5,7 @@
 import type { LinkPreview } from "messenger-sdk";
 import { printable } from "messenger-sdk/text";
 import { useRef, type ReactElement } from "react";
-import { ownTarget } from "../message/reference.js";
+import { ownTarget } from "../message/own-link.js";
 import { useUi } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
 import { replaceable } from "../shared/parts.js";

@@ -4,6 +4,7 @@ import { useEffect, useState, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
 import { Icon } from "../shared/icons.js";
+import { listIcons } from "../shared/list-icons.js";
 import { perUser } from "../shared/local.js";
 import { replaceable } from "../shared/parts.js";
 import { emojiData } from "../strings/generated/registry.js";
@@ -62,7 +63,7 @@ export const EmojiPicker = /* @__PURE__ */ replaceable("EmojiPicker", function E
   return (
     <div className="emoji">
       <label className="search">
-        <Icon name="search" size={18} />
+        <Icon name={listIcons.search} size={18} />
         <input
           type="search"
           placeholder={words.emojiSearch}

@@ -3,7 +3,10 @@
 import { isMuted, type Thread, type ThreadSettings } from "messenger-sdk/chat";
 import { extensionsOf } from "../attention/extensions.js";
 import type { Ui } from "../shared/context.js";
+import { listIcons } from "../shared/list-icons.js";
+import { moreIcons } from "../shared/more-icons.js";
 import type { MenuItem } from "../shared/overlays.js";
+import { wordsOf } from "../strings/words.js";
 
 const FOREVER = Date.parse("9999-12-31T23:59:59Z");
 
@@ -11,12 +14,12 @@ export function muteItems(ui: Ui, thread: Thread): MenuItem[] {
   const { t, attempt } = ui;
   const mute = (until: number | null): void => void attempt("settings", { thread: thread.id, change: { mutedUntil: until } });
   const level = extensionsOf(ui.chat).peek().threadItems?.(ui, thread) ?? [];
-  if (isMuted(thread)) return [...level, { icon: "bell", label: t.unmute, run: () => mute(null) }];
+  if (isMuted(thread)) return [...level, { icon: moreIcons.bell, label: wordsOf(t).unmute, run: () => mute(null) }];
   const hour = 3_600_000;
   const choices: [string, () => number][] = [
     [t.hours(1), () => Date.now() + hour],
     [t.hours(8), () => Date.now() + 8 * hour],
-    [t.forever, () => FOREVER],
+    [wordsOf(t).forever, () => FOREVER],
   ];
   return [
     ...level,
@@ -28,12 +31,12 @@ export function markItem(ui: Ui, { id: thread, unread, unreadPartial, newest, ma
   const { t, attempt } = ui;
   const hasUnread = unread > 0 || unreadPartial;
   if (!hasUnread && !markedUnread)
-    return { icon: "unread", label: t.markUnread, run: () => void attempt("markUnread", { thread, on: true }) };
+    return { icon: moreIcons.unread, label: t.markUnread, run: () => void attempt("markUnread", { thread, on: true }) };
   const run = (): void => {
     if (hasUnread) void attempt("read", { thread, upTo: newest });
     if (markedUnread) void attempt("markUnread", { thread, on: false });
   };
-  return { icon: "check", label: t.markRead, run };
+  return { icon: "check", label: wordsOf(t).markRead, run };
 }
 
 /** The menu of a row. `extra` follows the entry for favourites. */
@@ -44,7 +47,7 @@ export function threadItems(ui: Ui, thread: Thread, extra: MenuItem[] = []): (Me
     ...(thread.left || thread.state !== "accepted" ? [] : [markItem(ui, thread)]),
     { icon: "star", label: thread.favourite ? t.unfavourite : t.favourite, run: () => change({ favourite: !thread.favourite }) },
     ...extra,
-    { icon: "archive", label: thread.archived ? t.unarchive : t.archive, run: () => change({ archived: !thread.archived }) },
+    { icon: listIcons.archive, label: thread.archived ? t.unarchive : t.archive, run: () => change({ archived: !thread.archived }) },
     null,
     ...muteItems(ui, thread),
   ];

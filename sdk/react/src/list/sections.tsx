@@ -12,6 +12,7 @@ import { focus } from "../shared/dom.js";
 import { Icon } from "../shared/icons.js";
 import { moreIcons } from "../shared/more-icons.js";
 import { KindMark } from "../shared/kind.js";
+import { listIcons } from "../shared/list-icons.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
 import strings from "../strings/generated/sections.js";
 import { stringsOf } from "../strings/index.js";
@@ -115,7 +116,7 @@ function SectionDialog({ section, threads = [] }: { section?: OwnSection; thread
           </p>
         )}
         <label className="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input
             type="search"
             placeholder={words.find}

@@ -5,7 +5,7 @@
 import { isQuiet, isUnread, keepLoaded, type Section, type Thread } from "messenger-sdk/chat";
 import type * as React from "react";
 import { memo, useEffect, useMemo, useRef, useState, type ReactElement } from "react";
-import { workspaceChunk } from "../chunks.js";
+import { menusChunk, workspaceChunk } from "../chunks.js";
 import { useChat } from "../hooks/provider.js";
 import { useStore } from "../hooks/store.js";
 import { useUi } from "../shared/context.js";
@@ -15,7 +15,6 @@ import type { MenuEvent } from "../shared/overlays.js";
 import { useHandlers } from "../shared/stable.js";
 import sidebar from "../strings/generated/sidebar.js";
 import { stringsOf } from "../strings/index.js";
-import { threadItems } from "./actions.js";
 import { ListFrame } from "./frame.js";
 import { SidebarItem } from "./item.js";
 import type { ConversationListProps } from "./list.js";
@@ -85,9 +84,15 @@ function Rows({ threads = [], selected, onSelect, hrefOf, children, ...props }: 
   const handlers = useHandlers({
     onSelect,
     onMenu: (event: MenuEvent, thread: Thread) =>
-      own
-        ? withLazyMenu(workspaceChunk, event, ({ moveItem }, at) => openMenu(at, threadItems(ui, thread, [moveItem(ui, at, thread)])), fail)
-        : openMenu(event, threadItems(ui, thread)),
+      withLazyMenu(
+        menusChunk,
+        event,
+        ({ threadItems }, at) => {
+          if (own) withLazy(workspaceChunk, ({ moveItem }) => openMenu(at, threadItems(ui, thread, [moveItem(ui, at, thread)])), fail);
+          else openMenu(at, threadItems(ui, thread));
+        },
+        fail,
+      ),
   });
   const toggle = (key: string): void => {
     const next = collapsed.includes(key) ? collapsed.filter((other) => other !== key) : [...collapsed, key];

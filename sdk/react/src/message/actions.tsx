@@ -1,8 +1,7 @@
 // What the user can do with a message.
 
-import { isSaid, type Message, type Thread } from "messenger-sdk/chat";
+import type { Message, Thread } from "messenger-sdk/chat";
 import { menusChunk } from "../chunks.js";
-import { pickEmoji } from "../emoji/pick-emoji.js";
 import type { Ui } from "../shared/context.js";
 import { withLazyMenu } from "../shared/lazy.js";
 import type { MenuEvent, MenuItem } from "../shared/overlays.js";
@@ -31,18 +30,10 @@ export function handlersIn({ onForward, onShowDetails, onShowEdits, onModerate, 
   return { onForward, onShowDetails, onShowEdits, onModerate, messageMenu };
 }
 
-export const canReact = (thread: Thread, message: Message): boolean =>
-  message.outgoing === null && !message.lost && isSaid(message) && !thread.left && !thread.channel?.archived;
-
 export function toggleReaction(ui: Ui, message: Message, emoji: string): void {
   const { me, attempt } = ui;
   const isOn = message.reactions.some((reaction) => reaction.emoji === emoji && reaction.by.includes(me ?? ""));
   void attempt("react", { thread: message.thread, id: message.id, emoji, on: !isOn });
-}
-
-export function pickReaction(ui: Ui, event: MenuEvent, message: Message): void {
-  const { t } = ui;
-  pickEmoji(ui, event, t.react, (emoji) => toggleReaction(ui, message, emoji));
 }
 
 export function openActions(ui: Ui, event: MenuEvent, thread: Thread, message: Message, actions: MessageActions): void {

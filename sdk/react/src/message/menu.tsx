@@ -18,7 +18,8 @@ import limits from "../strings/generated/limits.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
 import { wordsOf } from "../strings/words.js";
-import { canReact, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
+import { toggleReaction, type MessageActions } from "./actions.js";
+import { canReact, pickReaction } from "./tools.js";
 
 const QUICK = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 
@@ -48,13 +49,13 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
     run: () => void copy(ui, channelsToTyped(toTyped(message.text))),
   };
   if (message.outgoing !== null) {
-    const discard: MenuItem = { icon: moreIcons.trash, label: t.discard, danger: true, run: () => void attempt("discard", at) };
+    const discard: MenuItem = { icon: moreIcons.trash, label: wordsOf(t).discard, danger: true, run: () => void attempt("discard", at) };
     const retry: MenuItem = { icon: "send", label: t.retry, run: () => void attempt("resend", at) };
     return [message.outgoing === "failed" && retry, copied, discard].filter((item) => item !== false);
   }
   const info: MenuItem | false = actions.onShowDetails !== undefined && {
     icon: moreIcons.info,
-    label: t.info,
+    label: wordsOf(t).info,
     run: () => actions.onShowDetails?.(message),
   };
   const select: MenuItem | false = actions.onSelectMessage !== undefined && {
@@ -105,9 +106,9 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
       label: t.download,
       run: () => withLazy(filesChunk, ({ saveAll }) => void saveAll(ui, message), fail),
     },
-    may(thread, me, "pin") && (isPinned || maxPins > 0) && { icon: "pin", label: isPinned ? t.unpin : t.pin, run: pin },
+    may(thread, me, "pin") && (isPinned || maxPins > 0) && { icon: "pin", label: isPinned ? wordsOf(t).unpin : t.pin, run: pin },
     canMark && {
-      icon: "unread",
+      icon: moreIcons.unread,
       label: words.unreadFromHere,
       run: () => void attempt("markUnread", { thread: thread.id, on: true, from: message.id }),
     },
@@ -146,8 +147,8 @@ export function openMessageMenu(ui: Ui, event: MenuEvent, thread: Thread, messag
       <button
         type="button"
         role="menuitem"
-        aria-label={t.moreEmoji}
-        title={t.moreEmoji}
+        aria-label={wordsOf(t).moreEmoji}
+        title={wordsOf(t).moreEmoji}
         onClick={(event) => pickReaction(ui, event, message)}
       >
         <Icon name={moreIcons.plus} />

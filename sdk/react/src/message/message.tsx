@@ -14,23 +14,20 @@ import {
 import { printable } from "messenger-sdk/text";
 import type * as React from "react";
 import { memo, useEffect, useRef, useState, type ReactElement } from "react";
-import { cardsChunk, extrasChunk, filesChunk } from "../chunks.js";
-import { whyClosed } from "../composer/closed.js";
+import { cardsChunk, extrasChunk, menusChunk } from "../chunks.js";
 import { focusField } from "../conversation/pane.js";
 import { Emoji } from "../emoji/emoji.js";
 import { AuthorName, ProfileTrigger } from "../people/name.js";
 import { Avatar, hueOf } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
 import { lowerBound } from "../shared/counts.js";
-import { Icon, IconButton } from "../shared/icons.js";
+import { Icon } from "../shared/icons.js";
 import { useLazy } from "../shared/lazy.js";
 import { perUser } from "../shared/local.js";
 import { replaceable, type ThreadMessageProps } from "../shared/parts.js";
-import limits from "../strings/generated/limits.js";
-import { stringsOf } from "../strings/index.js";
-import { wordsOf } from "../strings/words.js";
+import { conversationWords } from "../strings/conversation.js";
 import { preview, spoken } from "../text/preview.js";
-import { canReact, openActions, pickReaction, toggleReaction, type MessageActions } from "./actions.js";
+import { openActions, toggleReaction, type MessageActions } from "./actions.js";
 import { Attachments } from "./attachments.js";
 import { BotParts } from "./bots.js";
 import { Embeds } from "./embeds.js";
@@ -39,6 +36,7 @@ import { Meta, Time } from "./meta.js";
 import { DateSeparator } from "./notes.js";
 import { useReferenced } from "./referenced.js";
 import { MessageText } from "./rich-text.js";
+import type { ToolsProps } from "./tools.js";
 
 /** How long a finger rests until it asks for the menu. */
 const HOLD_MS = 450;
@@ -70,7 +68,7 @@ export function ReplyCount({
   return (
     <button type="button" className="reply-count link" onClick={() => actions.openReplies?.(root)}>
       <Icon name="thread" size={16} />
-      {wordsOf(t).replies(count)}
+      {conversationWords(t).replies(count)}
       {unread === 0 && unreadPartial && <span className="count dot" role="img" aria-label={t.unread} />}
       {unread > 0 && (
         <span className="count">
@@ -78,7 +76,7 @@ export function ReplyCount({
             {mentions > 0 && "@ "}
             {lowerBound(unread, unreadPartial)}
           </span>
-          <span className="sr">, {lowerBound(wordsOf(t).unreadReplies(unread), unreadPartial)}</span>
+          <span className="sr">, {lowerBound(conversationWords(t).unreadReplies(unread), unreadPartial)}</span>
         </span>
       )}
     </button>
@@ -155,34 +153,11 @@ function Body({ thread, message }: ThreadMessageProps): ReactElement {
   }
 }
 
-/** Explains why a message has not been sent. */
-function Unsent({ thread, message }: { thread: Thread; message: Message }): ReactElement | null {
-  const ui = useUi();
-  const { t, sentence, attempt } = ui;
-  const { outgoing, error } = message;
-  const files = useLazy(filesChunk, message.files.length > 0 || error === "behind_upload");
-  const extras = useLazy(extrasChunk, error === "nobody" || error === "keys_changed");
-  if (outgoing === null || error === null) return null;
-  if (outgoing === "waiting") {
-    if (error === "slow_mode") return <p className="held">{stringsOf(t, limits).slowModeHeld}</p>;
-    if (error === "behind_upload") return files ? <files.BehindUpload message={message} /> : null;
-    if (error === "nobody") return extras ? <extras.Held thread={thread} /> : null;
-    if (error === "keys_changed") return extras ? <extras.HeldForKeys thread={thread} /> : <p className="held">{sentence(error)}</p>;
-    return <p className="held">{wordsOf(t).delayed(t.delays[error] ?? wordsOf(t).failedWith(error))}</p>;
-  }
-  const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;
-  const reason =
-    given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? wordsOf(t).failedWith(error);
-  const isFinal = error === "user_deleted";
-  return (
-    <button
-      type="button"
-      className="again"
-      onClick={() => void attempt(isFinal ? "discard" : "resend", { thread: message.thread, id: message.id })}
-    >
-      {reason} <span className="link">{isFinal ? t.discard : t.retry}</span>
-    </button>
-  );
+function Unsent({ thread, message }: ThreadMessageProps): ReactElement | null {
+  const { sentence } = useUi();
+  const extras = useLazy(extrasChunk);
+  const reason = sentence(message.error ?? "");
+  return extras ? <extras.UnsentReason thread={thread} message={message} /> : reason ? <p className="held">{reason}</p> : null;
 }
 
 const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ message }) {
@@ -200,7 +175,7 @@ const Reactions = /* @__PURE__ */ replaceable("Reactions", function Reactions({ 
             .slice(0, 20)
             .map((user) => (user === me ? t.you : nameOf(user)))
             .join(", ")}
-          aria-label={wordsOf(t).reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
+          aria-label={conversationWords(t).reactionWith(emoji, by.length) + (isWaiting(emoji) ? `. ${t.waiting}` : "")}
           disabled={message.lost}
           onClick={() => toggleReaction(ui, message, emoji)}
         >
@@ -223,25 +198,9 @@ function Rejected({ message }: { message: Message }): ReactElement | null {
 /** Only the message under the pointer or with the focus renders its buttons. `release` removes them. */
 const pointerOf = /* @__PURE__ */ perUser((): { release?: () => void } => ({}));
 
-function Tools({ thread, message, actions }: { thread: Thread; message: Message; actions: MessageActions }): ReactElement | null {
-  const ui = useUi();
-  const { t } = ui;
-  return (
-    <span className="tools">
-      {canReact(thread, message) && (
-        <>
-          <IconButton icon="smile" label={t.react} onClick={(event) => pickReaction(ui, event, message)} />
-          {actions.reply !== undefined && whyClosed(ui, thread) === null && (
-            <>
-              <IconButton icon="reply" label={t.reply} onClick={() => actions.reply?.(message)} />
-              <IconButton icon="thread" label={t.replyInThread} onClick={() => actions.openReplies?.(message.rootId ?? message.id)} />
-            </>
-          )}
-        </>
-      )}
-      <IconButton icon="more" label={t.messageActions} onClick={(event) => openActions(ui, event, thread, message, actions)} />
-    </span>
-  );
+function Tools(props: ToolsProps): ReactElement | null {
+  const menus = useLazy(menusChunk);
+  return menus ? <menus.MessageTools {...props} /> : null;
 }
 
 export interface MessageProps {
@@ -407,7 +366,7 @@ const MessageBubble = /* @__PURE__ */ replaceable(
           {message.unsentReactions?.some(({ error }) => error) && <Rejected message={message} />}
           {replies > 0 && <ReplyCount thread={thread} root={message.id} count={replies} actions={actions} />}
           {broadcast && rootId && cards && actions.openReplies && <cards.BroadcastLink onOpen={() => actions.openReplies?.(rootId)} />}
-          {message.error !== null && <Unsent thread={thread} message={message} />}
+          {message.error !== null && message.outgoing !== null && <Unsent thread={thread} message={message} />}
         </div>
         {isPointed && !isSelecting && <Tools thread={thread} message={message} actions={actions} />}
       </div>

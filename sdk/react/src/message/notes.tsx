@@ -1,38 +1,9 @@
 // Quiet lines between messages: what happened to a group, and the date.
 
-import type { Note } from "messenger-sdk/chat";
-import { useUi, type Ui } from "../shared/context.js";
+import { membershipChunk } from "../chunks.js";
+import { useUi } from "../shared/context.js";
+import { useLazy } from "../shared/lazy.js";
 import { replaceable } from "../shared/parts.js";
-import { wordsOf } from "../strings/words.js";
-
-function describe(ui: Ui, { kind, by, who, title }: Note, isChannel: boolean): string {
-  const { t, me, nameOf } = ui;
-  const name = (user: string): string | null => (user === me ? null : nameOf(user));
-  const notes = wordsOf(t).notes;
-  if (isChannel && (kind === "title" || kind === "about" || kind === "picture")) return notes.channel(name(by));
-  switch (kind) {
-    case "added":
-      if (by === "") return notes.receives(name(who));
-      return by === who ? notes.joined(name(who)) : notes.added(name(by), name(who));
-    case "removed":
-      if (by === "") return notes.receivesNoMore(name(who));
-      return by === who ? notes.left(name(who)) : notes.removed(name(by), name(who));
-    case "title":
-      return title === "" ? notes.untitled(name(by)) : notes.titled(name(by), title);
-    case "about":
-      return notes.described(name(by));
-    case "picture":
-      return title === "" ? notes.unpictured(name(by)) : notes.pictured(name(by));
-    case "admin":
-      return notes.admin(name(who));
-    case "dismissed":
-      return notes.dismissed(name(who));
-    case "rules":
-      return notes.rules(name(by));
-    case "continued":
-      return notes.continued;
-  }
-}
 
 export const DateSeparator = /* @__PURE__ */ replaceable("DateSeparator", function DateSeparator({ at }) {
   const { day } = useUi();
@@ -46,9 +17,11 @@ export const DateSeparator = /* @__PURE__ */ replaceable("DateSeparator", functi
 export const NoteRow = /* @__PURE__ */ replaceable("Note", function NoteRow({ note, isChannel }) {
   const ui = useUi();
   const { when } = ui;
+  const membership = useLazy(membershipChunk);
+  // The space keeps the height of the row until its text is loaded.
   return (
     <p className="note" title={when(note.at)}>
-      {describe(ui, note, isChannel)}
+      {membership?.describeNote(ui, note, isChannel) ?? "\u00a0"}
     </p>
   );
 });

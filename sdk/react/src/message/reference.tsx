@@ -2,8 +2,7 @@
 //
 // Invariant: the sender's label never hides the destination, because the destination is always inside this chat.
 
-import type { Chat } from "messenger-sdk/chat";
-import { channelName, linkTo, targetOf, type LinkTarget } from "messenger-sdk/text";
+import { channelName, linkTo, type LinkTarget } from "messenger-sdk/text";
 import type * as React from "react";
 import { useContext, type ReactElement } from "react";
 import { useStore } from "../hooks/store.js";
@@ -11,12 +10,6 @@ import { useUi } from "../shared/context.js";
 import { AppearanceContext } from "../shared/surface.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
-
-/** Returns the target of a link into this chat. A known thread counts under any address, because each node can have its own. */
-export function ownTarget(chat: Chat, linkBase: string | undefined, href: string): LinkTarget | null {
-  const { base, ...target } = targetOf(href) ?? { thread: "" };
-  return linkBase !== undefined && (base === linkBase || chat.threads.peek().has(target.thread)) ? target : null;
-}
 
 /** `label` is empty for a bare address. */
 export function Reference({ target, label }: { target: LinkTarget; label: string }): ReactElement {

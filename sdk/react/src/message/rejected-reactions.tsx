@@ -20,7 +20,7 @@ export function RejectedReactions({ message: { thread, id, unsentReactions = [] 
               </button>
               {" · "}
               <button type="button" className="link" onClick={() => void attempt("discard", { thread, id, emoji })}>
-                {t.discard}
+                {wordsOf(t).discard}
               </button>
             </p>
           ),

@@ -9,7 +9,7 @@ import { ProfileTrigger } from "../people/name.js";
 import { useUi, type Ui } from "../shared/context.js";
 import { replaceable } from "../shared/parts.js";
 import { CodeBlock } from "./code.js";
-import { ownTarget, Reference } from "./reference.js";
+import { OwnLink, ownTarget } from "./own-link.js";
 
 /** Characters of a long message that are shown at first. */
 const SHORT = 1500;
@@ -71,7 +71,7 @@ function link({ href, text, label = [], title }: Inline & Link, source: Source):
   const attributes = { href, target: "_blank", rel: "noopener noreferrer" };
   const name = label.map((part) => part.text).join("");
   const target = ownTarget(source.ui.chat, source.ui.linkBase, href);
-  if (target) return <Reference target={target} label={name === text ? "" : name} />;
+  if (target) return <OwnLink target={target} label={name === text ? "" : name} address={text} />;
   if (name === "" || (title === undefined && [name, `mailto:${name}`].includes(text))) return <a {...attributes}>{name || text}</a>;
   const host = /^\w+:\/*[^/?#]*/.exec(text)?.[0] ?? text;
   // The browser's form of a host reveals letters of other scripts that resemble Latin ones, and encoded dots.

@@ -11,7 +11,7 @@ import { replaceable } from "../shared/parts.js";
 import people from "../strings/generated/people.js";
 import { stringsOf } from "../strings/index.js";
 import { AccountLabels } from "./name.js";
-import { useStatusDialog } from "./open.js";
+import { useStatusDialog } from "./edit-status.js";
 
 export interface ProfileCardProps {
   user: string;

@@ -1,8 +1,8 @@
-// Opens profile cards and the status form, which are loaded on demand.
+// Opens profile cards, which are loaded on demand.
 
 import { workspaceChunk } from "../chunks.js";
 import { useUi } from "../shared/context.js";
-import { withLazy, withLazyMenu } from "../shared/lazy.js";
+import { withLazyMenu } from "../shared/lazy.js";
 import type { MenuEvent } from "../shared/overlays.js";
 
 /** Returns a function that opens a user's profile card at the target of a click. */
@@ -15,10 +15,4 @@ export function useProfileCard(): (event: MenuEvent, user: string) => void {
       ({ ProfileCard }, at) => openMenu(at, [], <ProfileCard key={user} user={user} />, nameOf(user)),
       fail,
     );
-}
-
-/** Returns a function that opens the dialog in which the user sets their status. */
-export function useStatusDialog(): () => void {
-  const { openDialog, fail } = useUi();
-  return () => withLazy(workspaceChunk, ({ StatusDialog }) => openDialog(<StatusDialog />), fail);
 }

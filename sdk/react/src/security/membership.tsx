@@ -9,11 +9,12 @@ import { useUi, type Ui } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { Icon, IconButton } from "../shared/icons.js";
 import type { ThreadProps } from "../shared/parts.js";
+import { conversationWords } from "../strings/conversation.js";
 import catalogue from "../strings/generated/membership.js";
 import { stringsOf } from "../strings/index.js";
-import { wordsOf } from "../strings/words.js";
 import { ContinueButton, mustContinue, OpenContinuation } from "./continuation.js";
 
+export { describeNote } from "../text/notes.js";
 export { OpenContinuation };
 
 type Membership = Result<"membership">;
@@ -215,7 +216,7 @@ export function CannotSign({ thread, membership, hasAction = true }: StatusProps
   if (thread.continuedIn) {
     return (
       <p role="note">
-        {wordsOf(t).groupContinued} {hasAction && <OpenContinuation thread={thread} />}
+        {conversationWords(t).groupContinued} {hasAction && <OpenContinuation thread={thread} />}
       </p>
     );
   }

@@ -2,16 +2,14 @@
 
 import type * as React from "react";
 import type { ReactElement } from "react";
+import type { listIcons } from "./list-icons.js";
 import type { moreIcons } from "./more-icons.js";
 
 const PATHS = {
   back: "M15 5l-7 7 7 7",
   forward: "M9 5l7 7-7 7",
   down: "M12 5v14M6 13l6 6 6-6",
-  filter: "M4 7h16M7 12h10M10 17h4",
   close: "M6 6l12 12M18 6L6 18",
-  search: "M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14zM16 16l4.5 4.5",
-  compose: "M12 5H6a2 2 0 0 0-2 2v11a2 2 0 0 0 2 2h11a2 2 0 0 0 2-2v-6M17.5 3.9a1.8 1.8 0 0 1 2.6 2.6L12.5 14 9 15l1-3.5z",
   more: "M12 5.5v.01M12 12v.01M12 18.5v.01",
   send: "M5 12h9M4 4.5l17 7.5-17 7.5L6.5 12z",
   smile: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM8.5 14a4.2 4.2 0 0 0 7 0M9 9.5v.01M15 9.5v.01",
@@ -24,12 +22,9 @@ const PATHS = {
   check: "M5 12.5l4.5 4.5L19 7.5",
   checks: "M2.5 12.5L7 17l9-9.5M11.5 16.5l.5.5L21.5 7.5",
   alert: "M12 4L2.8 20h18.4zM12 10v4.5M12 17.3v.01",
-  bell: "M6 16.5V11a6 6 0 1 1 12 0v5.5l1.5 1.5h-15zM10 20.5a2.2 2.2 0 0 0 4 0",
   muted: "M8 6.5A6 6 0 0 1 18 11v4M6.2 9.5A6 6 0 0 0 6 11v5.5L4.5 18H17M10 20.5a2.2 2.2 0 0 0 4 0M4 4l16 16",
-  archive: "M3.5 5h17v4h-17zM5 9v10.5h14V9M10 13h4",
   star: "M12 4l2.5 5.2 5.7.8-4.1 4 1 5.7L12 17l-5.1 2.7 1-5.7-4.1-4 5.7-.8z",
   people: "M9 4.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM2.5 19.5a6.5 6.5 0 0 1 13 0M16 5a3.5 3.5 0 0 1 0 6.5M18 14.2a6.5 6.5 0 0 1 3.5 5.3",
-  person: "M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM4.5 20a7.5 7.5 0 0 1 15 0",
   lock: "M6 10.5h12V20H6zM8.5 10.5V8a3.5 3.5 0 0 1 7 0v2.5",
   leave: "M14 4.5H6a1 1 0 0 0-1 1v13a1 1 0 0 0 1 1h8M10.5 12H20M16.5 8.5L20 12l-3.5 3.5",
   block: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM5.7 5.7l12.6 12.6",
@@ -41,14 +36,13 @@ const PATHS = {
   at: "M12 8.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM15.5 8.5V13a2.5 2.5 0 0 0 5 0v-1a8.5 8.5 0 1 0-3.5 6.9",
   thread: "M5 5h14a1 1 0 0 1 1 1v9a1 1 0 0 1-1 1h-8l-4 4v-4H5a1 1 0 0 1-1-1V6a1 1 0 0 1 1-1zM8 9h8M8 12.5h5",
   share: "M14.5 6l5.5 5.5-5.5 5.5M20 11.5h-9a7 7 0 0 0-7 7",
-  unread: "M12 5H5a1 1 0 0 0-1 1v14l4-3h11a1 1 0 0 0 1-1v-5M18 3.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z",
 } as const;
 
 /** These icons are mirrored in a right-to-left layout. */
 const DIRECTIONAL = /^(?:back|forward|send|reply|share|leave)$/;
 
-/** The name of an icon above, or one of `moreIcons`. */
-export type IconName = keyof typeof PATHS | (typeof moreIcons)[keyof typeof moreIcons];
+/** The name of an icon above, or one of `listIcons` or `moreIcons`. */
+export type IconName = keyof typeof PATHS | (typeof listIcons)[keyof typeof listIcons] | (typeof moreIcons)[keyof typeof moreIcons];
 
 export function Icon({
   name,

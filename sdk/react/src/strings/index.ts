@@ -9,10 +9,10 @@ import { withOverrides } from "./merge.js";
 export const en = { ...brief, ...core, delays: core.delays as Record<string, string> };
 
 export type Strings = typeof en;
-export type AllStrings = Strings & Catalogues["extra"];
+export type AllStrings = Strings & Catalogues["conversation"] & Catalogues["extra"];
 type Subset<T> = { [K in keyof T]?: T[K] extends Record<string, unknown> ? Subset<T[K]> : T[K] };
 /** Any subset of the strings. Groups such as `errors` can also be partial. `features` holds the other catalogues, by name. */
-export type StringOverrides = Subset<AllStrings> & { features?: Subset<Omit<Catalogues, "brief" | "core" | "extra">> };
+export type StringOverrides = Subset<AllStrings> & { features?: Subset<Omit<Catalogues, "brief" | "core" | "conversation" | "extra">> };
 
 /** The default export of a module in `generated`. */
 export interface Catalogue<T> {
@@ -30,6 +30,12 @@ export function stringsOf<T extends object>(t: Strings, catalogue: Catalogue<T>)
   return (cache[catalogue.name] ??= withOverrides(catalogue.en, features?.[catalogue.name])) as T;
 }
 
+/** Returns a function that reads a catalogue whose translations and overrides are at the top level of `t`. */
+export function topLevel<T extends object>(english: T): (t: Strings) => T {
+  const cache = new WeakMap<Strings, T>();
+  return (t) => cache.get(t) ?? (cache.set(t, withOverrides(english, t)).get(t) as T);
+}
+
 /** Returns the key of `available` for a language tag: the tag itself, or else its language without the region. */
 export function matchLanguage(tag: string, available: object): string | undefined {
   return [tag, tag.replace(/-.*/, "").toLowerCase()].find((key) => Object.hasOwn(available, key));
@@ -39,8 +45,8 @@ const loaded: Record<string, object> = {};
 
 /** Loads the translation into a built-in language, in the form of overrides. */
 export async function loadTranslation(language: string): Promise<object> {
-  const { brief, core, extra, ...features } = (await translations[language]?.())?.default ?? {};
-  return (loaded[language] ??= { ...brief, ...core, ...extra, features });
+  const { brief, core, conversation, extra, ...features } = (await translations[language]?.())?.default ?? {};
+  return (loaded[language] ??= { ...brief, ...core, ...conversation, ...extra, features });
 }
 
 /** Returns English until the translation is loaded, and if it fails to load. */

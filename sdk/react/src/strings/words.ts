@@ -1,11 +1,5 @@
 import { en as extra } from "./generated/extra.js";
-import type { Strings } from "./index.js";
-import { withOverrides } from "./merge.js";
+import { topLevel } from "./index.js";
 
-const merged = new WeakMap<Strings, typeof extra>();
-
-/** Returns the strings of the parts that are loaded on demand. `t` already contains their translations. */
-export function wordsOf(t: Strings): typeof extra {
-  if (!merged.has(t)) merged.set(t, withOverrides(extra, t));
-  return merged.get(t) as typeof extra;
-}
+/** Returns the strings of the parts that are loaded on demand. No module of the initial bundle may import this. */
+export const wordsOf = /* @__PURE__ */ topLevel(extra);

@@ -9,13 +9,16 @@ import { indexedDatabases } from "../storage/indexeddb.js";
 import { storageIn, type Databases } from "../storage/tables.js";
 import type { Storage } from "../storage/types.js";
 import { Chat } from "./chat.js";
+import { loadOffline } from "./chunks.js";
 import { failureOf } from "./failure.js";
 import { deviceIdIn, identify, type TokenFunction } from "./identity.js";
 import { startEngine } from "./start.js";
 import { Database, deleteDatabases } from "./storage/database.js";
 import { CallError } from "./tabs/calls.js";
-import { handlersOf } from "./tabs/handlers.js";
+import { conversationHandlers } from "./tabs/conversation-handlers.js";
+import { withDeferred } from "./tabs/deferred.js";
 import { signOutTabs, type LinkedDevice } from "./tabs/link.js";
+import { listHandlers } from "./tabs/list-handlers.js";
 
 /** The module `messenger-sdk/encryption`. */
 export interface EncryptionModule {
@@ -101,7 +104,9 @@ export function createChat({ server, token, session, user, encryption, holdForVe
           database: new Database(databases, accountOf(own)),
           isInMemory,
           openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
-          loadEncryptionClasses: encryption && (async () => (await import("./encryption-classes.js")).encryptionClasses),
+          // The classes open the key store, so its module is fetched at the same time.
+          loadEncryptionClasses:
+            encryption && (async () => (await Promise.all([import("./encryption-classes.js"), encryption()]))[0].encryptionClasses),
           forgetEncryption,
           holdForVerified,
           // Only encrypted history, which cannot be fetched again, justifies a prompt.
@@ -121,7 +126,9 @@ export function createChat({ server, token, session, user, encryption, holdForVe
           throw error;
         });
         if (!known) engine.core.connect();
-        return { handlers: handlersOf(engine), stop: () => engine.close().finally(release) };
+        const first = { ...listHandlers(engine), ...conversationHandlers(engine) };
+        const handlers = withDeferred(first, async () => (await loadOffline()).onDemandHandlers(engine));
+        return { handlers, stop: () => engine.close().finally(release) };
       },
     };
   }
@@ -130,7 +137,7 @@ export function createChat({ server, token, session, user, encryption, holdForVe
     // A known user is not identified again, because the token function may return another user's token by now.
     if (!identity) await device();
     const [own, { databases, isInMemory }] = [identity as Identity, home as Home];
-    const checking = import("./devices/sign-out-check.js").then(({ checkSignOut }) => checkSignOut(chat, force, () => device(own)));
+    const checking = loadOffline().then(({ checkSignOut }) => checkSignOut(chat, force, () => device(own)));
     await (force ? checking.catch(() => undefined) : checking);
     await session?.signOut();
     await close();

@@ -14,10 +14,11 @@ import type { Contents } from "../messages/contents.js";
 import { storageIn } from "../storage/tables.js";
 import type { Bots } from "./bots/index.js";
 import { ChangeQueue } from "./changes.js";
+import { loadBackground, loadOffline } from "./chunks.js";
 import type { Backup } from "./devices/backup.js";
 import type { KeyWarnings } from "./devices/key-warnings.js";
 import type { OwnDevices } from "./devices/own-devices.js";
-import { OwnKeys } from "./devices/own-keys.js";
+import type { OwnKeys } from "./devices/own-keys.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import type { DeviceFiles } from "./files/index.js";
 import { Frames } from "./frames.js";
@@ -42,7 +43,7 @@ import { ListSync } from "./threads/list-sync.js";
 import { reconciled } from "./threads/members.js";
 import type { Pinning } from "./threads/pinning.js";
 import { Reading } from "./threads/reading.js";
-import { mayContinue, withDeletion } from "./threads/threads.js";
+import { withDeletion } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -65,6 +66,7 @@ export class Engine {
   /** These three exist only with encryption. */
   readonly encryption: FullEncryption | undefined;
   readonly ownDevices: OwnDevices | undefined;
+  readonly ownKeys: OwnKeys | undefined;
   /** Set by `backupOf`, whose module is loaded once the device is connected. */
   backup: Backup | undefined;
   /** Set by {@link loadBots}. */
@@ -80,7 +82,6 @@ export class Engine {
   readonly revisions = new RevisionTracker(this);
   readonly reading = new Reading(this);
   readonly frames = new Frames(this);
-  readonly ownKeys = new OwnKeys(this);
   readonly push: (change: Change) => void;
   /** Publishes the waiting changes now. */
   readonly flush: () => void;
@@ -112,10 +113,11 @@ export class Engine {
   /** The message to be sent that pages were told of as the last of a thread, and how it stands. */
   readonly #lastToSend = new Map<string, string>();
   isClosed = false;
-  readonly #erasing = new Retry(() => this.hidden.sync());
+  readonly #erasing = new Retry(async () => {
+    if (this.hidden.isErasureDue()) await (await loadBackground()).eraseDeleted(this);
+  });
   readonly #continuing = new Retry(async () => {
-    const isDue = this.encryption && [...this.threads.values()].some((thread) => thread.isContinuing || mayContinue(thread, this.threads));
-    if (isDue) await (await import("./threads/continuation.js")).linkContinuations(this);
+    if (this.encryption) await this.#classes?.continueGroups(this);
   });
 
   constructor(
@@ -137,6 +139,7 @@ export class Engine {
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
     this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
+    this.ownKeys = encryption && classes && new classes.OwnKeys(this);
     this.#pinning = encryption && classes && new classes.Pinning(encryption);
     this.cache = new ReadableCache(database, () => this.lost.generation);
     this.core = new Core(access, {
@@ -150,7 +153,7 @@ export class Engine {
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
       resumeId: () => this.revisions.resumeId ?? "new",
-      defersKeyCheck: () => this.ownKeys.defersCheck(),
+      defersKeyCheck: () => this.ownKeys?.defersCheck() ?? false,
       onWake: () => {
         this.#runFiles();
         this.reactions?.wake();
@@ -170,7 +173,7 @@ export class Engine {
       onError: (error) => console.warn("Messenger could not maintain its encryption keys.", error),
       // Keys in memory are new at each start, and must replace the published ones.
       wasPublished: async () => encryption?.isPersistent === true && (await database.value(PUBLISHED)) === true,
-      onPublished: () => this.ownKeys.published(),
+      onPublished: async () => this.ownKeys?.published(),
       onState: (state) => {
         this.lists.disconnected();
         this.revisions.disconnected();
@@ -202,7 +205,7 @@ export class Engine {
   }
 
   loadReactions(): Promise<Reactions> {
-    return (this.#openingReactions ??= import("./messages/reactions.js")
+    return (this.#openingReactions ??= loadOffline()
       .then(async ({ Reactions }) => (this.reactions = new Reactions(this, await this.database.value(REACTIONS))))
       .catch((error: unknown) => {
         this.#openingReactions = undefined;
@@ -298,7 +301,7 @@ export class Engine {
   }
 
   async #loadFiles(): Promise<DeviceFiles> {
-    const { DeviceFiles } = await import("./files/index.js");
+    const { DeviceFiles } = await loadOffline();
     await this.database.setValue(HAS_FILES, true);
     const files = await DeviceFiles.open(this);
     this.openFiles = files;
@@ -495,9 +498,8 @@ export class Engine {
     const isOutdated = ({ holes }: StoredThread): boolean => holes.length === 1 && holes[0]?.after === "" && holes[0].before === END;
     this.held = new Set([...this.threads.values()].filter((thread) => thread.last !== null && !isOutdated(thread)).map(({ id }) => id));
     this.lists.connected();
-    // These modules could not be fetched once the device is offline.
+    // This fetches all modules of `offline.ts`, which would be impossible once the device is offline.
     this.loadReactions().catch(() => undefined);
-    import("./offline.js").then((it) => it.loadOfflineModules()).catch(() => undefined);
     this.reading.sending.start();
     this.#erasing.start();
     this.#continuing.start();

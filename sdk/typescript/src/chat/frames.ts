@@ -72,12 +72,12 @@ export class Frames {
         );
       case "device":
         if (frame.user_id === engine.user)
-          engine.ownKeys.loadBackup().then(
+          engine.ownKeys?.loadBackup().then(
             (backup) => backup?.devicesChanged(),
             () => undefined,
           );
         await engine.took(await engine.contents.take(frame));
-        if (frame.user_id === engine.user && engine.ownKeys.isPublished) engine.ownDevices?.check();
+        if (frame.user_id === engine.user && engine.ownKeys?.isPublished) engine.ownDevices?.check();
         return;
       case "caught_up":
         return this.#caughtUp(frame);
@@ -184,7 +184,7 @@ export class Frames {
     for (const what of await engine.revisions.take(frame.revisions)) engine.push({ t: "changed", what });
     engine.setConnection("online");
     engine.lists.start();
-    engine.ownKeys.caughtUp();
+    engine.ownKeys?.caughtUp();
   }
 
   /** Fetches a thread, and leaves it to a complete list if the request fails. */

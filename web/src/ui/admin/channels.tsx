@@ -18,6 +18,7 @@ import { ListEnd, usePaged, useSettled } from "../team/loading";
 import { keepName } from "../team/workspace-name";
 import { ChannelRetention } from "./channel-retention";
 import { act, admin, SearchField } from "./parts";
+import { listIcons } from "#react/shared/list-icons";
 
 type Settings = Partial<Pick<ManagedChannel, "visibility" | "default" | "archived">>;
 
@@ -63,7 +64,7 @@ function menuOf(channel: ManagedChannel, reload: () => void): (MenuItem | null)[
       ? { icon: "lock", label: ta().makePrivate, run: change({ visibility: "private" }) }
       : { icon: "eye", label: ta().makePublic, run: () => ask(ta().publicAsk(title), ta().publicHint, ta().makePublic, change({ visibility: "public" })) },
     { icon: "clock", label: tt().retention, run: () => openDialog(<ChannelRetention channel={channel} />) },
-    { icon: "archive", label: channel.archived ? ta().unarchive : ta().archive, run: channel.archived ? change({ archived: false }) : archive },
+    { icon: listIcons.archive, label: channel.archived ? ta().unarchive : ta().archive, run: channel.archived ? change({ archived: false }) : archive },
   ];
   return items.filter((item) => item !== false);
 }

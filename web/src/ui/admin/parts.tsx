@@ -11,6 +11,7 @@ import { api } from "../../state/api";
 import { call, explain, say, ui } from "../../state/store";
 import { copy } from "#react/shared/copy";
 import { Icon, IconButton } from "#react/shared/icons";
+import { listIcons } from "#react/shared/list-icons";
 
 export const DAY = 86_400;
 export const admin = new Administration(api);
@@ -78,7 +79,7 @@ export function SearchField({ label, value, onInput }: { label: string; value: s
   // The server accepts 256 bytes, and a UTF-16 code unit takes up to three.
   return (
     <label class="search">
-      <Icon name="search" size={18} />
+      <Icon name={listIcons.search} size={18} />
       <input type="search" placeholder={label} aria-label={label} maxLength={85} value={value} onInput={(event) => onInput(event.currentTarget.value)} />
     </label>
   );

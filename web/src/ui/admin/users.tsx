@@ -122,9 +122,9 @@ function Actions({ account, role, onChange, onDeleted }: ActionsProps): JSX.Elem
         {isAdmin && <Entry icon={moreIcons.link} label={words().title} open={() => openDialog(<UserLinks user={id} />)} />}
         {isAdmin && account.role === "user" && <GuestAccess account={account} onChange={onChange} />}
         {isAdmin && account.is_service === false && !account.is_guest && (
-          <Entry icon="bell" label={ta().makeService} open={() => ask(ta().serviceAsk(name), ta().serviceHint, ta().makeService, setService(true))} />
+          <Entry icon={moreIcons.bell} label={ta().makeService} open={() => ask(ta().serviceAsk(name), ta().serviceHint, ta().makeService, setService(true))} />
         )}
-        {isAdmin && account.is_service && <Entry icon="bell" label={ta().endService} open={setService(false)} />}
+        {isAdmin && account.is_service && <Entry icon={moreIcons.bell} label={ta().endService} open={setService(false)} />}
         {outranks && account.suspended && <Entry icon="check" label={ta().unsuspend} open={suspend(false)} />}
         {outranks && !account.suspended && <Entry icon="block" danger label={ta().suspend} open={() => ask(ta().suspendAsk(name), ta().suspendHint, ta().suspend, suspend(true))} />}
         {isAdmin && <Deactivation account={account} guarded={guarded} onChange={onChange} />}

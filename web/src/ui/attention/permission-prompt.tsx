@@ -8,6 +8,7 @@ import { tn } from "../../i18n/notifications";
 import { browserState } from "../../push/permission";
 import { preference } from "../../state/preferences";
 import { chat } from "../../state/store";
+import { moreIcons } from "#react/shared/more-icons";
 
 const ID = "notifications";
 const hasSent = signal(false);
@@ -28,7 +29,7 @@ export function PermissionPrompt(): JSX.Element | null {
     return null;
   return (
     <div class="offer" role="note">
-      <Icon name="bell" />
+      <Icon name={moreIcons.bell} />
       <span class="lines">
         <span class="small">{tn().prompt}</span>
         <button type="button" class="link" onClick={() => void turnOn()}>

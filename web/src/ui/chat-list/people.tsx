@@ -13,6 +13,7 @@ import { call, people } from "../../state/store";
 import { Dialog } from "../shared/dialog";
 import { ListEnd, usePaged, useSettled } from "../team/loading";
 import type { Page } from "../team/requests";
+import { listIcons } from "#react/shared/list-icons";
 
 async function load(query: string, cursor: string | null): Promise<Page<Person>> {
   if (query !== "") return { items: await call("findPeople", { query }), next: null };
@@ -51,7 +52,7 @@ export function People(): JSX.Element {
     <Dialog title={t().people}>
       <div class="picker directory">
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input
             ref={input}
             type="search"

@@ -24,6 +24,8 @@ import { EmailReminder } from "./email-reminder";
 import { openPage, withPages } from "../open-page";
 import { isComposing } from "#react/shared/keys";
 import { useLoaded } from "../shared/loaded";
+import { moreIcons } from "#react/shared/more-icons";
+import { listIcons } from "#react/shared/list-icons";
 
 type Filter = "all" | "unread" | "archived" | "requests";
 const filter = signal<Filter>("all");
@@ -134,7 +136,7 @@ function Requests(): JSX.Element | null {
   if (requested.value.length === 0 || filter.value === "requests") return null;
   return (
     <button type="button" class="requests" onClick={() => (filter.value = "requests")}>
-      <Icon name="person" />
+      <Icon name={moreIcons.person} />
       <span class="grow">{t().requestsHint(requested.value.length)}</span>
       <Icon name="forward" size={18} />
     </button>
@@ -147,13 +149,13 @@ const PARTS: Components = {
   Placeholder: () => null,
   EmptyList: () =>
     hasNoChats.value ? (
-      <Empty icon="compose" title={t().noChats} hint={t().noChatsHint}>
+      <Empty icon={listIcons.compose} title={t().noChats} hint={t().noChatsHint}>
         <button type="button" class="button main" onClick={() => openPage(({ NewChat }) => <NewChat />)}>
           {t().newChat}
         </button>
       </Empty>
     ) : (
-      <Empty icon="archive" title={t().noneHere} hint={t().noneHereHint} />
+      <Empty icon={listIcons.archive} title={t().noneHere} hint={t().noneHereHint} />
     ),
 };
 
@@ -191,16 +193,21 @@ export function ThreadList(): JSX.Element {
               </h1>
               {own !== null && <OwnStatus user={own.id} />}
             </div>
-            {hasDirectory && <IconButton icon="person" label={t().people} onClick={() => openPage(({ People }) => <People />)} />}
+            {hasDirectory && <IconButton icon={moreIcons.person} label={t().people} onClick={() => openPage(({ People }) => <People />)} />}
             {!isGuest.value && <IconButton icon="hash" label={t().browseChannels} onClick={browse} />}
-            <IconButton icon="compose" label={t().newChat} className="strong" onClick={() => openPage(({ NewChat }) => <NewChat />)} />
+            <IconButton
+              icon={listIcons.compose}
+              label={t().newChat}
+              className="strong"
+              onClick={() => openPage(({ NewChat }) => <NewChat />)}
+            />
           </>
         )}
       </header>
       {filter.value !== "requests" && (
         <div class="side-tools">
           <label class="search grow">
-            <Icon name="search" size={18} />
+            <Icon name={listIcons.search} size={18} />
             <input
               type="search"
               placeholder={t().search}
@@ -214,7 +221,9 @@ export function ThreadList(): JSX.Element {
             />
             {query.value !== "" && <IconButton icon="close" label={t().cancel} onClick={() => (query.value = "")} />}
           </label>
-          {text === "" && <IconButton icon="filter" label={t().filter} onClick={(event) => overlays.openMenu(event, filterItems())} />}
+          {text === "" && (
+            <IconButton icon={listIcons.filter} label={t().filter} onClick={(event) => overlays.openMenu(event, filterItems())} />
+          )}
         </div>
       )}
       {text === "" && (filter.value === "unread" || filter.value === "archived") && (

@@ -14,6 +14,7 @@ import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
 import { KindMark } from "#react/shared/kind";
 import { whyClosed } from "#react/composer/closed";
+import { listIcons } from "#react/shared/list-icons";
 
 const CHATS_MAX = 10;
 const LISTED = 50;
@@ -67,7 +68,7 @@ function Forward({ messages, onDone }: { messages: readonly Message[]; onDone: (
     <Dialog title={tm().forwardTitle(messages.length)} footer={footer}>
       <div class="picker">
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input ref={input} type="search" placeholder={tm().findChat} aria-label={tm().findChat} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
         </label>
         {chosen.some(isReadable) && messages.some(({ thread }) => !isReadable(thread)) && <p class="wrong" role="alert">{tm().becomesReadable}</p>}

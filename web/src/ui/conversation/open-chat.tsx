@@ -19,6 +19,7 @@ import { OnDemand } from "../shared/on-demand";
 import { loadExtras, openGallery, withExtras } from "./extras";
 import { useModeration } from "./moderation";
 import type { SelectionProps } from "./selection";
+import { listIcons } from "#react/shared/list-icons";
 
 /** The number of messages that one request can delete. */
 const SELECTED_MAX = 100;
@@ -55,7 +56,7 @@ function chatActions(id: string, select: () => void): MenuItem[] {
     { icon: "photo", label: t().media, run: () => openGallery(id) },
     ...((thread && extensionsOf(chat.peek()).peek().threadItems?.(ui.peek(), thread)) ?? []),
     { icon: moreIcons.select, label: t().selectMessages, run: select },
-    !thread?.left && { icon: "unread", label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
+    !thread?.left && { icon: moreIcons.unread, label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
     { icon: moreIcons.keyboard, label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
   ];
   return items.filter((item) => item !== false);
@@ -103,7 +104,7 @@ function Joined({ id }: { id: string }): JSX.Element {
       headerActions={
         <>
           <IconButton
-            icon="search"
+            icon={listIcons.search}
             label={t().searchChat}
             className="search-chat"
             onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={lastSearch} />)}

@@ -24,6 +24,7 @@ import { preference } from "../../state/preferences";
 import { go } from "../../state/route";
 import { sharing } from "../../state/share";
 import { account, call, chat, explain, ready, say, sorted, titleOf, ui } from "../../state/store";
+import { listIcons } from "#react/shared/list-icons";
 
 const LISTED = 50;
 const words = translated(strings);
@@ -63,7 +64,7 @@ function Chats({ disabled, onChoose }: { disabled: boolean; onChoose: (thread: T
   return (
     <>
       <label class="search">
-        <Icon name="search" size={18} />
+        <Icon name={listIcons.search} size={18} />
         <input
           type="search"
           placeholder={tm().findChat}

@@ -21,6 +21,7 @@ import { Dialog, openDialog } from "../shared/dialog";
 import { openChannel, Preview, useFoundChannels } from "../team/channels";
 import type { ChannelEntry } from "../team/requests";
 import "../team/team.css";
+import { listIcons } from "#react/shared/list-icons";
 
 const LIST = "switcher";
 const LISTED = 20;
@@ -109,7 +110,7 @@ export function Switcher({ current }: { current: string | undefined }): JSX.Elem
     <Dialog title={tm().switcher}>
       <div class="picker switcher">
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input
             ref={field}
             type="text"

@@ -28,6 +28,7 @@ import { RetentionEntry } from "../team/retention";
 import { ExportChat } from "./export-chat";
 import { Verify } from "./verify";
 import { Webhooks } from "./webhooks";
+import { listIcons } from "#react/shared/list-icons";
 
 const TTLS = [0, 3600, 86_400, 604_800, 2_419_200];
 
@@ -122,10 +123,10 @@ export function Details({ id }: { id: string }): JSX.Element | null {
       <ul class="entries">
         {thread.group && !thread.left && !isGuest.value && may(thread, me.value?.id, "edit_details") && <Action icon="edit" label={t().edit} run={() => openDialog(<Rename thread={thread} />)} />}
         <Action icon="photo" label={t().media} run={() => openGallery(id)} />
-        {!thread.left && <Action icon={isMuted(thread) ? "muted" : "bell"} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
+        {!thread.left && <Action icon={isMuted(thread) ? "muted" : moreIcons.bell} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
         <Action icon="star" label={thread.favourite ? t().unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
         {chat.value.sections.value && <Action icon={moreIcons.apps} label={stringsOf(t(), sections).moveTo} run={(event) => openMenu(event, sectionChoices(ui.value, thread))} />}
-        <Action icon="archive" label={thread.archived ? t().unarchive : t().archive} run={change({ archived: !thread.archived })} />
+        <Action icon={listIcons.archive} label={thread.archived ? t().unarchive : t().archive} run={change({ archived: !thread.archived })} />
         {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? t().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}
         {!thread.left && thread.state === "accepted" && <RetentionEntry thread={thread} />}
         {other !== null && !thread.readable && <Action icon={moreIcons.shield} label={td().verify} run={() => openDialog(<Verify user={other} />)} />}

@@ -10,6 +10,7 @@ import { Icon } from "#react/shared/icons";
 import { NO_CHOICES, type Choices } from "./choices";
 import { SearchFilters } from "./filters";
 import { Results, type Query } from "./results";
+import { listIcons } from "#react/shared/list-icons";
 
 /** `last` holds the query and the filters for as long as the conversation is open, so that the user can return to the results. */
 export function ChatSearch({ id, last }: { id: string; last: { query?: string; choices?: Choices } }): JSX.Element {
@@ -28,7 +29,7 @@ export function ChatSearch({ id, last }: { id: string; last: { query?: string; c
     <Dialog title={t().searchChat}>
       <div class="picker chat-search">
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input ref={input} type="search" placeholder={t().search} aria-label={t().searchChat} aria-describedby="search-scope" value={query} onInput={(event) => setQuery((last.query = event.currentTarget.value))} />
         </label>
         <p id="search-scope" class="quiet small">{threads.value.get(id)?.readable ? td().searchesServer : td().searchesDevice}</p>

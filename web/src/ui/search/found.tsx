@@ -13,6 +13,7 @@ import { Icon } from "#react/shared/icons";
 import { ChannelRow, useFoundChannels } from "../team/channels";
 import { ts } from "./filters";
 import { useFoundPeople } from "./people";
+import { listIcons } from "#react/shared/list-icons";
 
 interface Props {
   text: string;
@@ -35,7 +36,7 @@ export function Found({ text, threads, children, onSearch, onOpened }: Props): J
   return (
     <div class="scroller found">
       <button type="button" class="thread to-search" onClick={onSearch}>
-        <Icon name="search" />
+        <Icon name={listIcons.search} />
         <span class="grow name">{ts().title}</span>
         <Icon name="forward" size={18} />
       </button>

@@ -13,6 +13,7 @@ import { account } from "../../state/store";
 import { NO_CHOICES } from "./choices";
 import { SearchFilters, ts } from "./filters";
 import { Results, type Query } from "./results";
+import { listIcons } from "#react/shared/list-icons";
 
 const EMPTY: Query = { query: "", choices: NO_CHOICES };
 
@@ -37,7 +38,7 @@ export function SearchPage(): JSX.Element {
         <IconButton icon="back" className="to-list" label={t().back} onClick={() => go({ page: "list" })} />
         <h2 class="sr">{ts().title}</h2>
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input
             ref={input}
             type="search"

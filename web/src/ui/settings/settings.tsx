@@ -29,6 +29,7 @@ import { deviceName } from "#react/security/device-warning";
 import { explainPicture, PictureField, type Choice } from "../shared/picture-field";
 import { useValue } from "../team/loading";
 import { loadPrivacy, savePrivacy, type Privacy } from "./privacy";
+import { listIcons } from "#react/shared/list-icons";
 
 /** The browser's offer to install the page, while there is one. */
 interface InstallPrompt extends Event {
@@ -58,12 +59,12 @@ export function Settings(): JSX.Element {
       )}
       {durability.value !== "durable" && <p class="quiet small">{durability.value === "evictable" && !isWebKit() ? td().evictable : t().durability[durability.value]}</p>}
       <ul class="entries">
-        <Entry icon="person" label={td().account} open={page(<AccountPage />)} />
+        <Entry icon={moreIcons.person} label={td().account} open={page(<AccountPage />)} />
         <Entry icon="eye" label={td().appearance} open={page(<Appearance />)} />
-        <Entry icon="bell" label={td().notifications} open={page(<Notifications />)} />
+        <Entry icon={moreIcons.bell} label={td().notifications} open={page(<Notifications />)} />
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
         <Entry icon={moreIcons.device} label={td().sessions} open={page(<Sessions />)} />
-        <Entry icon="archive" label={td().backup} open={page(<BackupDialog />)} />
+        <Entry icon={listIcons.archive} label={td().backup} open={page(<BackupDialog />)} />
         {!isGuest.value && <AdminEntry />}
         {install !== null && <Entry icon={moreIcons.install} label={td().install} open={() => void install?.prompt()} />}
       </ul>

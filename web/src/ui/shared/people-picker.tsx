@@ -9,6 +9,7 @@ import { call, explain, me, nameOf, partner, people, sorted } from "../../state/
 import { AccountLabels } from "#react/people/name";
 import { Avatar } from "#react/shared/avatar";
 import { Icon } from "#react/shared/icons";
+import { listIcons } from "#react/shared/list-icons";
 
 interface Props {
   /** Several may be chosen. */
@@ -49,7 +50,7 @@ export function PeoplePicker({ chosen, without = [], onPick }: Props): JSX.Eleme
   return (
     <div class="picker">
       <label class="search">
-        <Icon name="search" size={18} />
+        <Icon name={listIcons.search} size={18} />
         <input ref={input} type="search" placeholder={td().findPeople} aria-label={td().findPeople} value={text} onInput={(event) => setText(event.currentTarget.value)} />
       </label>
       {chosen !== undefined && chosen.length > 0 && (

@@ -18,6 +18,7 @@ import { typed, useForm, Wrong } from "../shared/form";
 import { Icon } from "#react/shared/icons";
 import { ListEnd, Progress, usePaged, useSettled, useValue } from "./loading";
 import { channels, isServerAdmin, type ChannelEntry, type Visibility } from "./requests";
+import { listIcons } from "#react/shared/list-icons";
 
 const VISIBILITIES: readonly Visibility[] = ["public", "private"];
 
@@ -150,7 +151,7 @@ export function BrowseChannels(): JSX.Element {
     <Dialog title={t().browseChannels} footer={footer}>
       <div class="picker directory">
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input ref={input} type="search" maxLength={100} placeholder={tt().findChannels} aria-label={tt().findChannels} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
         </label>
         <ul class="people" aria-label={t().channels}>{list.items.map((channel) => <ChannelRow key={channel.id} channel={channel} />)}</ul>

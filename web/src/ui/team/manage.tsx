@@ -21,6 +21,7 @@ import { archiveChannel, askToArchive } from "./archive";
 import { LimitsEntry } from "./limits";
 import { ListEnd, perform, usePaged, useThreadChanges, type Paged } from "./loading";
 import { bans, channels, joinRequests, members, type UserRecord } from "./requests";
+import { listIcons } from "#react/shared/list-icons";
 
 const ACTIONS: readonly Action[] = ["post", "add_members", "pin", "edit_details", "mention_all"];
 
@@ -94,7 +95,7 @@ export function JoinRequestsBar({ id }: { id: string }): JSX.Element | null {
   if (length === 0) return null;
   return (
     <button type="button" class="pins waiting" onClick={() => openDialog(<JoinRequests id={id} />)}>
-      <Icon name="person" size={18} />
+      <Icon name={moreIcons.person} size={18} />
       <span class="grow small name">{tt().waiting(length)}</span>
       <Icon name="forward" size={16} />
     </button>
@@ -127,10 +128,10 @@ export function Manage({ thread }: { thread: Thread }): JSX.Element {
       <ul class="entries">
         {!channel?.archived && <Entry icon={moreIcons.settings} label={tt().permissions} open={() => openDialog(<Permissions id={id} />)} />}
         {!channel?.archived && <LimitsEntry thread={thread} />}
-        <Entry icon="person" label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
+        <Entry icon={moreIcons.person} label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
         <Entry icon="block" label={tt().bans} open={() => openDialog(<Bans id={id} />)} />
         {channel && <Entry icon="eye" label={channel.public ? tt().makePrivate : tt().makePublic} open={channel.public ? toPrivate : toPublic} />}
-        {channel && <Entry icon="archive" label={channel.archived ? tt().reopen : tt().archive} open={channel.archived ? update({ archived: false }) : archive} />}
+        {channel && <Entry icon={listIcons.archive} label={channel.archived ? tt().reopen : tt().archive} open={channel.archived ? update({ archived: false }) : archive} />}
       </ul>
     </section>
   );

@@ -28,6 +28,7 @@ import { PeoplePicker } from "../shared/people-picker";
 import { InviteLinks } from "./invite-links";
 import { ListEnd, perform, usePaged, useSettled, useThreadChanges } from "./loading";
 import { bans, members, type Page } from "./requests";
+import { listIcons } from "#react/shared/list-icons";
 
 /** A longer list has a search field. */
 const MANY = 15;
@@ -42,7 +43,7 @@ function menuOf(thread: Thread, { id: user, admin }: Member, onChange: () => voi
   const name = nameOf(user);
   const setAdmin = (isAdmin: boolean) => (): void => perform(members.setAdmin(thread.id, user, isAdmin), onChange);
   if (user === me.value?.id) return [{ icon: moreIcons.minus, label: tt().stepDown, run: () => ask(tt().stepDownAsk, tt().stepDownHint, tt().stepDown, setAdmin(false)) }];
-  const items: (MenuItem | null)[] = [{ icon: "compose", label: t().writeTo(name), run: () => void writeTo(user) }];
+  const items: (MenuItem | null)[] = [{ icon: listIcons.compose, label: t().writeTo(name), run: () => void writeTo(user) }];
   if (!thread.readable) items.push({ icon: moreIcons.shield, label: td().verify, run: () => openDialog(<Verify user={user} />) });
   if (!isAdminOf(thread)) return items;
   const remove = (): void => perform(call("removeMember", { thread: thread.id, user }), onChange);
@@ -142,7 +143,7 @@ export function Members({ thread }: { thread: Thread }): JSX.Element {
       <h3 class="part">{t().members(count)}</h3>
       {(count > MANY || query !== "") && (
         <label class="search">
-          <Icon name="search" size={18} />
+          <Icon name={listIcons.search} size={18} />
           <input type="search" placeholder={td().findMember} aria-label={td().findMember} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
         </label>
       )}

@@ -2,7 +2,15 @@
 
 import type { DeviceNews } from "../../index.js";
 import type { Engine } from "../engine.js";
-import { withRecipient } from "../threads/members.js";
+import type { StoredThread } from "../storage/database.js";
+
+/** Applies a change of recipients that the encryption reported. Returns the same thread if it already displays that change. */
+function withRecipient(thread: StoredThread, user: string, isRecipient: boolean): StoredThread {
+  const others = thread.members.filter(({ id }) => id !== user);
+  const isMember = others.length < thread.members.length;
+  if (isMember === isRecipient) return thread;
+  return { ...thread, members: isRecipient ? [...others, { id: user, admin: false, joined: Date.now() }] : others };
+}
 
 export function takeNews(engine: Engine, news: DeviceNews): void {
   if ("threadId" in news) {

@@ -6,6 +6,7 @@
 // restore.
 
 import type { Reload } from "../../realtime/position.js";
+import { loadBackground, loadOffline } from "../chunks.js";
 import type { Engine } from "../engine.js";
 import type { Millis } from "../model.js";
 import { Retry } from "../retry.js";
@@ -25,9 +26,9 @@ export class LostMessages {
   generation = 0;
   /** By message id. */
   readonly copies = new Map<string, LostCopy>();
-  readonly #reconciling = new Retry(async () => (await import("./reconcile.js")).reconcile(this.engine));
+  readonly #reconciling = new Retry(async () => (await loadBackground()).reconcile(this.engine));
   readonly #expiring = new Retry(async () => {
-    const next = await (await import("./expiry.js")).eraseExpired(this.engine);
+    const next = await (await loadOffline()).eraseExpired(this.engine);
     clearTimeout(this.#timer);
     if (next < Infinity && !this.engine.isClosed) this.#timer = setTimeout(() => this.expire(), Math.min(next - Date.now(), WAIT_MAX_MS));
   });

@@ -1,14 +1,11 @@
 // What remains of deleted messages: the ids of those that the user deleted for themselves, and the roots of deleted encrypted replies.
 //
-// Owns: their ids, erasing their local copies, and applying the deletions made on other devices.
+// Owns: their ids, and the previews that replace them.
 // Must not know: how a store keeps a message.
-// Invariant: a thread's `erased` count advances only after the copies are erased, so a crash repeats the work.
 
 import type { KeptMessage } from "../../index.js";
-import { NOTHING } from "../../messages/cleartext.js";
 import type { Notes } from "../../messages/marked.js";
 import type { Engine } from "../engine.js";
-import { setFollowed } from "../threads/followed.js";
 
 const HIDDEN = "hidden_messages";
 const ROOTS = "deleted_replies";
@@ -40,19 +37,9 @@ export class HiddenMessages {
     return this.#ids.has(id) || seq <= (this.engine.threads.get(threadId)?.cleared || -1);
   }
 
-  /** Hides messages that the server has already recorded as deleted for this user. */
-  async erase(thread: string, ids: readonly string[]): Promise<void> {
-    const { engine } = this;
+  async add(ids: readonly string[]): Promise<void> {
     for (const id of ids) this.#ids.add(id);
-    await engine.database.setValue(HIDDEN, [...this.#ids]);
-    for (const id of ids) {
-      // The server omits the reply thread of a root that the user cannot see.
-      setFollowed(engine, thread, id, undefined);
-      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
-      // The key store reports no change of a message that was deleted already.
-      const kept = await engine.contents.message(thread, id);
-      if (kept) await engine.took({ ...NOTHING, messages: [kept] });
-    }
+    await this.engine.database.setValue(HIDDEN, [...this.#ids]);
   }
 
   /** If a thread's last message is hidden or a reply, previews the latest visible message of the conversation itself. */
@@ -67,17 +54,10 @@ export class HiddenMessages {
     engine.set({ ...engine.thread(thread), ...reply, last: kept === undefined ? null : engine.shown(kept) });
   }
 
-  /** Applies the deletions that the threads' settings report and this device has not applied. */
-  async sync(): Promise<void> {
-    const { engine } = this;
-    for (const { id, left, erased = 0, deletedForMe = 0, cleared = 0, erasedSeq = 0 } of [...engine.threads.values()]) {
-      if (cleared > erasedSeq) await (await import("./cleared.js")).eraseCleared(engine, id, cleared);
-      if (left || erased >= deletedForMe) continue;
-      const { deletedSince } = await import("../../messages/deletions.js");
-      for await (const page of deletedSince(engine.api, id, erased, deletedForMe)) {
-        await this.erase(id, page.message_ids);
-        await engine.commit({ ...engine.thread(id), erased: page.count });
-      }
-    }
+  /** Whether the settings of a thread report deletions that this device has not applied. */
+  isErasureDue(): boolean {
+    return [...this.engine.threads.values()].some(
+      ({ left, erased = 0, deletedForMe = 0, cleared = 0, erasedSeq = 0 }) => cleared > erasedSeq || (!left && erased < deletedForMe),
+    );
   }
 }

@@ -1,5 +1,6 @@
 // History that an import adds to a thread while this device follows it.
 
+import { loadBackground } from "../chunks.js";
 import type { Engine } from "../engine.js";
 import { withImport } from "../threads/threads.js";
 
@@ -9,7 +10,7 @@ export async function takeImport(engine: Engine, id: string, last: string): Prom
   if (before === undefined || before.left || !before.readable) return;
   await engine.commit(withImport(before, last));
   if ((before.last?.id ?? "") < last) {
-    const preview = await import("./import-preview.js").catch(() => null);
+    const preview = await loadBackground().catch(() => null);
     await preview?.fetchImported(engine, id, last);
   }
   engine.push({ t: "imported", thread: id });

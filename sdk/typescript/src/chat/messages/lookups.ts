@@ -17,6 +17,7 @@ import { reactionsOf } from "../../messages/history.js";
 import { findGroups } from "../users/groups.js";
 import { passes } from "./filter.js";
 import { PATIENCE_MS, serverSearch } from "./server-search.js";
+import { unmentionedIn, withMembersMentioned } from "./usernames.js";
 
 /** The most matches that a search returns from this device. */
 const LOCAL_MAX = 500;
@@ -69,10 +70,10 @@ export function lookupHandlers(engine: Engine): Pick<Handlers, LookupCall> {
     async readableText({ thread, text }) {
       await engine.prepareSend(thread);
       if (!isReadable(thread)) throw new CallError("kind_changed", "the conversation is encrypted");
-      return (await import("./usernames.js")).withMembersMentioned(engine, thread, text);
+      return withMembersMentioned(engine, thread, text);
     },
 
-    unmentioned: async ({ thread, text }) => (await import("./usernames.js")).unmentionedIn(engine, thread, text),
+    unmentioned: async ({ thread, text }) => unmentionedIn(engine, thread, text),
     findGroups: async ({ thread, query }) => (await findGroups(engine, thread, query)).slice(0, GROUPS_MAX),
 
     kinds: async () => (await api.get("/v1/capabilities")).encryption,

@@ -11,6 +11,7 @@ import { CallError, type Args, type FileToSend, type Handlers } from "../tabs/ca
 import type { Engine } from "../engine.js";
 import { syncReplyThread } from "../threads/followed.js";
 import type { MessagingCall } from "../tabs/handlers.js";
+import { eraseMessages } from "./erasing.js";
 import type { Intake } from "./intake.js";
 import type { NewMessage } from "../files/uploads.js";
 import { withSettings } from "../threads/threads.js";
@@ -116,7 +117,7 @@ export function messagingHandlers(engine: Engine): Pick<Handlers, MessagingCall>
     async deleteForMe({ thread, ids }) {
       const known = ids.filter((id) => !engine.lost.has(id));
       if (known.length > 0) await api.post("/v1/threads/{thread_id}/deleted-for-me", { path: { thread_id: thread }, body: { message_ids: known } });
-      await engine.hidden.erase(thread, ids);
+      await eraseMessages(engine, thread, ids);
       return null;
     },
     async markUnread({ thread, on, onlyMarker, from }) {

@@ -8,6 +8,7 @@
 // Must not know: what is called.
 // Invariant: a tab that has lost the lock executes no further call of another tab, and publishes nothing.
 
+import { loadOffline } from "../chunks.js";
 import { failureOf } from "../failure.js";
 import type { Change } from "../model.js";
 import { CallError, type Args, type CallName, type Handlers, type Result } from "./calls.js";
@@ -166,7 +167,7 @@ export function connect({ sharedAs, start, once = [] }: LinkedDevice, { onChange
       if (!own.lock.signal.aborted && !isClosed) journal.remove(id);
     };
     await Promise.all(journal.entries().map(async (entry) => waiting.has(entry[0]) || repeat(entry)));
-    if (rejected.size > 0) await (await import("./rejected-sends.js")).keepTexts(journal, rejected, () => own.engine?.handlers);
+    if (rejected.size > 0) await (await loadOffline()).keepTexts(journal, rejected, () => own.engine?.handlers);
   };
 
   const answerLocally = (id: string, call: Waiting, own: Term, engine: Running): void => {

@@ -6,7 +6,7 @@ import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
 import { CallError, type Handlers } from "./calls.js";
 
-type ListCall = "snapshot" | "request" | "wantPeople" | "active" | "connect" | "presence" | "picture";
+export type ListCall = "snapshot" | "request" | "wantPeople" | "active" | "connect" | "presence" | "picture";
 
 export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
   const { api, core, people } = engine;

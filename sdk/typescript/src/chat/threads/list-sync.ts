@@ -10,6 +10,7 @@
 // Invariants: a doubt is stored before its frame is acknowledged, and is resolved while the device is online, with one request at a time.
 // Changes that no frame reveals are fetched by a periodic refresh. If the server sends no revisions, every connection refreshes.
 
+import { loadBackground } from "../chunks.js";
 import type { Engine } from "../engine.js";
 import { Retry } from "../retry.js";
 import type { StoredThread } from "../storage/database.js";
@@ -49,8 +50,8 @@ export class ListSync {
   /** The threads and unverified members that have caused a request on this connection. */
   readonly #checkedUnverified = new Set<string>();
   readonly #syncing = new Retry(() => this.#sync());
-  readonly #following = new Retry(async () => (await import("./followed-list.js")).loadFollowed(this.engine));
-  readonly #checking = new Retry(async () => (await import("./unlisted.js")).checkUnlisted(this.engine));
+  readonly #following = new Retry(async () => (await loadBackground()).loadFollowed(this.engine));
+  readonly #checking = new Retry(async () => (await loadBackground()).checkUnlisted(this.engine));
 
   constructor(private readonly engine: Engine) {}
 

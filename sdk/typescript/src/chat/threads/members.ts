@@ -65,11 +65,3 @@ export function withNote(thread: StoredThread, note: Note): StoredThread {
   const order = ({ seq, beforeReload }: Note): number => (beforeReload ? -1 : seq);
   return { ...thread, notes: [...notes, { ...note, at }].sort((a, b) => order(a) - order(b)).slice(-NOTES_MAX) };
 }
-
-/** Applies a change of recipients that the encryption reported. Returns the same thread if it already displays that change. */
-export function withRecipient(thread: StoredThread, user: string, isRecipient: boolean): StoredThread {
-  const others = thread.members.filter(({ id }) => id !== user);
-  const isMember = others.length < thread.members.length;
-  if (isMember === isRecipient) return thread;
-  return { ...thread, members: isRecipient ? [...others, { id: user, admin: false, joined: Date.now() }] : others };
-}

@@ -11,6 +11,7 @@ import { Entry } from "../../shared/entries";
 import { useForm, Wrong } from "../../shared/form";
 import { accountName, act, admin, dateOf } from "../parts";
 import { expiryOf, LastDay } from "./parts";
+import { moreIcons } from "#react/shared/more-icons";
 
 interface Props {
   account: ManagedAccount;
@@ -90,7 +91,7 @@ function GuestDialog({ account, reactivation, onChange }: Props & { reactivation
 
 export function GuestAccess({ account, onChange }: Props): JSX.Element {
   const open = (): void => openDialog(<GuestDialog account={account} onChange={onChange} />);
-  if (!account.is_guest) return <Entry icon="person" label={to().makeGuest} open={open} />;
+  if (!account.is_guest) return <Entry icon={moreIcons.person} label={to().makeGuest} open={open} />;
   const promote = (): void =>
     act(
       admin.makeMember(account.user_id).then(() => say(ta().roleSaved)),

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { withDeferred } from "./deferred";
+import { withDeferred } from "./deferred.js";
 
 test("calls wait for the deferred handlers and run in order, and the first handlers do not wait", async () => {
   const sent: string[] = [];
