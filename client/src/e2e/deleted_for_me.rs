@@ -1,4 +1,4 @@
-//! Messages that the user deleted for themselves.
+//! Messages that the user deleted for themselves, singly or by hiding their thread.
 //!
 //! Owns: erasing them from the store and the backup, and how many of a thread's deletions this device has applied.
 //! Must not know: how deletions are requested or reported.
@@ -16,6 +16,8 @@ use messenger_proto::ids::{ClientSeq, MessageId, ThreadId};
 const DELETED: Table = Table::new("deleted_for_me");
 /// By thread: the number of the server's deletions that were applied.
 const APPLIED: Table = Table::new("deleted_for_me_counts");
+/// By thread: the `seq` up to which its messages were erased because the user hid it.
+const CLEARED: Table = Table::new("cleared_positions");
 
 messenger_proto::wire_struct! {
     /// See [`DELETED`].
@@ -28,7 +30,7 @@ messenger_proto::wire_struct! {
 }
 
 messenger_proto::wire_struct! {
-    /// See [`APPLIED`].
+    /// See [`APPLIED`] and [`CLEARED`].
     struct CountRow { 1 => count: u64 }
 }
 
@@ -36,10 +38,18 @@ pub(super) fn deletion_of(tx: &Tx<'_>, key: &[u8]) -> Result<Option<DeletedRow>,
     tx.get(DELETED, key)
 }
 
+/// Whether a message was deleted singly, or by hiding its thread.
+pub(super) fn is_deleted(tx: &Tx<'_>, record: &Record) -> Result<bool, StoreError> {
+    let is_cleared = tx.get::<CountRow>(CLEARED, &record.thread.0)?.is_some_and(|row| record.seq <= row.count);
+    Ok(is_cleared || deletion_of(tx, &message_key(record.thread, record.id))?.is_some())
+}
+
 /// Prepares for a server that may have lost deletions: its counts start from other values, and the backup may have the messages again.
 pub(super) fn forget_applied(tx: &mut Tx<'_>) -> Result<(), StoreError> {
-    for (thread, _) in tx.with_prefix::<CountRow>(APPLIED, b"")? {
-        tx.delete(APPLIED, &thread)?;
+    for table in [APPLIED, CLEARED] {
+        for (thread, _) in tx.with_prefix::<CountRow>(table, b"")? {
+            tx.delete(table, &thread)?;
+        }
     }
     tx.with_prefix::<DeletedRow>(DELETED, b"")?.iter().try_for_each(|(key, _)| delete_record(tx, key))
 }
@@ -89,6 +99,23 @@ impl KeyStore {
             }
             Ok(erased)
         })
+    }
+
+    /// Returns the stored messages of a thread up to `seq`, or `None` if [`Self::set_cleared`] has recorded that position.
+    pub(crate) fn uncleared(&self, thread: ThreadId, seq: u64) -> Result<Option<Vec<MessageId>>, StoreError> {
+        self.store.read(|view| {
+            if view.get::<CountRow>(CLEARED, &thread.0)?.is_some_and(|row| row.count == seq) {
+                return Ok(None);
+            }
+            let mut ids = Vec::new();
+            view.each(HISTORY, &thread.0, |record: Record| ids.extend((record.seq <= seq).then_some(record.id)))?;
+            Ok(Some(ids))
+        })
+    }
+
+    /// Records that the messages up to `seq` are erased.
+    pub(crate) fn set_cleared(&self, thread: ThreadId, seq: u64) -> Result<(), StoreError> {
+        self.store.write(|tx| tx.put(CLEARED, &thread.0, &CountRow { count: seq }))
     }
 
     pub(crate) fn is_deleted_for_me(&self, thread: ThreadId, id: MessageId) -> Result<bool, StoreError> {

@@ -222,7 +222,13 @@ impl Messenger {
     /// # Errors
     /// `invalid_argument` for an invalid method or path; the request failed.
     pub async fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value> {
-        Box::pin(self.signed_request(method, path, body)).await
+        let response = Box::pin(self.signed_request(method, path, body)).await?;
+        // A device receives no frame when it hides a thread itself.
+        if let Some(thread) = path.strip_prefix("/v1/threads/").and_then(|rest| rest.strip_suffix("/me")?.parse().ok())
+        {
+            self.inner.apply_cleared(thread, &response).await?;
+        }
+        Ok(response)
     }
 
     pub(super) async fn unsigned_request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value> {

@@ -6,7 +6,7 @@
 //! or after the server has rejected the request for it with a 4xx status.
 
 use super::outbox::AuthFailures;
-use super::{Activity, Error, Event, Inner, Result, State, Task, blocking, deletions};
+use super::{Activity, Error, Event, Inner, Result, State, Task, blocking};
 use crate::e2e::Reload;
 use crate::live_task::ConnectionHistory;
 use crate::socket::FrameDetail;
@@ -184,8 +184,8 @@ impl Inner {
                 if json["t"] == "changed" && json["what"] == "trust" {
                     self.upkeep.check_keys();
                 }
-                if let Some((thread, count)) = deletions::counted_in(&json) {
-                    self.unless_stopped(self.sync_deletions(thread, count)).await?;
+                if json["t"] == "me" {
+                    self.unless_stopped(self.apply_deletions(&json)).await?;
                 }
                 self.interactions.offer(&json);
                 self.events.emit(Event::Other(*json));

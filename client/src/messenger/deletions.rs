@@ -2,7 +2,7 @@
 //!
 //! Owns: requesting such deletions, and applying those that the server reports.
 //! Must not know: how the store erases a message.
-//! Invariants: a `me` frame is acknowledged only after the deletions that it counts are applied, so a crash repeats the work.
+//! Invariants: a `me` frame is acknowledged only after the deletions that it reports are applied, so a crash repeats the work.
 
 use super::connection::FrameRetries;
 use super::{Event, Inner, Messenger, Result};
@@ -14,6 +14,8 @@ use std::sync::{Arc, PoisonError};
 
 /// The maximum number of ids in a request.
 const BATCH_MAX: usize = 100;
+/// Bounds the size of a transaction when a long history is cleared.
+const ERASED_PER_WRITE: usize = 1_000;
 
 #[derive(Deserialize)]
 struct Id(#[serde(with = "shown")] MessageId);
@@ -25,13 +27,31 @@ struct DeletionPage {
     count: u64,
 }
 
-/// Returns the thread of a `me` frame, and its number of deletions.
-pub(super) fn counted_in(frame: &Value) -> Option<(ThreadId, u64)> {
-    let count = frame["deleted_for_me"].as_u64().filter(|_| frame["t"] == "me")?;
-    Some((frame["thread_id"].as_str()?.parse().ok()?, count))
-}
-
 impl Inner {
+    /// Applies the deletions that a `me` frame reports.
+    pub(super) async fn apply_deletions(self: &Arc<Self>, frame: &Value) -> Result<()> {
+        let Some(thread) = frame["thread_id"].as_str().and_then(|id| id.parse().ok()) else { return Ok(()) };
+        self.apply_cleared(thread, frame).await?;
+        match frame["deleted_for_me"].as_u64() {
+            Some(count) => self.sync_deletions(thread, count).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Erases the messages that hiding a thread has deleted, according to the user's settings of that thread.
+    pub(super) async fn apply_cleared(self: &Arc<Self>, thread: ThreadId, settings: &Value) -> Result<()> {
+        let Some(seq) = settings["cleared_seq"].as_u64() else { return Ok(()) };
+        self.write(move |inner| inner.erase_cleared(thread, seq)).await
+    }
+
+    fn erase_cleared(&self, thread: ThreadId, seq: u64) -> Result<()> {
+        let Some(ids) = self.key_store.uncleared(thread, seq)? else { return Ok(()) };
+        for batch in ids.chunks(ERASED_PER_WRITE) {
+            self.erase(thread, batch, None)?;
+        }
+        Ok(self.key_store.set_cleared(thread, seq)?)
+    }
+
     fn erase(&self, thread_id: ThreadId, ids: &[MessageId], applied: Option<u64>) -> Result<()> {
         let _erasing = self.erasing.lock().unwrap_or_else(PoisonError::into_inner);
         let erased = self.key_store.delete_for_me(thread_id, ids, applied)?;
@@ -43,7 +63,7 @@ impl Inner {
     }
 
     /// Fetches and applies the deletions that this device lacks.
-    pub(super) async fn sync_deletions(self: &Arc<Self>, thread: ThreadId, count: u64) -> Result<()> {
+    async fn sync_deletions(self: &Arc<Self>, thread: ThreadId, count: u64) -> Result<()> {
         let applied = self.write(move |inner| Ok(inner.key_store.applied_deletions(thread)?)).await?;
         // The server's count can be lower than the device's after the cluster was restored from a backup.
         let mut after = if count < applied { 0 } else { applied };

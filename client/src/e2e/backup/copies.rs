@@ -141,7 +141,7 @@ impl KeyStore {
     ) -> Result<bool, StoreError> {
         let key = message_key(record.thread, record.id);
         #[cfg(feature = "os")]
-        if crate::e2e::deleted_for_me::deletion_of(tx, &key)?.is_some() {
+        if crate::e2e::deleted_for_me::is_deleted(tx, &record)? {
             return Ok(false);
         }
         let mut latest = tx.get::<MissingRow>(MISSING, &key)?.map(|row| row.edited_at).unwrap_or_default();

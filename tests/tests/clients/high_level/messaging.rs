@@ -49,6 +49,29 @@ async fn a_message_that_is_deleted_for_me_is_erased_on_connected_and_absent_devi
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn hiding_a_thread_erases_its_messages_on_connected_and_absent_devices() {
+    let world = World::new();
+    for encryption in KINDS {
+        let (phone, ben) = world.pair().await;
+        let ann = phone.user_id().as_str();
+        let laptop = world.device(ann, "laptop").await;
+        let thread = direct(&phone, &ben, encryption).await;
+        let secret = say(&ben, thread, "secret").await.id;
+        assert_eq!(texts(&[received(&phone).await, received(&laptop).await]), ["secret"; 2]);
+        laptop.close().await;
+
+        phone.request("PATCH", &format!("/v1/threads/{thread}/me"), Some(&json!({"hidden": true}))).await.unwrap();
+        say(&ben, thread, "later").await;
+        let laptop = world.device(ann, "laptop").await;
+        for device in [&phone, &laptop] {
+            assert_eq!(removed(device).await, secret);
+            assert_eq!(device.search_stored("secret", None, 9).unwrap(), []);
+        }
+        assert_eq!(texts(&laptop.history(thread, 9, None).await.unwrap()), ["later"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_device_applies_a_deletion_although_it_made_the_last_change_itself() {
     let world = World::new();
     let (phone, ben) = world.pair().await;
@@ -88,6 +111,25 @@ async fn a_backup_does_not_restore_a_message_that_is_deleted_for_me() {
     while laptop.e2e().back_up().await.unwrap() {}
     let copies = laptop.request("GET", "/v1/users/me/data?prefix=message.", None).await.unwrap();
     assert_eq!(copies["entries"].as_array().unwrap().len(), 1, "{copies}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_does_not_restore_the_messages_of_a_thread_that_was_hidden() {
+    let world = World::new();
+    let (phone, ben) = world.pair().await;
+    let thread = direct(&phone, &ben, Encryption::E2e).await;
+    say(&phone, thread, "secret").await;
+    let key = phone.enable_backup().await.unwrap();
+    while phone.e2e().back_up().await.unwrap() {}
+    phone.close().await;
+
+    let ann = phone.user_id().as_str();
+    let laptop = world.device(ann, "laptop").await;
+    let hide = json!({"hidden": true});
+    let _ = world.0.device(1, ann, "phone").patch(&format!("/v1/threads/{thread}/me"), &hide).await.expect(200);
+    event(&laptop, |event| matches!(event, Event::Other(frame) if frame["t"] == "me").then_some(())).await;
+    laptop.restore_backup(key).await.unwrap();
+    assert_eq!(laptop.search_stored("secret", None, 9).unwrap(), []);
 }
 
 #[tokio::test(flavor = "multi_thread")]
