@@ -12,6 +12,7 @@ use messenger_proto::compliance::{ExportedThread, ExportedThreadQuery, ExportedV
 use messenger_proto::edit_history::VERSIONS_MAX;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, ReportId, Seq, UserId};
+use messenger_proto::model::Message;
 use messenger_proto::moderation::{ReportSubject, ReportedMessage, ReportsQuery};
 use messenger_proto::preserved::VersionPosition;
 use messenger_proto::slot::Slot;
@@ -87,7 +88,7 @@ async fn versions(
     Ok(None)
 }
 
-/// Returns a file of a reported message.
+/// Returns a reported message and one of its files.
 ///
 /// # Errors
 /// `not_found` unless [`read`] returns a message with this file; as [`assets::find_attached`].
@@ -96,9 +97,10 @@ pub async fn find_file(
     media: &Media,
     (reporter, id): (&UserId, ReportId),
     asset: AssetId,
-) -> Result<KeptAsset, Refusal> {
-    if !read(actor, reporter, id).await?.message.is_some_and(|message| message.current.assets.contains(&asset)) {
+) -> Result<(Message, KeptAsset), Refusal> {
+    let current = read(actor, reporter, id).await?.message.map(|versions| versions.current);
+    let Some(version) = current.filter(|version| version.assets.contains(&asset)) else {
         return Err(Refusal::new(ErrorCode::NotFound, "The reported message has no such file."));
-    }
-    assets::find_attached(actor, media, asset).await
+    };
+    Ok((version.message, assets::find_attached(actor, media, asset).await?))
 }

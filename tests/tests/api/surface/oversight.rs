@@ -69,6 +69,12 @@ async fn audit(admin: &Device, ann: &Device, deleted: &Value) {
         (admin.get(&path).await.expect(200)["records"].as_array()?.len() == 2).then_some(())
     })
     .await;
+    // One read of the report's context and four of its file named the sender's message.
+    let reads = format!("/v1/admin/audit?category=access&message_id={}&user_id={}", text(deleted, "id"), ann.user);
+    eventually("the reads are recorded", async || {
+        (admin.get(&reads).await.expect(200)["records"].as_array()?.len() == 5).then_some(())
+    })
+    .await;
     let first = admin.get(&format!("{path}&page_size=1")).await.expect(200);
     let cursor = text(&first, "next_cursor");
     let second = admin.get(&format!("{path}&cursor={cursor}")).await.expect(200);

@@ -22,7 +22,7 @@ use messenger_base::api::view::MessageView;
 use messenger_proto::compliance::ExportedThread;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{ReportId, UserId};
-use messenger_proto::model::{Encryption, ThreadKind};
+use messenger_proto::model::{Encryption, Message, ThreadKind};
 use messenger_service::moderation::audit::Target;
 use messenger_service::moderation::report_context;
 use schemars::JsonSchema;
@@ -111,6 +111,17 @@ fn report_in(staff: &Staff, path: &PathParams) -> Result<ReportId, ApiError> {
     Ok(id)
 }
 
+/// Adds a second audit record, which names the message that was read and its sender. The request's own record names the reporter.
+fn record_read(staff: &Staff, report: ReportId, message: &Message) {
+    staff.record_each(vec![Target {
+        thread: Some(message.thread),
+        message: Some(message.id),
+        user: Some(message.sender.clone()),
+        report: Some(report),
+        ..Target::default()
+    }]);
+}
+
 /// `GET /v1/admin/reports/{user_id}/{report_id}/context`
 async fn context(
     State(state): State<GatewayState>,
@@ -121,6 +132,9 @@ async fn context(
     let (reporter, id) = (reporter.id(&staff.who)?, report_in(&staff, &path)?);
     let found = report_context::read(state.actor(&staff.who), &reporter, id).await?;
     let current = found.message.as_ref().map(|versions| &versions.current.message);
+    if let Some(message) = current {
+        record_read(&staff, id, message);
+    }
     let earlier = found.message.as_ref().and_then(|versions| Some(&versions.reported.as_ref()?.message));
     let size = 1_024 + current.into_iter().chain(earlier).map(MessageView::size_hint).sum::<usize>();
     let view = Context {
@@ -141,6 +155,8 @@ async fn download(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let (reporter, id, asset) = (reporter.id(&staff.who)?, report_in(&staff, &path)?, asset.id()?);
-    let file = report_context::find_file(state.actor(&staff.who), state.media()?, (&reporter, id), asset).await?;
+    let (message, file) =
+        report_context::find_file(state.actor(&staff.who), state.media()?, (&reporter, id), asset).await?;
+    record_read(&staff, id, &message);
     send_file(&state, &staff.who, &file, &headers).await.map(uncached)
 }
