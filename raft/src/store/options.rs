@@ -8,8 +8,8 @@ use super::{keys, manifest};
 use crate::setting::Setting;
 use messenger_proto::version::Versions;
 use rocksdb::{
-    BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode, LogLevel, Options,
-    WriteBufferManager,
+    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode, LogLevel,
+    Options, WriteBufferManager,
 };
 use std::fmt;
 use std::io;
@@ -195,7 +195,8 @@ impl StoreOptions {
 
     /// The column families, tuned each for its rows.
     pub(crate) fn families(&self) -> Vec<ColumnFamilyDescriptor> {
-        let cache = Cache::new_lru_cache(self.block_cache_bytes);
+        // The LRU cache cannot hold a block that exceeds one of its 64 shards. An entry size of 0 lets HyperClockCache size its table.
+        let cache = Cache::new_hyper_clock_cache(self.block_cache_bytes, 0);
         [keys::LOG, keys::META, keys::STATE]
             .map(|name| ColumnFamilyDescriptor::new(name, self.family(name, Some(&cache))))
             .into()
@@ -229,6 +230,10 @@ impl StoreOptions {
             }
             keys::STATE => {
                 table.set_bloom_filter(10.0, false);
+                // A lookup loads one partition of a file's filter and index, so its cost does not depend on the size of the file.
+                table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
+                table.set_partition_filters(true);
+                table.set_pin_top_level_index_and_filter(true);
                 // Every command asks for ids that are new.
                 options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
                 options.set_memtable_whole_key_filtering(true);
@@ -259,6 +264,33 @@ impl StoreOptions {
 mod tests {
     use super::*;
     use rocksdb::compaction_filter::Decision;
+
+    /// Every send looks up a `client_seq` that does not exist, in files that grow with the age of the cluster.
+    #[test]
+    fn a_lookup_reads_little_even_if_the_filter_of_a_file_exceeds_the_cache() {
+        const ROWS: u64 = 400_000;
+        const LOOKUPS: u64 = 200;
+        let store = StoreOptions { block_cache_bytes: 256 * KIB, ..StoreOptions::default() };
+        let directory = tempfile::tempdir().unwrap();
+        let (options, file) = (store.family(keys::STATE, None), directory.path().join("rows.sst"));
+        let mut writer = rocksdb::SstFileWriter::create(&options);
+        writer.open(&file).unwrap();
+        (0..ROWS).for_each(|row| writer.put((2 * row).to_be_bytes(), []).unwrap());
+        writer.finish().unwrap();
+        let db = rocksdb::DB::open_cf_descriptors(&store.database(true), directory.path().join("db"), store.families());
+        let db = db.unwrap();
+        let rows = db.cf_handle(keys::STATE).unwrap();
+        db.ingest_external_file_cf(&rows, vec![file]).unwrap();
+
+        rocksdb::perf::set_perf_stats(rocksdb::PerfStatsLevel::EnableCount);
+        let mut counters = rocksdb::PerfContext::default();
+        counters.reset();
+        for row in (0..LOOKUPS).map(|lookup| lookup * ROWS / LOOKUPS) {
+            assert_eq!(db.get_cf(&rows, (2 * row + 1).to_be_bytes()), Ok(None));
+        }
+        let read = counters.metric(rocksdb::PerfMetric::BlockReadByte) / LOOKUPS;
+        assert!(read < 8 * KIB as u64, "{read} bytes per lookup");
+    }
 
     /// At a low priority, compaction falls behind on busy processors, and the node then rejects writes for seconds at a time.
     #[test]
