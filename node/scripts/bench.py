@@ -177,8 +177,8 @@ def xmpp(run: Run) -> None:
         run.results["ejabberd"] = {"name": server.description, "turns": reports[server.description], "ours": reports["Messenger"]}
 
 
-def side_by_side(run: Run, command: Callable[[str], list[object]]) -> dict[str, list[Any]]:
-    """Runs each build's benchmark on a new cluster at the same time, so that a change in the machine's speed affects both."""
+def side_by_side(run: Run, *command: object) -> dict[str, list[Any]]:
+    """Runs a benchmark on a new cluster of each build at the same time, so that a change in the machine's speed affects both."""
     builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
     # The servers stop before the pool is joined, which ends the load generators after a timeout.
     with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
@@ -188,7 +188,7 @@ def side_by_side(run: Run, command: Callable[[str], list[object]]) -> dict[str, 
             shards = ["--shards", str(count)] if count and build == "baseline" else []
             servers.callback(shutil.rmtree, directory, ignore_errors=True)
             started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
-            commands[build] = [*command(build), *started.target(), *pids(started.pids)]
+            commands[build] = [*command, *started.target(), *pids(started.pids)]
         reports = pool.map(lambda arguments: list(run.reports(*arguments)), commands.values())
         return dict(zip(commands, reports, strict=True))
 
@@ -199,7 +199,7 @@ def ratio(run: Run) -> None:
 
     def measure(*load: object) -> dict[str, list[float]]:
         window = ["--warmup", run.seconds(2 * WARMUP_SECONDS), "--seconds", run.seconds(6), "--rounds", run.size(10, 3)]
-        reports = side_by_side(run, lambda _: ["chat", "--pairs", run.size(2000, 20), *window, *load])
+        reports = side_by_side(run, "chat", "--pairs", run.size(2000, 20), *window, *load)
         # One cluster can run alone for part of the first and the last round.
         return {build: [report["server_cpu_us"] for report in rounds[1:-1]] for build, rounds in reports.items()}
 
@@ -212,14 +212,14 @@ def ratio(run: Run) -> None:
 
 
 def day(run: Run) -> None:
-    def measure(current_client: str, *load: object) -> dict[str, Any]:
+    def measure(*load: object) -> dict[str, Any]:
         quick = ["--quick"] if run.options.quick else []
-        reports = side_by_side(run, lambda build: ["day", "--client", current_client if build == "current" else "released", *quick, *load])
+        reports = side_by_side(run, "day", *quick, *load)
         return {build: report[-1] for build, report in reports.items()}
 
-    run.results["day"] = {"mixed": measure("current", "--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
+    run.results["day"] = {"mixed": measure("--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
     for threads in (10, run.size(100, 20)):
-        run.results["day"].setdefault("groups", []).append(measure("released", "--threads", threads, "--groups-only", "--rounds", 0))
+        run.results["day"].setdefault("groups", []).append(measure("--threads", threads, "--groups-only", "--rounds", 0))
 
 
 def endurance(run: Run) -> None:

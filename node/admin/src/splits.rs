@@ -88,7 +88,7 @@ async fn begin(
     let at = at.or(record.splits_in_progress().find(|split| split.parent == parent).map(|split| split.at));
     // The meta group explains why a shard has no middle.
     let at = at.or_else(|| middle(&record.slot_table()?.slots_of(parent))).unwrap_or(0);
-    // Clients that predate concurrent splits would report one as cancelled, because they follow only the oldest.
+    // A client that did not request a concurrent split follows only the oldest one, and would report this one as cancelled.
     if let Some(oldest) = record.splitting.filter(|oldest| !is_concurrent && oldest.parent != parent)
         && !record.splits.iter().any(|split| split.parent == parent && split.at == at)
         && (record.split_blocking(parent).is_none() || record.split_at(parent, at).is_some())

@@ -37,7 +37,7 @@ wire_struct! {
         1 => name: Bytes,
         2 => bytes: u64,
         3 => rows: u32,
-        /// The key of its first row; nothing from a node of the first release.
+        /// The key of its first row.
         4 => first: Bytes,
     }
 }

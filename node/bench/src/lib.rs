@@ -45,7 +45,7 @@ pub use chat::{
     Chat, ChatEvent, ChatMode, ChatObserver, ChatReport, ChatTarget, DELIVERY_P95_MS, GROUP_SIZE_MAX, MessengerTarget,
     PAYLOAD_MIN, SEND_P95_MS, Workload, XmppTarget, chat,
 };
-pub use day::{DayCost, DayLoad, DayReport, KindCost, Population, SdkVersion, UnchangedCost, day};
+pub use day::{DayCost, DayLoad, DayReport, KindCost, Population, UnchangedCost, day};
 pub use deliver::{Deliver, DeliverReport, deliver};
 pub use encrypted_group::{EncryptedGroup, EncryptedGroupReport, MessageCost, MethodReport, encrypted_group};
 pub use endpoints::Endpoints;

@@ -36,7 +36,7 @@ fn the_day_benchmark_delivers_every_message_and_scales_its_wakes_to_a_day() {
     let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
     let pid = cluster.pid(1).expect("the node runs");
     let size = "--users=4 --threads=10 --wakes=4 --messages=12 --rounds=1 --unbatched --settle=0s";
-    let report = reports(&cluster, &format!("bench day --pids={pid} {size} --client=current --web")).remove(0);
+    let report = reports(&cluster, &format!("bench day --pids={pid} {size} --web")).remove(0);
     let kinds = report["day"]["kinds"].as_array().expect("a day was measured");
     let per_day = |name: &str| kinds.iter().find(|cost| cost["kind"] == name).and_then(|cost| cost["per_day"].as_f64());
     assert_eq!(["reconnect", "list", "send"].map(per_day), [4.0, 3.0, 12.0].map(Some), "{report}");

@@ -4,7 +4,7 @@
 //! Must not know: when the device wakes, or what it sends.
 //! Invariants: one send is in flight at a time. An `error` frame, or a close by the server, ends the connection with an error.
 
-use super::{LIMIT, SdkVersion};
+use super::LIMIT;
 use crate::fleet::FleetError;
 use crate::inbox::unexpected;
 use crate::send_socket::{Counted, kind};
@@ -102,14 +102,10 @@ pub(super) struct Connection {
 
 impl Connection {
     /// Connects, and waits for `caught_up`.
-    pub(super) async fn open(
-        config: &SocketConfig,
-        client: SdkVersion,
-        received: Rc<RefCell<Received>>,
-    ) -> Result<Self, FleetError> {
+    pub(super) async fn open(config: &SocketConfig, received: Rc<RefCell<Received>>) -> Result<Self, FleetError> {
         received.borrow_mut().announced.clear();
         let known = received.borrow().revisions.as_ref().map(|revisions| revisions.resume_id.clone());
-        let resume_id = (client == SdkVersion::Current).then(|| known.as_deref().unwrap_or("new"));
+        let resume_id = Some(known.as_deref().unwrap_or("new"));
         let socket = Counted::new(Socket::connect_resuming(config, resume_id).await?);
         let ((frames, to_send), (confirm, confirmations)) = (mpsc::channel(1), mpsc::channel(1));
         let task = spawn_local(serve(socket, received, to_send, confirm));

@@ -6,7 +6,7 @@
 
 use super::connection::{Connection, Received};
 use super::population::ThreadKind;
-use super::{DayLoad, LIMIT, SdkVersion};
+use super::{DayLoad, LIMIT};
 use crate::fleet::{FleetError, device};
 use crate::inbox::{TEXT, unexpected};
 use crate::payload::Payload;
@@ -213,7 +213,7 @@ impl<'a> Device<'a> {
     async fn connect(&mut self) -> Result<(), FleetError> {
         let mut attempts = 1;
         loop {
-            match Connection::open(&self.socket_config, self.load.client, Rc::clone(&self.received)).await {
+            match Connection::open(&self.socket_config, Rc::clone(&self.received)).await {
                 Ok(connection) => {
                     self.connection = Some(connection);
                     return Ok(());
@@ -286,9 +286,7 @@ impl<'a> Device<'a> {
         if self.has_revisions() {
             return Ok(());
         }
-        if self.load.client == SdkVersion::Current {
-            self.get_optional("/v1/users/me/access").await?;
-        }
+        self.get_optional("/v1/users/me/access").await?;
         for target in WEB_REQUESTS {
             self.get(target).await?;
         }
@@ -307,17 +305,14 @@ impl<'a> Device<'a> {
             self.get(&format!("/v1/threads/{thread}/limits")).await?;
         }
         let Some(partner) = membership.partner.as_ref().map(UserId::as_str) else { return Ok(()) };
-        let is_released = self.load.client == SdkVersion::Released;
-        if is_released {
-            self.get(&format!("/v1/users?ids={},{partner}", self.user.as_str())).await?;
-        } else if !(self.refreshes() && self.recent_partners.iter().any(|recent| recent == partner)) {
+        if !(self.refreshes() && self.recent_partners.iter().any(|recent| recent == partner)) {
             self.get(&format!("/v1/users?ids={partner}")).await?;
         }
         if !self.has_revisions() {
             self.get(BLOCKS).await?;
         }
         let is_announced = self.received.borrow().announced.contains(partner);
-        if is_released || !is_announced {
+        if !is_announced {
             self.get_optional(&format!("/v1/users/{partner}/presence")).await?;
         }
         Ok(())

@@ -30,20 +30,10 @@ use std::time::Duration;
 const LIMIT: Duration = Duration::from_mins(2);
 /// One of this many users is awake at a time.
 const COHORTS: usize = 4;
-/// The current SDK refreshes its lists every six hours, which is this often in a waking day.
+/// The SDK refreshes its lists every six hours, which is this often in a waking day.
 const REFRESHES: u64 = 3;
 /// How often an operation with nothing new is repeated after the first.
 const REPEATS: usize = 5;
-
-/// Whose requests the devices send.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum SdkVersion {
-    /// Release 0.4.0, which loads its lists after every connection.
-    Released,
-    /// The SDK of this release, which keeps its lists if the server sends revisions.
-    Current,
-}
 
 /// What to run.
 #[derive(Debug, Clone)]
@@ -56,8 +46,6 @@ pub struct DayLoad {
     pub pids: Vec<u32>,
     /// The users and their threads.
     pub population: Population,
-    /// Whose requests the devices send.
-    pub client: SdkVersion,
     /// Whether a wake includes the requests that the web client adds to those of the SDK.
     pub web: bool,
     /// Wakes per user and day; at least 1.
@@ -114,8 +102,6 @@ pub struct UnchangedCost {
 /// The results of a run. The idle rate is subtracted from all times.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct DayReport {
-    /// Whose requests the devices sent.
-    pub client: SdkVersion,
     /// Whether the web client's requests were included.
     pub web: bool,
     /// The number of users who woke.
@@ -179,7 +165,6 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
         bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
     }
     Ok(DayReport {
-        client: load.client,
         web: load.web,
         users: devices.len(),
         mean_threads: devices.iter().map(|device| device.threads.len() as f64).sum::<f64>() / devices.len() as f64,

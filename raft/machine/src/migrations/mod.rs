@@ -2,7 +2,7 @@
 //!
 //! Owns: the rules that upgrade rows of earlier formats, and the test for the rules of version 10.
 //! Must not know: when an upgrade runs.
-//! Invariants: no other module of this crate imports these modules.
+//! Invariants: other modules of this crate use only `Step::is_version_10`, in the rules that a continuous backup of format 10 replays.
 
 mod accounts;
 pub(crate) mod backfill;

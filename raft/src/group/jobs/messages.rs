@@ -4,8 +4,8 @@
 //! Must not know: what taking away means.
 //! Invariants: one command is under way at a time, and what it names is idempotent.
 //!
-//! They have an index by time since the first release, which says all that a job would: a job beside it would cost every such
-//! message two rows more, and nothing is gained by a state or a retry of its own where a row that is left is simply found again.
+//! This is not a replicated job, which would cost two more rows per message. The index by time has all the state, and a row that is
+//! left behind is found again.
 
 use super::queue::{Look, PAUSE_FAILED, Queue};
 use crate::group::outcome::Proposed;

@@ -114,17 +114,9 @@ async fn attempt(
         call.body(body).header(header::CONTENT_TYPE, octets)
     };
     let asked = Instant::now();
-    let ask = async {
-        // Without an earlier backup it is as well asked as nodes of the first release are.
-        if !held.chunks.is_empty() {
-            match admin.download(&node.admin_addr, &call("/changes", held.to_wire().into())).await {
-                // One of them, which knows no such route.
-                Err(CliError::Usage(_)) => {}
-                begun => return begun,
-            }
-        }
-        admin.download(&node.admin_addr, &call("", held.names.clone())).await
-    };
+    let request =
+        if held.chunks.is_empty() { call("", held.names.clone()) } else { call("/changes", held.to_wire().into()) };
+    let ask = admin.download(&node.admin_addr, &request);
     // It answers others, or nothing: asking again would take as long again.
     let unanswered =
         |_| CliError::Failed(format!("timed out waiting for node {} to start sending shard {shard}", node.id));

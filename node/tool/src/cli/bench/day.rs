@@ -4,12 +4,12 @@
 //! Must not know: which requests the users send, or how they are measured.
 
 use super::{print_json, ready};
-use crate::bench::{self, DayLoad, DayReport, KindCost, Population, SdkVersion};
+use crate::bench::{self, DayLoad, DayReport, KindCost, Population};
 use crate::cli::terminal::spinner;
 use crate::cli::token::duration;
 use crate::cli::{CliError, DataArgs, Output, ServerArgs};
 use crate::dev_key::DevKey;
-use clap::{Args, ValueEnum, value_parser};
+use clap::{Args, value_parser};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -23,17 +23,8 @@ The command takes several minutes, and leaves the threads behind. Run it on an o
 
 Examples:
   messenger bench day --pids 1234,1235,1236
-  messenger bench day --pids 1234,1235,1236 --client released --web --output json
+  messenger bench day --pids 1234,1235,1236 --web --output json
   messenger bench day --pids 1234,1235,1236 --threads 100 --groups-only --rounds 0";
-
-/// The SDK whose requests the users send.
-#[derive(Debug, Clone, Copy, ValueEnum)]
-enum Client {
-    /// Release 0.4.0, which loads its lists after every connection
-    Released,
-    /// This release, which refreshes its lists three times a day
-    Current,
-}
 
 /// Measure the server CPU time of a user's day, and of waking with nothing new
 #[derive(Debug, Args)]
@@ -58,9 +49,6 @@ pub struct DayArgs {
     /// Random seed for the members of threads and the destinations of messages
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// SDK whose requests the users send
-    #[arg(long, value_enum, default_value = "current")]
-    client: Client,
     /// Add the requests that the web client sends after each connection
     #[arg(long)]
     web: bool,
@@ -115,10 +103,6 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
             threads_max: args.max_threads.into(),
             groups_only: args.groups_only,
             seed: args.seed,
-        },
-        client: match args.client {
-            Client::Released => SdkVersion::Released,
-            Client::Current => SdkVersion::Current,
         },
         web: args.web,
         wakes: args.wakes.into(),
