@@ -336,7 +336,7 @@ crate::wire_struct! {
         1 => thread: ThreadId,
         2 => user: UserId,
         3 => up_to: MessageId,
-        /// The user's device that read; nodes of the first release name none.
+        /// The user's device that read, if the caller named one.
         4 => device: Option<DeviceId>,
     }
 }

@@ -33,6 +33,7 @@ mod link;
 pub(crate) mod link_receipt;
 mod members;
 mod membership;
+mod migrations;
 mod missing;
 mod outbox;
 mod payload;

@@ -7,7 +7,7 @@
 use super::client::E2eError;
 use super::key_store::{KeyStore, News, now};
 use super::keys::account_key::own_account_key;
-use super::keys::pins::{WarningRow, fingerprint};
+use super::keys::pins::WarningRow;
 use super::peers::{Findings, put_user, user_row};
 use super::rows::{PEERS, PeerRow, USERS, UserRow, peer_key, peer_of, peers_of};
 use crate::devices::DeviceRef;
@@ -158,26 +158,6 @@ impl KeyStore {
         }
         put_user(tx, &user, &row)?;
         Ok(is_suspect.then_some(news))
-    }
-
-    /// Converts the rows of release 0.4.0 and earlier, which pinned the keys that they warned of and stored no warnings.
-    pub(super) fn migrate_pins(&self, tx: &mut Tx<'_>) -> Result<(), StoreError> {
-        for (key, mut row) in tx.with_prefix::<UserRow>(USERS, b"")? {
-            let Some(user) = user_of(&key) else { continue };
-            if row.account_keys.len() > 1 {
-                row.account_keys.clone().iter().for_each(|key| row.accept(key));
-            }
-            for (_, peer) in tx.with_prefix::<PeerRow>(PEERS, &peers_of(&user))? {
-                if peer.is_suspect && !peer.account_key.is_empty() {
-                    row.retire(&peer.account_key);
-                } else if !peer.is_suspect && !peer.gone {
-                    row.first_devices.push(fingerprint(&peer.identity, &[]));
-                }
-            }
-            put_user(tx, &user, &row)?;
-            self.review(tx, &user, &[])?;
-        }
-        super::backup::knowledge::mark_all(tx)
     }
 
     /// Returns the warnings about other users' devices. They survive restarts, and are included in the backup.

@@ -388,7 +388,7 @@ async fn a_connection_is_given_a_fresh_token_before_the_old_one_ends() {
     });
     let frames = frames.await;
     assert_ne!(frames[0]["token"], frames[1]["token"]);
-    // Neither its answer nor an older server's refusal is the user's to see.
+    // The app sees neither the confirmation nor a rejection of that frame.
     cluster.show(json!({"t": "authenticated", "request_id": frames[0]["request_id"], "expires_at": NOW}));
     cluster
         .show(json!({"t": "error", "request_id": frames[0]["request_id"], "status": 400, "code": "invalid_request"}));

@@ -132,7 +132,7 @@ crate::wire_struct! {
         3 => updated_at: Millis,
         /// It has published none.
         4 => keyless: bool,
-        /// `None` if the device has no keys, or the shard's leader predates this field.
+        /// `None` if the device has no keys.
         5 => identity_key: Option<Bytes>,
         6 => attestation: Option<Bytes>,
     }

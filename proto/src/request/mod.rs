@@ -71,7 +71,7 @@ impl CommandHeader {
     /// Of a command that the cluster gives by itself, and that may be carried out twice.
     pub const INTERNAL: Self = Self { id: CommandId([0; 16]), retention: Retention::None, body_hash: 0, bearer: None };
     /// The header of acknowledgements that the leader may hold until it proposes another command. The marker is the body hash, which
-    /// they do not use otherwise, so a leader of an earlier release ignores it.
+    /// they do not use otherwise.
     pub const HOLDABLE: Self = Self { body_hash: 1, ..Self::INTERNAL };
 
     /// The whole command.

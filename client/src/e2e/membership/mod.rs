@@ -14,7 +14,7 @@ mod group;
 #[cfg(feature = "os")]
 mod handover;
 mod memory;
-mod released;
+mod migrations;
 mod signing;
 mod state;
 mod succession;
@@ -39,7 +39,7 @@ use crate::group_endpoints;
 use crate::store::{StoreError, Tx};
 use group::{Group, Reader};
 use messenger_proto::ids::{ThreadId, UserId};
-use released::ReleasedGroup;
+use migrations::ReleasedGroup;
 use serde::Serialize;
 use state::Authority;
 

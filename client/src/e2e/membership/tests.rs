@@ -3,7 +3,7 @@
 use super::entry::{self, Change, MembershipAction as Action, NEW_GROUP, public_key};
 use super::group::{Group, Reader};
 use super::memory::{Memory, id_of};
-use super::released::{ReleasedGroup, ReleasedMember};
+use super::migrations::{ReleasedGroup, ReleasedMember};
 use crate::endpoints::Member;
 use bytes::Bytes;
 use messenger_proto::ids::{ThreadId, UserId};
