@@ -5,10 +5,10 @@
 //! Invariants: a call keeps one history in all the shards that it tries, so a split never turns `outcome_unknown` into
 //! `unavailable`. A call is repeated after `wrong_shard` only with a newer slot table.
 
-use crate::admission::Pass;
 use crate::directory::{Destination, RouteCell};
 use crate::forward::Shared;
 use crate::impact::PendingWrite;
+use crate::in_flight::Pass;
 use crate::metric_names as names;
 use crate::retry::{AttemptResult, RetryState, Verdict};
 use crate::transport::CallError;

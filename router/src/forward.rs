@@ -6,9 +6,9 @@
 //! to a request, since a request's answers come together and a fast one would wait for a slow one (links to peers batch
 //! below the transport).
 
-use crate::admission::{Gate, Limits};
 use crate::directory::{Directory, SlotWatch};
 use crate::impact::{Impact, ReportedError};
+use crate::in_flight::{Gate, Limits};
 use crate::subscribe::{self, Interest, Subscription, Topic};
 use crate::transport::ShardTransport;
 use messenger_erased::{BoxFuture, Opaque, boxed};

@@ -136,12 +136,12 @@ impl Drop for PendingWrite {
 pub trait ReportedError {
     /// Returns `outcome_unknown` if the effect [contradicts](Impact::contradicts) this error, and otherwise the error itself.
     #[must_use]
-    fn after(self, effect: Impact) -> Self;
+    fn after(self, impact: Impact) -> Self;
 }
 
 impl ReportedError for Refusal {
-    fn after(self, effect: Impact) -> Self {
-        if effect.contradicts(self.code, self.is_version_inactive()) {
+    fn after(self, impact: Impact) -> Self {
+        if impact.contradicts(self.code, self.is_version_inactive()) {
             Self { code: ErrorCode::OutcomeUnknown, ..self }
         } else {
             self
@@ -153,13 +153,13 @@ impl ReportedError for Refusal {
 pub async fn observe<F: Future>(begin: impl FnOnce() -> F) -> (F::Output, Impact) {
     // `fuse` drops the future during its last poll, which records the writes that it still has in flight.
     let mut work = pin!(begin().fuse());
-    let mut effect = Impact::None;
+    let mut impact = Impact::None;
     poll_fn(|context| {
-        let enclosing = CURRENT.replace(effect);
+        let enclosing = CURRENT.replace(impact);
         let polled = work.as_mut().poll(context);
-        effect = CURRENT.get();
+        impact = CURRENT.get();
         enclosing.record();
-        polled.map(|output| (output, effect))
+        polled.map(|output| (output, impact))
     })
     .await
 }
@@ -171,5 +171,5 @@ pub async fn observe<F: Future>(begin: impl FnOnce() -> F) -> (F::Output, Impact
 pub fn guard<T, E: ReportedError, F: Future<Output = Result<T, E>>>(
     begin: impl FnOnce() -> F,
 ) -> impl Future<Output = Result<T, E>> {
-    observe(begin).map(|(result, effect)| result.map_err(|error| error.after(effect)))
+    observe(begin).map(|(result, impact)| result.map_err(|error| error.after(impact)))
 }

@@ -8,12 +8,12 @@
 
 #![forbid(unsafe_code)]
 
-mod admission;
 mod attempts;
 mod directory;
 pub mod forward;
 mod grouped;
 pub mod impact;
+mod in_flight;
 mod interest;
 pub mod metric_names;
 mod nearest;
@@ -32,10 +32,10 @@ mod weight;
 #[cfg(test)]
 mod tests;
 
-pub use admission::Limits;
 pub use directory::SlotWatch;
 pub use forward::Router;
 pub use grouped::Group;
+pub use in_flight::Limits;
 pub use reach::Reach;
 pub use subscribe::{INITIAL_STAMP, Interest, Stamp, Subscription, SubscriptionItem, Topic};
 pub use transport::{CallError, ShardStream, ShardTransport};

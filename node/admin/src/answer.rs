@@ -84,9 +84,9 @@ pub(super) fn with_path(mut response: Response, path: &str) -> Response {
 
 /// Middleware that corrects an error which denies the request's effect.
 pub(super) async fn guard_impact(request: Request, next: Next) -> Response {
-    let (response, effect) = impact::observe(|| next.run(request)).await;
+    let (response, impact) = impact::observe(|| next.run(request)).await;
     let Some(Pathless(error)) = response.extensions().get::<Pathless>() else { return response };
-    let corrected = error.clone().after(effect);
+    let corrected = error.clone().after(impact);
     if corrected.code() == error.code() { response } else { Problem(corrected).into_response() }
 }
 
@@ -212,9 +212,9 @@ mod tests {
     async fn an_error_after_a_write_does_not_deny_it() {
         use impact::Impact;
         use tower::ServiceExt;
-        for (effect, code) in [(Impact::None, ErrorCode::Unavailable), (Impact::Change, ErrorCode::OutcomeUnknown)] {
+        for (impact, code) in [(Impact::None, ErrorCode::Unavailable), (Impact::Change, ErrorCode::OutcomeUnknown)] {
             let handler = move || async move {
-                effect.record();
+                impact.record();
                 Problem(ApiError::new(ErrorCode::Unavailable, "no leader"))
             };
             let routes: axum::Router =

@@ -1,6 +1,6 @@
 //! Admission control: which requests a node accepts, and in what order.
 //!
-//! A request is charged to its client's [`rates`], waits for a turn in the `overload` queue, and holds a share of the node's
+//! A request is charged to its client's [`rates`], waits for a turn in the [`overload`] queue, and holds a share of the node's
 //! [`budgets`] while it runs. `docs/internals/gateway.md` has the diagram.
 //!
 //! Owns: these three mechanisms, and the signal that slows background work.
@@ -9,5 +9,5 @@
 #![forbid(unsafe_code)]
 
 pub mod budgets;
-mod overload;
+pub mod overload;
 pub mod rates;

@@ -10,10 +10,10 @@ use messenger_client::accounts::User;
 use messenger_client::{Call, ClientError, Rest};
 use messenger_proto::ids::UserId;
 use messenger_service::users::names::Username;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::HashMap;
-use std::fmt::Write;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -71,19 +71,6 @@ async fn by_ids(rest: &Rest, ids: &[&str]) -> Result<Users, ClientError> {
     get(rest, format!("/v1/users?ids={}", ids.join(","))).await
 }
 
-fn encoded(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            // Writing to a String cannot fail.
-            let _ = write!(encoded, "%{byte:02X}");
-        }
-    }
-    encoded
-}
-
 /// The user whose account has a username, unless it chose not to be found.
 ///
 /// # Errors
@@ -91,10 +78,12 @@ fn encoded(text: &str) -> String {
 pub async fn called(rest: &Rest, name: &str) -> Result<Option<UserId>, ClientError> {
     let Ok(wanted) = Username::new(name) else { return Ok(None) };
     let mut similar = None;
-    let search = format!("/v1/users/search?page_size=100&q={}", encoded(wanted.shown()));
+    let search = format!("/v1/users/search?page_size=100&q={}", utf8_percent_encode(wanted.shown(), NON_ALPHANUMERIC));
     let mut cursor: Option<String> = None;
     for _ in 0..PAGES_MAX {
-        let from = cursor.map(|cursor| format!("&cursor={}", encoded(&cursor))).unwrap_or_default();
+        let from = cursor
+            .map(|cursor| format!("&cursor={}", utf8_percent_encode(&cursor, NON_ALPHANUMERIC)))
+            .unwrap_or_default();
         let Users { users, next_cursor } = get(rest, format!("{search}{from}")).await?;
         for user in users {
             let Some(username) = user.username.and_then(|username| Username::new(&username).ok()) else { continue };

@@ -18,9 +18,9 @@ pub mod server;
 mod tests;
 
 pub use messenger_admission::budgets::Budget;
-pub use middleware::admission::AdmissionLimits;
 pub use middleware::edge::HEADERS_MAX;
 pub use middleware::held::TakeLimits;
+pub use middleware::in_flight::InFlightLimits;
 pub use middleware::limited::peer_of;
 pub use middleware::programs::ACTS_FOR;
 pub use parse::extract::bearer_of;
@@ -54,9 +54,9 @@ use messenger_service::actor::Actor;
 use messenger_service::messages::send_hook::SendHook;
 use messenger_service::moderation::audit::Audit;
 use messenger_storage::media::Media;
-use middleware::admission::Admission;
 use middleware::compress::Compressor;
 use middleware::cors::Origins;
+use middleware::in_flight::InFlight;
 use middleware::metrics::GatewayMetrics;
 use routes::events::EventSource;
 use std::sync::{Arc, OnceLock};
@@ -86,7 +86,7 @@ pub struct GatewayParts {
     /// How long a request may take, from its body's arrival.
     pub deadline: Duration,
     /// How much may be in flight.
-    pub admission: AdmissionLimits,
+    pub in_flight: InFlightLimits,
     /// Whose pages may use the API.
     pub origins: Origins,
     /// How much clients may ask.
@@ -116,7 +116,7 @@ pub const DEADLINE: Duration = Duration::from_secs(5);
 
 struct Inner {
     parts: GatewayParts,
-    admission: Admission,
+    in_flight: InFlight,
     rejected: middleware::shed::Rejected,
     metrics: GatewayMetrics,
     compressor: Compressor,
@@ -134,14 +134,14 @@ impl GatewayState {
     /// Puts the parts together; after the metrics recorder is installed.
     #[must_use]
     pub fn new(parts: GatewayParts) -> Self {
-        let (admission, metrics) = (Admission::new(parts.admission), GatewayMetrics::new());
+        let (in_flight, metrics) = (InFlight::new(parts.in_flight), GatewayMetrics::new());
         parts.media.iter().for_each(Media::count);
         let (sender, hook) = (parts.webhook_sender.clone(), parts.send_hook.clone());
         let interactions = Interactions::new(parts.router.clone(), sender, hook, Arc::clone(&parts.clock));
         Self(Opaque::new(Inner {
             rejected: middleware::shed::Rejected::default(),
             parts,
-            admission,
+            in_flight,
             metrics,
             compressor: Compressor::new(),
             events: OnceLock::new(),
@@ -259,7 +259,7 @@ impl GatewayState {
     }
 
     fn body_time(&self) -> Duration {
-        self.0.parts.admission.body_time
+        self.0.parts.in_flight.body_time
     }
 
     /// Whether requests are taken.
@@ -315,12 +315,12 @@ impl GatewayState {
     }
 
     /// Takes on as much as this from now on.
-    pub fn resize(&self, admission: AdmissionLimits) {
-        self.0.admission.resize(admission);
+    pub fn resize(&self, in_flight: InFlightLimits) {
+        self.0.in_flight.resize(in_flight);
     }
 
-    fn admission(&self) -> &Admission {
-        &self.0.admission
+    fn in_flight(&self) -> &InFlight {
+        &self.0.in_flight
     }
 
     fn rejected(&self) -> &middleware::shed::Rejected {

@@ -171,7 +171,7 @@ impl Prepared {
         if let Err(rejection) = check_guest(&run, &roots).await {
             return Err(if is_mutation { reject_mutation(&run, &roots, rejection) } else { rejection });
         }
-        let (response, effect) = impact::observe(|| Box::pin(run.api.schema.execute(attach(request, &run)))).await;
+        let (response, impact) = impact::observe(|| Box::pin(run.api.schema.execute(attach(request, &run)))).await;
         let is_valid = run.state().is_valid;
         if !is_valid {
             let rejection = Rejection::Invalid(response.errors);
@@ -186,7 +186,7 @@ impl Prepared {
                 .await
                 .map_err(|it| Rejection::Denied(it.into()))?;
         }
-        Ok(finish(&run, &roots, response, effect))
+        Ok(finish(&run, &roots, response, impact))
     }
 
     /// Runs a subscription. It has failed once an outcome has no data.
@@ -243,13 +243,13 @@ fn record_skipped(run: &Run, roots: &[Node]) {
     }
 }
 
-fn finish(run: &Run, roots: &[Node], response: Response, effect: Impact) -> Outcome {
+fn finish(run: &Run, roots: &[Node], response: Response, impact: Impact) -> Outcome {
     let size = run.end_result();
     let (data, errors, reservation) = match size.overflow {
         Some(overflow) => (None, vec![failure::of_operation(overflow)], None),
         None => (plan::complete(roots, response.data), response.errors, Some(size.reservation)),
     };
-    let errors: Vec<_> = errors.into_iter().map(|error| failure::after(error, effect)).collect();
+    let errors: Vec<_> = errors.into_iter().map(|error| failure::after(error, impact)).collect();
     let errors = failure::render(&errors, run.client.trace, run.api.gateway.now());
     Outcome { data: Some(data.unwrap_or(Value::Null)), errors, reservation }
 }

@@ -58,11 +58,11 @@ pub(crate) fn of_operation(error: ApiError) -> ServerError {
 }
 
 /// Corrects an error that denies the effect of its operation.
-pub(crate) fn after(error: ServerError, effect: Impact) -> ServerError {
+pub(crate) fn after(error: ServerError, impact: Impact) -> ServerError {
     let Some(cause) = error.source::<ApiError>().cloned() else { return error };
     // A root field has accounted for its own effect, and keeps a cause such as `rate_limited` after the changes of earlier fields.
-    let effect = if error.path.len() == 1 { effect.min(Impact::Preparation) } else { effect };
-    ServerError { source: Some(Arc::new(cause.after(effect))), ..error }
+    let impact = if error.path.len() == 1 { impact.min(Impact::Preparation) } else { impact };
+    ServerError { source: Some(Arc::new(cause.after(impact))), ..error }
 }
 
 /// The JSON of the first errors. An error that no resolver raised is a mistake in the request.

@@ -4,7 +4,7 @@
 //! Must not know: JSON-RPC, or what a tool does.
 //! Invariants: a tool runs only after the REST operation that it stands for is admitted.
 
-use crate::tools::{self, Effect, Entry};
+use crate::tools::{self, Access, Entry};
 use messenger_admission::rates::{Charged, Class, Standing};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::impact;
@@ -101,9 +101,9 @@ impl Call {
 
     /// Admits, runs and records a tool.
     pub(crate) async fn run(&self, tool: &'static Entry, arguments: Value) -> Result<Value, ApiError> {
-        let pending = match tool.effect {
-            Effect::Reads => None,
-            Effect::Sends(route) | Effect::Reacts(route) => {
+        let pending = match tool.access {
+            Access::Reads => None,
+            Access::Sends(route) | Access::Reacts(route) => {
                 Some(Pending::new(self.gateway.audit(), self.record(route)))
             }
         };
@@ -124,7 +124,7 @@ impl Call {
             Err(error) => (Ending::refused(error.code()), "rejected"),
         };
         counter(tool.name, result).increment(1);
-        if let (Effect::Sends(_), Some(status)) = (tool.effect, ending.status) {
+        if let (Access::Sends(_), Some(status)) = (tool.access, ending.status) {
             Indicator::Send.count(status, ending.code);
         }
         if let Some(pending) = pending {

@@ -41,7 +41,7 @@ impl ServerHandler for Server {
         _: RequestContext<RoleServer>,
     ) -> impl Future<Output = Result<ListToolsResult, ErrorData>> + Send + '_ {
         let scopes = self.0.client.identity.scopes;
-        let allowed = tools::all().iter().filter(|tool| scopes.contains(tool.effect.scope()));
+        let allowed = tools::all().iter().filter(|tool| scopes.contains(tool.access.scope()));
         let list = ListToolsResult::with_all_items(allowed.map(|tool| tool.description.clone()).collect());
         std::future::ready(rmcp::handler::server::common::reject_cursor(request.as_ref()).map(|()| list))
     }

@@ -5,7 +5,8 @@
 //! Invariants: a caller has one entry in the queue at a time, and its attempts back off. It reads nothing while it waits, so
 //! waiting costs less than closing the connection and accepting it again.
 
-use messenger_admission::rates::{Priority, Rates, Turn};
+use messenger_admission::overload::{Priority, Turn};
+use messenger_admission::rates::Rates;
 use messenger_proto::ids::UserId;
 use messenger_proto::rpc::Backoff;
 use std::time::Duration;

@@ -109,8 +109,8 @@ impl From<Refusal> for SlackError {
 }
 
 impl ReportedError for SlackError {
-    fn after(self, effect: Impact) -> Self {
-        let corrected = self.cause.as_deref().map(|cause| cause.clone().after(effect));
+    fn after(self, impact: Impact) -> Self {
+        let corrected = self.cause.as_deref().map(|cause| cause.clone().after(impact));
         corrected.filter(|cause| cause.code() != self.native_code()).map_or(self, Self::from)
     }
 }

@@ -16,7 +16,7 @@ use messenger_base::auth::{Authenticator, EncryptionKey, KeySet, Operators};
 use messenger_base::config::{AuthConfig, Config, ConfigError};
 use messenger_base::settings::Settings;
 use messenger_gateway::middleware::cors::Origins;
-use messenger_gateway::{AdmissionLimits, GatewayState, Pages};
+use messenger_gateway::{GatewayState, InFlightLimits, Pages};
 use messenger_identity::accounts::Accounts;
 use messenger_outbound::mail::{Mailer, Post};
 use messenger_outbound::push::{Pusher, Services};
@@ -194,7 +194,7 @@ impl InForce {
         self.pages.name_servers(&config.web.servers);
         self.limits.replace(&config.limits);
         self.gateway.configure_mcp(&config.mcp);
-        self.gateway.resize(AdmissionLimits::of(&config.limits));
+        self.gateway.resize(InFlightLimits::of(&config.limits));
         self.realtime.resize(config.limits.connections as usize);
         Ok(Expiries::of(&config.tls))
     }

@@ -27,7 +27,7 @@ use messenger_base::traces::Exporting;
 use messenger_erased::{Opaque, spawn};
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::server::{Balancers, ServeLimits, Shedder, serve};
-use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages};
+use messenger_gateway::{AsksConsent, DEADLINE, GatewayParts, GatewayState, InFlightLimits, Pages};
 use messenger_identity::accounts::ldap::Directory;
 use messenger_identity::accounts::{self, Accounts, Providers};
 use messenger_raft::metric_names::SEND_PHASE_SECONDS;
@@ -308,7 +308,7 @@ impl Shared {
             clock: Arc::clone(&self.clock),
             phase: node.readiness.subscribe(),
             deadline: DEADLINE,
-            admission: AdmissionLimits::of(&config.limits),
+            in_flight: InFlightLimits::of(&config.limits),
             origins: self.origins.clone(),
             rates: self.rates.clone(),
             send_hook: self.send_hook.clone(),

@@ -6,7 +6,7 @@
 //! failed write would end the process), and before the database would hold up the threads that write; the first look is
 //! over before anyone is served; later ones don't run where those threads would hold them up.
 
-use super::proposer::Admission;
+use super::proposer::ProposalBudget;
 use crate::blocking;
 use crate::setting::Setting;
 use crate::store::{Pressure, Store};
@@ -50,15 +50,15 @@ fn limit(pressure: &Pressure, reserve: u64, before: Option<Limit>) -> Option<Lim
 pub(super) struct DiskPressure {
     store: Store,
     reserve: Setting<u64>,
-    admission: Admission,
+    budget: ProposalBudget,
     before: Option<Limit>,
 }
 
 impl DiskPressure {
-    /// Looks for the first time; `admission` is told from then on.
-    pub(super) fn new(store: Store, reserve: Setting<u64>, admission: Admission) -> Self {
+    /// Checks the disk for the first time. Every check updates `budget`.
+    pub(super) fn new(store: Store, reserve: Setting<u64>, budget: ProposalBudget) -> Self {
         let pressure = store.pressure();
-        let mut disk_pressure = Self { store, reserve, admission, before: None };
+        let mut disk_pressure = Self { store, reserve, budget, before: None };
         disk_pressure.take(&pressure);
         disk_pressure
     }
@@ -85,7 +85,7 @@ impl DiskPressure {
         } else {
             tracing::info!("accepting writes again");
         }
-        self.admission.shed(now);
+        self.budget.shed(now);
         self.before = now;
     }
 }

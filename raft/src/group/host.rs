@@ -29,7 +29,7 @@ use super::jobs::kinds::Kinds;
 use super::leader_liveness::LeaderLiveness;
 use super::outbox::{CrossShard, Outbox};
 use super::port::Port;
-use super::proposer::Admission;
+use super::proposer::ProposalBudget;
 use super::quiescence::{Quiescence, rounds};
 use super::registry::Registry;
 use super::rejoin_guard::RejoinGuard;
@@ -118,7 +118,7 @@ pub struct Host {
 struct Inner {
     parts: HostParts,
     config: Arc<openraft::Config>,
-    admission: Admission,
+    budget: ProposalBudget,
     /// Look at storage, at the logs, and at quiet groups, and update the search index.
     watches: [AbortOnDropHandle<()>; 7],
     search: Search,
@@ -184,9 +184,9 @@ impl Host {
             .to_config()
             .map_err(|error| HostError::Raft { group: META_GROUP, message: error.to_string() })?;
         let background = parts.jobs.background().clone();
-        let admission = Admission::new(parts.admission_bytes).reporting_to(background.clone());
+        let budget = ProposalBudget::new(parts.admission_bytes).reporting_to(background.clone());
         let (store, reserve) = (parts.store.clone(), parts.disk_reserve_bytes.clone());
-        let disk_pressure = DiskPressure::new(store, reserve, admission.clone());
+        let disk_pressure = DiskPressure::new(store, reserve, budget.clone());
         let trim = trim::follow(
             parts.store.clone(),
             parts.registry.clone(),
@@ -214,7 +214,7 @@ impl Host {
             [pressure, erase, parts.runtime.spawn(boxed(trim)), stalls, rounds, watch.spawn(boxed(index)), sizes];
         let inner = Inner {
             config: Arc::new(config),
-            admission,
+            budget,
             watches: watches.map(AbortOnDropHandle::new),
             search,
             stall,
@@ -338,8 +338,8 @@ impl Host {
             .map_err(|error| failed(error.to_string()))?
             .map_err(|error| failed(error.to_string()))?;
         // The record's commands are few and small, and by them nodes join and replicas move away, which frees disks.
-        let admission =
-            if group == META_GROUP { Admission::new(parts.admission_bytes) } else { self.inner.admission.clone() };
+        let budget =
+            if group == META_GROUP { ProposalBudget::new(parts.admission_bytes) } else { self.inner.budget.clone() };
         let _on_raft_threads = parts.runtime.enter();
         let liveness = LeaderLiveness::begin().with_timing(parts.timing);
         let quiescence = Quiescence::new(raft.clone(), liveness.clone(), agreements, parts.timing);
@@ -364,7 +364,7 @@ impl Host {
             outbox,
             jobs,
             clock: parts.clock.clone(),
-            admission,
+            budget,
             cross: Arc::clone(&parts.cross),
             links: parts.links.clone(),
             store: parts.store.clone(),

@@ -7,9 +7,9 @@
 //! commands came, but for a device's sends that wait together, which are ordered by its numbers; the queue is bounded by
 //! count and by bytes; in an idle group, only holdable acknowledgements wait.
 
-mod admission;
+mod budget;
 
-pub use self::admission::Admission;
+pub use self::budget::ProposalBudget;
 use super::caller::{Answer, Caller, distribute, settle, stopped};
 use super::outcome::{Lost, NotDone, Proposed};
 use super::pace::{Advice, Gathering, Pace};
@@ -92,7 +92,7 @@ struct Waiting {
 pub struct Proposer {
     pub(crate) blocks: BlockCache,
     queue: mpsc::Sender<Waiting>,
-    admission: Admission,
+    budget: ProposalBudget,
     format: Format,
 }
 
@@ -105,7 +105,7 @@ impl Proposer {
     pub fn spawn<S>(
         raft: Raft<S>,
         clock: HybridClock,
-        admission: Admission,
+        budget: ProposalBudget,
         format: Format,
         quiescence: Quiescence,
         record: watch::Receiver<Arc<ClusterState>>,
@@ -115,12 +115,12 @@ impl Proposer {
     {
         let (queue, waiting) = mpsc::channel(QUEUE);
         let (in_flight, pace) = (FuturesUnordered::new(), Pace::for_round_trip(quiescence.round_trip()));
-        let background = admission.background.clone();
+        let background = budget.background.clone();
         messenger_erased::spawn(
             Worker { raft, clock, format: format.clone(), waiting, in_flight, pace, quiescence, background, record }
                 .run(),
         );
-        Self { blocks: BlockCache::default(), queue, admission, format }
+        Self { blocks: BlockCache::default(), queue, budget, format }
     }
 
     /// Proposes a command and waits until it is applied.
@@ -177,7 +177,7 @@ impl Proposer {
             return Err(NotDone::NotLeader(None));
         }
         let bytes = u32::try_from(encoded.len()).unwrap_or(u32::MAX);
-        let admitted = self.admission.admit_commands(commands, bytes)?;
+        let admitted = self.budget.admit_commands(commands, bytes)?;
         let place = commands.first().and_then(Place::of);
         let sends = commands.iter().filter(|command| matches!(command.op, Op::SendMessage(_))).count();
         let is_deferrable = commands.iter().all(is_deferrable);
@@ -417,7 +417,7 @@ mod tests {
     use messenger_proto::command::Acknowledge;
     use messenger_proto::request::CommandHeader;
 
-    fn waiting(admission: &Admission, bytes: usize) -> (Waiting, oneshot::Receiver<Result<Proposed, Lost>>) {
+    fn waiting(budget: &ProposalBudget, bytes: usize) -> (Waiting, oneshot::Receiver<Result<Proposed, Lost>>) {
         let (answer, answered) = oneshot::channel();
         (
             Waiting {
@@ -426,7 +426,7 @@ mod tests {
                 is_deferrable: false,
                 is_holdable: false,
                 caller: Caller::One(answer),
-                admitted: admission.admit(bytes as u32).unwrap(),
+                admitted: budget.admit(bytes as u32).unwrap(),
                 span: None,
                 sends: 0,
                 queued: Instant::now(),
@@ -437,7 +437,7 @@ mod tests {
 
     /// Adds a command whose encoding is the byte `tag`. It stays until the result is dropped.
     fn add(gathered: &mut Gathered, command: &Command, tag: u8, queued: Instant) -> impl Sized + use<> {
-        let (waiting, answered) = waiting(&Admission::new(1), 1);
+        let (waiting, answered) = waiting(&ProposalBudget::new(1), 1);
         let (is_deferrable, is_holdable) = (is_deferrable(command), command.is_holdable());
         gathered.push(Waiting { encoded: Encoded::Local(vec![tag]), is_deferrable, is_holdable, queued, ..waiting });
         answered
@@ -482,23 +482,23 @@ mod tests {
 
     #[test]
     fn commands_whose_callers_left_are_not_batched() {
-        let admission = Admission::new(100);
+        let budget = ProposalBudget::new(100);
         let mut gathered = Gathered::default();
-        let (stays, _answer) = waiting(&admission, 3);
-        let (leaves_later, late) = waiting(&admission, 5);
-        let (has_left, left) = waiting(&admission, 9);
+        let (stays, _answer) = waiting(&budget, 3);
+        let (leaves_later, late) = waiting(&budget, 5);
+        let (has_left, left) = waiting(&budget, 9);
         drop(left);
         for each in [stays, leaves_later, has_left] {
             gathered.push(each);
         }
         assert_eq!((gathered.commands.len(), gathered.bytes), (2, 8));
-        let (impatient, gone) = waiting(&admission, 80);
+        let (impatient, gone) = waiting(&budget, 80);
         gathered.push(impatient);
-        assert!(admission.admit(20).is_err());
+        assert!(budget.admit(20).is_err());
         drop(gone);
         gathered.tidy();
         assert_eq!((gathered.commands.len(), gathered.bytes), (2, 8));
-        assert!(admission.admit(20).is_ok(), "there is room again while these wait");
+        assert!(budget.admit(20).is_ok(), "there is room again while these wait");
         drop(late);
         let stamp = Millis(1);
         let mut expected = Vec::new();
@@ -507,37 +507,37 @@ mod tests {
         let (batch, answers, admitted) = gathered.batch(stamp, Version::FIRST, None);
         assert_eq!((&batch, answers.len(), admitted.len()), (&expected, 1, 1));
         drop(admitted);
-        assert!(admission.admit(100).is_ok(), "what was left out is not counted any more");
+        assert!(budget.admit(100).is_ok(), "what was left out is not counted any more");
     }
 
     #[test]
     fn a_node_that_is_short_of_disk_offloads_but_does_not_recall() {
         use messenger_proto::cold::{CommitBlocks, RecallBlocks, SegmentId};
-        let admission = Admission::new(100);
-        admission.shed(Some(Limit::Disk));
-        let admits = |op: Op| admission.admit_commands(&[CommandHeader::INTERNAL.with(op)], 1).is_ok();
+        let budget = ProposalBudget::new(100);
+        budget.shed(Some(Limit::Disk));
+        let admits = |op: Op| budget.admit_commands(&[CommandHeader::INTERNAL.with(op)], 1).is_ok();
         assert!(admits(CommitBlocks { segment: SegmentId(1), blocks: Vec::new(), is_last: true, part: None }.into()));
         assert!(!admits(RecallBlocks { blocks: Vec::new(), is_awaited: false }.into()));
     }
 
     #[test]
     fn nothing_is_admitted_while_storage_is_at_its_limits() {
-        let admission = Admission::new(100);
+        let budget = ProposalBudget::new(100);
         for (limit, refused) in [(Limit::Disk, NotDone::ShortOfDisk), (Limit::Writes, NotDone::Overloaded)] {
-            admission.shed(Some(limit));
-            assert_eq!(admission.clone().admit(1).err(), Some(refused));
+            budget.shed(Some(limit));
+            assert_eq!(budget.clone().admit(1).err(), Some(refused));
         }
-        admission.shed(None);
-        assert!(admission.admit(100).is_ok() && admission.admit(101).is_err());
+        budget.shed(None);
+        assert!(budget.admit(100).is_ok() && budget.admit(101).is_err());
     }
 
     #[test]
     fn a_device_s_sends_that_wait_together_leave_in_order_of_their_numbers() {
-        let admission = Admission::new(1 << 20);
+        let budget = ProposalBudget::new(1 << 20);
         let mut gathered = Gathered::default();
         let mut answers = Vec::new();
         for number in [3_u8, 1, 2] {
-            let (mut waiting, answered) = waiting(&admission, 1);
+            let (mut waiting, answered) = waiting(&budget, 1);
             waiting.encoded = Encoded::Local(vec![number]);
             waiting.place = Some(Place::of_number(number.into()));
             gathered.push(waiting);

@@ -21,7 +21,7 @@ use super::jobs::{Jobs, Means};
 use super::leader_liveness::LeaderLiveness;
 use super::members::Members;
 use super::outbox::{CrossShard, Outbox};
-use super::proposer::{Admission, Proposer, Raft};
+use super::proposer::{ProposalBudget, Proposer, Raft};
 use super::quiescence::Quiescence;
 use super::readers::Readers;
 use super::reads::ReadGate;
@@ -102,7 +102,7 @@ pub struct Parts {
     /// The node's clock.
     pub clock: HybridClock,
     /// The node's bound on waiting commands.
-    pub admission: Admission,
+    pub budget: ProposalBudget,
     /// The way to other shards.
     pub cross: Arc<dyn CrossShard>,
     /// The way to its other replicas.
@@ -126,11 +126,11 @@ impl Replica {
     #[must_use]
     pub fn start(parts: Parts) -> Self {
         let Parts { group, raft, rejoin_guard, reader, tail, outbox, jobs, clock, record, .. } = parts;
-        let Parts { liveness, quiescence, admission, cross, links, store, stall, search, .. } = parts;
+        let Parts { liveness, quiescence, budget, cross, links, store, stall, search, .. } = parts;
         let mut proposer = Proposer::spawn(
             raft.clone(),
             clock.clone(),
-            admission,
+            budget,
             store.format().clone(),
             quiescence.clone(),
             record.clone(),

@@ -57,9 +57,9 @@ async fn a_write_that_a_timeout_abandons_counts() {
 
 #[tokio::test]
 async fn concurrent_items_have_separate_effects_and_their_request_has_all() {
-    let item = |effect: Impact| {
+    let item = |impact: Impact| {
         observe(move || async move {
-            effect.record();
+            impact.record();
             yield_now().await;
         })
     };
@@ -71,7 +71,7 @@ async fn concurrent_items_have_separate_effects_and_their_request_has_all() {
 fn a_named_cause_survives_a_preparation_but_not_a_change() {
     use ErrorCode::{OutcomeUnknown, StorageFull, Unavailable, UsernameTaken};
     let codes =
-        |refusal: Refusal| [Impact::Preparation, Impact::Change].map(|effect| refusal.clone().after(effect).code);
+        |refusal: Refusal| [Impact::Preparation, Impact::Change].map(|impact| refusal.clone().after(impact).code);
     assert_eq!(codes(Refusal::new(Unavailable, "")), [OutcomeUnknown; 2]);
     assert_eq!(codes(Refusal::new(StorageFull, "")), [StorageFull, OutcomeUnknown]);
     assert_eq!(codes(Refusal::needs_version(Versions::SPOKEN.newest)), [Unavailable, OutcomeUnknown]);

@@ -1,7 +1,7 @@
 //! Admission control: the node's single queue for client work.
 //!
 //! Every request, socket send and resume holds a [`Turn`] while it runs. Without overload it gets one immediately. Otherwise it waits
-//! in the [`queue`], and background work slows to its minimum share. If the threads are saturated too, shard leaders write fewer
+//! in the `queue`, and background work slows to its minimum share. If the threads are saturated too, shard leaders write fewer
 //! log entries.
 //!
 //! Owns: waiting for a turn, the measurement of the wait before a handler, and the reports to background work.

@@ -1,6 +1,7 @@
 //! Rate limits for clients of this node.
 //!
-//! Owns: the current limits, the client that a request counts for, the response headers, and [`admission`] under overload.
+//! Owns: the current limits, the client that a request counts for, and the response headers. [`Rates`] is also the handle
+//! through which routes and sockets enter the [overload queue](crate::overload).
 //! Must not know: routes and frames, nor where the configuration was read.
 //! Invariants: each node counts its own usage and what its peers report (see `sharing`).
 //! A request is charged to its address before authentication, and then to its user and device. If the device's limit rejects it, the
@@ -18,7 +19,6 @@ mod target;
 mod test_push;
 mod turns;
 
-pub use crate::overload::{Priority, Turn};
 pub use class::Class;
 pub use fields::Standing;
 pub use sharing::Roster;

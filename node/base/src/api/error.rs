@@ -301,9 +301,9 @@ impl From<Refusal> for ApiError {
 }
 
 impl ReportedError for ApiError {
-    fn after(self, effect: Impact) -> Self {
+    fn after(self, impact: Impact) -> Self {
         let is_version_inactive = self.detail.contains(FINALIZE);
-        if !effect.contradicts(self.code, is_version_inactive) {
+        if !impact.contradicts(self.code, is_version_inactive) {
             return self;
         }
         // Retries fail until an operator acts, so that cause is kept.

@@ -38,6 +38,17 @@ impl Accepted {
     }
 }
 
+/// Whether a request accepts a content encoding. It selects among copies that were compressed in advance.
+pub(crate) fn accepts(asked: &HeaderMap, encoding: &str) -> bool {
+    let values = asked.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
+    let mut codings =
+        values.flat_map(|value| value.split(',')).map(|coding| coding.split_once(';').unwrap_or((coding, "")));
+    codings.any(|(name, weight)| {
+        let refused = weight.trim().strip_prefix("q=").is_some_and(|weight| weight.parse() == Ok(0.0));
+        name.trim().eq_ignore_ascii_case(encoding) && !refused
+    })
+}
+
 /// What is left of the encoders.
 #[derive(Debug)]
 pub(crate) struct Compressor(Budget);

@@ -7,10 +7,10 @@
 //! Invariants: every answer carries `X-Request-Id`; every error is a problem document, except those of OAuth and SCIM; a
 //! request that may have had an effect never ends in an error that denies it.
 
-use super::admission::Admitted;
 use super::audited::Audited;
 use super::compress::Accepted;
 use super::cors::Visit;
+use super::in_flight::Admitted;
 use super::limited::peer_of;
 use crate::GatewayState;
 use crate::routes::cluster::health;
@@ -76,16 +76,16 @@ async fn pass<F: Future<Output = Response>>(
     let (uri, method) = (request.uri().clone(), request.method().clone());
     let audited = Audited::begin(&state, &mut request, trace);
     let (visit, accepted) = (Visit::of(&state, &request), Accepted::of(request.headers()));
-    let (handled, effect) = 'handled: {
+    let (handled, impact) = 'handled: {
         let _in_flight = match admit(&state, &mut request, visit.is_preflight()).await {
             Ok(admitted) => admitted,
             Err(error) => break 'handled (Err(error), Impact::None),
         };
-        let (handled, effect) = impact::observe(|| AssertUnwindSafe(inner(request)).catch_unwind()).await;
-        (handled.map_err(|_| ApiError::internal("request handler panicked")), effect)
+        let (handled, impact) = impact::observe(|| AssertUnwindSafe(inner(request)).catch_unwind()).await;
+        (handled.map_err(|_| ApiError::internal("request handler panicked")), impact)
     };
     let mut response = handled.into_response();
-    let error = take_error(&mut response, effect);
+    let error = take_error(&mut response, impact);
     super::service_level::count(&method, uri.path(), response.status(), error.as_ref().map(ApiError::code));
     if let Some(audited) = audited {
         audited.answered(&mut response, error.as_ref().map(ApiError::code));
@@ -113,8 +113,8 @@ async fn pass<F: Future<Output = Response>>(
 }
 
 /// Removes the handler's error from a response, and corrects it if it denies the request's effect.
-fn take_error(response: &mut Response, effect: Impact) -> Option<ApiError> {
-    let error = response.extensions_mut().remove::<ApiError>()?.after(effect);
+fn take_error(response: &mut Response, impact: Impact) -> Option<ApiError> {
+    let error = response.extensions_mut().remove::<ApiError>()?.after(impact);
     if error.code() == ErrorCode::OutcomeUnknown {
         *response.status_mut() = error.status();
     }
@@ -133,7 +133,7 @@ async fn admit(state: &GatewayState, request: &mut Request, is_preflight: bool) 
     }
     health::check_request(state.phase(), request)?;
     check_length(state, request).await?;
-    let admitted = state.admission().admit()?;
+    let admitted = state.in_flight().admit()?;
     request.extensions_mut().insert(admitted.body.clone());
     Ok(Some(admitted))
 }

@@ -6,11 +6,11 @@
 //! Invariants: nobody reaches a handler who is over a limit or may not; every answer of a limited operation says where its caller
 //! stands.
 
-use super::admission::BodyRoom;
 use super::audited::Gathered;
 use super::authority::CheckAfterBody;
 use super::endpoint::Endpoint;
 use super::history;
+use super::in_flight::BodyRoom;
 use super::programs::{self, ChatScope};
 use crate::GatewayState;
 use crate::parse::extract::bearer_of;
@@ -20,7 +20,8 @@ use crate::routes::respond::REPLAYED;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use messenger_admission::rates::{Charged, Class, Standing, Turn, Unknown};
+use messenger_admission::overload::Turn;
+use messenger_admission::rates::{Charged, Class, Standing, Unknown};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::peer::PeerAddress;
 use messenger_base::auth::{Identity, Scope};
@@ -238,7 +239,7 @@ fn with_standing(mut response: Response, standing: Option<Standing>) -> Response
 
 /// Waits for a turn. The last part of the limit on requests in flight is kept for light users.
 pub(crate) async fn enter(state: &GatewayState, class: Class, identity: &Identity) -> Result<Turn, ApiError> {
-    if state.admission().is_crowded() {
+    if state.in_flight().is_crowded() {
         state.rates().check_load(class.priority(), identity, true)?;
     }
     state.rates().enter(class.priority(), identity).await
@@ -275,7 +276,7 @@ async fn admit(
     if let Some(gathered) = gathered {
         gathered.identified(&identity);
     }
-    let is_crowded = state.admission().is_crowded();
+    let is_crowded = state.in_flight().is_crowded();
     let mut turn = match endpoint.queueing {
         Queueing::None => {
             rates.pace(class, Some(&identity), None).await;

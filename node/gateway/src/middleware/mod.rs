@@ -3,7 +3,6 @@
 //! Owns: admission, authentication, rate limits, CORS, compression, audit records and request metrics.
 //! Must not know: what a handler does.
 
-pub(crate) mod admission;
 pub mod audited;
 pub(crate) mod authority;
 pub(crate) mod compress;
@@ -13,6 +12,7 @@ pub(crate) mod edge;
 pub(crate) mod endpoint;
 pub(crate) mod held;
 pub(crate) mod history;
+pub(crate) mod in_flight;
 pub(crate) mod limited;
 pub(crate) mod metrics;
 pub mod next_link;

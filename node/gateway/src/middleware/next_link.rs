@@ -10,8 +10,8 @@ use axum::http::{HeaderValue, Method, StatusCode, Uri, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use messenger_base::api::error::ApiError;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
-use std::fmt::Write;
 
 /// A longer link is omitted. By default, nginx replaces a response whose headers exceed 4 KiB with a 502.
 const LINK_MAX: usize = 3 * 1024;
@@ -66,31 +66,24 @@ fn last_field(json: &[u8]) -> Option<String> {
     before.ends_with(br#","next_cursor":""#).then(|| String::from_utf8_lossy(cursor).into_owned())
 }
 
+/// All but the unreserved characters of RFC 3986. Simple `Link` parsers split at every comma and semicolon.
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const ESCAPED_IN_PATH: &AsciiSet = &ESCAPED.remove(b'%').remove(b'/').remove(b':').remove(b'@');
+const ESCAPED_IN_QUERY: &AsciiSet = &ESCAPED_IN_PATH.remove(b'=').remove(b'+');
+
 fn link(uri: &Uri, cursor: &str) -> Option<HeaderValue> {
     let mut link = "<".to_owned();
-    escape(&mut link, uri.path(), b"%/:@");
+    link.extend(utf8_percent_encode(uri.path(), ESCAPED_IN_PATH));
     link.push('?');
     let pairs = uri.query().unwrap_or_default().split('&');
     for pair in pairs.filter(|pair| !pair.is_empty() && pair.split('=').next() != Some("cursor")) {
-        escape(&mut link, pair, b"%=+/:@");
+        link.extend(utf8_percent_encode(pair, ESCAPED_IN_QUERY));
         link.push('&');
     }
     link.push_str("cursor=");
-    escape(&mut link, cursor, b"");
+    link.extend(utf8_percent_encode(cursor, ESCAPED));
     link.push_str(">; rel=\"next\"");
     HeaderValue::try_from(link).ok().filter(|link| link.len() <= LINK_MAX)
-}
-
-/// Percent-encodes all but the unreserved characters and `kept`. Simple `Link` parsers split at every comma and semicolon.
-fn escape(link: &mut String, text: &str, kept: &[u8]) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) || kept.contains(&byte) {
-            link.push(char::from(byte));
-        } else {
-            // Writing to a string cannot fail.
-            let _ = write!(link, "%{byte:02X}");
-        }
-    }
 }
 
 #[cfg(test)]

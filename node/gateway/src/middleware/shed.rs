@@ -15,7 +15,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::Response;
-use messenger_admission::rates::Priority;
+use messenger_admission::overload::Priority;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::trace::TraceId;
@@ -132,7 +132,7 @@ impl Shedder {
         }
         let recent = guard.as_mut()?;
         let check =
-            |identity: &Identity| state.rates().check_load(priority, identity, state.admission().is_crowded()).err();
+            |identity: &Identity| state.rates().check_load(priority, identity, state.in_flight().is_crowded()).err();
         if let Some(identity) = recent.identities.get(&credential) {
             check(identity)?;
         } else {

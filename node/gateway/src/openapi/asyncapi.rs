@@ -5,21 +5,21 @@
 //! Invariants: its schemas are those of the OpenAPI document, so the two can't differ.
 
 use super::frames::{CLOSE_CODES, FROM_CLIENT, FROM_NODE, Frame};
-use super::{TOKEN, any_object, schemas, served};
+use super::served::ServedDocument;
+use super::{TOKEN, any_object, schemas};
 use crate::routes::connect::{HISTORY, LAST_SEEN, PATH, RESUME_ID};
 use axum::http::HeaderMap;
 use axum::response::Response;
-use bytes::Bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::sync::LazyLock;
 
-static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| document().to_string().into());
+static DOCUMENT: LazyLock<ServedDocument> = LazyLock::new(|| ServedDocument::new(&document()));
 
 /// `GET /v1/asyncapi.json`
 pub(crate) async fn asyncapi(asked: HeaderMap) -> Response {
-    served(&DOCUMENT, &asked)
+    DOCUMENT.respond(&asked)
 }
 
 /// An AsyncAPI document.

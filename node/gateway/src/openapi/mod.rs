@@ -14,20 +14,20 @@ mod generators;
 mod headers;
 mod operation;
 mod schemas;
+mod served;
 
 use super::routes;
 use crate::middleware::deprecation::{DEPRECATIONS, Deprecation};
-use crate::routes::etag::EntityTag;
 pub(super) use crate::routes::operation::Operation;
 use crate::routes::operation::{OPEN, UNCHANGED, bare, success};
 use crate::routing::on;
 use asyncapi::{RealtimeDocument, asyncapi};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use bytes::Bytes;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
+use served::ServedDocument;
 use std::sync::LazyLock;
 
 pub(super) const OPERATIONS: &[Operation] = &[
@@ -77,28 +77,12 @@ const TAGS: [(&str, &str); 12] = [
     ("node", "Health checks and API documents."),
 ];
 
-static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| document().to_string().into());
+static DOCUMENT: LazyLock<ServedDocument> = LazyLock::new(|| ServedDocument::new(&document()));
 const PAGE: &str = include_str!("page.html");
 
 /// `GET /v1/openapi.json`
 pub(super) async fn openapi(asked: HeaderMap) -> Response {
-    served(&DOCUMENT, &asked)
-}
-
-/// A document, unless the client has it.
-fn served(document: &Bytes, asked: &HeaderMap) -> Response {
-    let tag = EntityTag::of(document);
-    let mut response = if tag.is_held(asked) {
-        StatusCode::NOT_MODIFIED.into_response()
-    } else {
-        ([(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))], document.clone()).into_response()
-    };
-    let headers = response.headers_mut();
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
-    if let Some(tag) = tag.header() {
-        headers.insert(header::ETAG, tag);
-    }
-    response
+    DOCUMENT.respond(&asked)
 }
 
 /// `GET /docs`
@@ -205,6 +189,7 @@ pub(super) fn client_frame_kinds() -> impl Iterator<Item = &'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use axum::http::StatusCode;
     use std::collections::BTreeSet;
 
     #[test]

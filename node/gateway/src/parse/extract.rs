@@ -13,10 +13,10 @@ pub(crate) use paths::{
 
 use super::input::{Complaint, unparsed};
 use crate::GatewayState;
-use crate::middleware::admission::BodyRoom;
 use crate::middleware::audited::Gathered;
 use crate::middleware::authority::CheckAfterBody;
 use crate::middleware::edge::{DISCARD_MAX, body_too_large, discard};
+use crate::middleware::in_flight::BodyRoom;
 use crate::middleware::limited::Authorized;
 use axum::body::{Body, HttpBody};
 use axum::extract::{FromRequestParts, Query, Request};

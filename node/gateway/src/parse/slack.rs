@@ -10,6 +10,7 @@ use messenger_integrations::cards::block_kit::card_of_webhook;
 use messenger_integrations::incoming_webhooks::Post;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::limits::CIPHERTEXT_MAX;
+use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use std::fmt::Write;
 
@@ -101,16 +102,7 @@ fn escape_controls(json: &str) -> String {
 }
 
 fn form_decoded(value: &str) -> Option<String> {
-    let (mut decoded, mut rest) = (Vec::with_capacity(value.len()), value.as_bytes());
-    let digit = |byte: &u8| char::from(*byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
-    while let Some((&byte, after)) = rest.split_first() {
-        let escape = after.split_first_chunk::<2>().filter(|_| byte == b'%');
-        let escape = escape.and_then(|([high, low], after)| Some((digit(high)? * 16 + digit(low)?, after)));
-        let (byte, after) = escape.unwrap_or((if byte == b'+' { b' ' } else { byte }, after));
-        decoded.push(byte);
-        rest = after;
-    }
-    String::from_utf8(decoded).ok()
+    Some(percent_decode_str(&value.replace('+', " ")).decode_utf8().ok()?.into_owned())
 }
 
 #[cfg(test)]

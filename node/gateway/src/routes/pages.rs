@@ -6,6 +6,7 @@
 //! digest is kept for good; any other is asked about each time, since a node of another version has other files.
 
 use super::etag::EntityTag;
+use crate::middleware::compress::accepts;
 use arc_swap::ArcSwap;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -103,7 +104,7 @@ impl Pages {
             (HeaderName::from_static("cross-origin-resource-policy"), resource_policy),
             (HeaderName::from_static("permissions-policy"), PERMISSIONS),
         ];
-        let brotli = page.brotli.clone().filter(|_| takes_brotli(asked));
+        let brotli = page.brotli.clone().filter(|_| accepts(asked, "br"));
         let is_packed = brotli.is_some();
         let mut response = if page.tag.is_held(asked) {
             StatusCode::NOT_MODIFIED.into_response()
@@ -132,17 +133,6 @@ impl Page {
     fn new(path: &str, plain: Bytes) -> Self {
         Self { kind: kind_of(path), tag: EntityTag::of(&plain), plain, brotli: None }
     }
-}
-
-/// Whether a client takes what is compressed by Brotli, as every browser does over TLS or on its own machine.
-fn takes_brotli(asked: &HeaderMap) -> bool {
-    let values = asked.get_all(header::ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
-    let mut codings =
-        values.flat_map(|value| value.split(',')).map(|coding| coding.split_once(';').unwrap_or((coding, "")));
-    codings.any(|(name, weight)| {
-        let refused = weight.trim().strip_prefix("q=").is_some_and(|weight| weight.parse() == Ok(0.0));
-        name.trim().eq_ignore_ascii_case("br") && !refused
-    })
 }
 
 fn kind_of(path: &str) -> &'static str {

@@ -29,7 +29,7 @@ pub(crate) fn json(
     view: &impl Serialize,
     size: usize,
 ) -> Result<Response, ApiError> {
-    Ok(response(status, state.admission().answer(written(view, size)?)?))
+    Ok(response(status, state.in_flight().answer(written(view, size)?)?))
 }
 
 /// The same with an `ETag`, and 304 without a body for a client that has it already.
@@ -43,7 +43,7 @@ pub(crate) fn json_tagged(
     size: usize,
 ) -> Result<Response, ApiError> {
     let bytes = written(view, size)?;
-    conditional(asked, &EntityTag::of(&bytes), || Ok(response(StatusCode::OK, state.admission().answer(bytes)?)))
+    conditional(asked, &EntityTag::of(&bytes), || Ok(response(StatusCode::OK, state.in_flight().answer(bytes)?)))
 }
 
 /// The same as [`json_tagged`], for a resource that accepts `If-Match`. `digest` is that of its editable fields.
@@ -59,7 +59,7 @@ pub(crate) fn json_editable(
 ) -> Result<Response, ApiError> {
     let bytes = written(view, size)?;
     let tag = EntityTag::of(&bytes).editable(digest);
-    conditional(asked, &tag, || Ok(response(StatusCode::OK, state.admission().answer(bytes)?)))
+    conditional(asked, &tag, || Ok(response(StatusCode::OK, state.in_flight().answer(bytes)?)))
 }
 
 /// The same as [`json_tagged`], for a body that is equivalent whenever `identity` is equal. `digest` is as in [`json_editable`].
@@ -99,7 +99,7 @@ pub(crate) fn json_done(
     view: &impl Serialize,
     size: usize,
 ) -> Result<Response, ApiError> {
-    Ok(response(status, state.admission().answer_done(written(view, size)?)))
+    Ok(response(status, state.in_flight().answer_done(written(view, size)?)))
 }
 
 /// The response to an update, with the `ETag` for the next one. A caller without `chat.read` gets only part of the resource, and no tag.
@@ -112,7 +112,7 @@ pub(crate) fn json_updated(
 ) -> Result<Response, ApiError> {
     let bytes = written(view, size)?;
     let tag = EntityTag::of(&bytes).editable(digest).header().filter(|_| caller.scopes.contains(Scope::Read));
-    let mut response = response(StatusCode::OK, state.admission().answer_done(bytes));
+    let mut response = response(StatusCode::OK, state.in_flight().answer_done(bytes));
     response.headers_mut().extend(tag.map(|tag| (header::ETAG, tag)));
     Ok(response)
 }

@@ -11,8 +11,8 @@ mod proxy_protocol;
 pub use crate::middleware::shed::Shedder;
 pub use proxy_protocol::Balancers;
 
-use crate::middleware::admission::SMALL_ANSWER;
 use crate::middleware::held::{HeldAnswers, Holding, Small, TakeLimits};
+use crate::middleware::in_flight::SMALL_ANSWER;
 use crate::server::idle::{Answered, Use, Uses};
 use crate::server::linger::{Lingering, Unread, discard_when_dropped};
 use axum::http::{HeaderValue, Request, StatusCode, Version, header};

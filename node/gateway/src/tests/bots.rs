@@ -259,7 +259,7 @@ async fn a_post_that_is_rejected_under_overload_is_not_charged() {
         assert_ok(&post(&world, &webhook, &[], "x").await);
     }
     // One more request fits, but not that of a heavy user.
-    let mut in_flight: Vec<_> = std::iter::from_fn(|| world.state.admission().admit().ok()).collect();
+    let mut in_flight: Vec<_> = std::iter::from_fn(|| world.state.in_flight().admit().ok()).collect();
     drop(in_flight.pop());
     post(&world, &webhook, &[], "x").await.problem(503, "overloaded");
     drop(in_flight);

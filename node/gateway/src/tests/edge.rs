@@ -1,8 +1,8 @@
 //! Tests of what holds for every request, and of serving over real sockets.
 
-use super::harness::{Fault, START, admission, serving, world, world_with};
+use super::harness::{Fault, START, in_flight, serving, world, world_with};
 use crate::server::{ServeLimits, serve};
-use crate::{AdmissionLimits, Budget, HEADERS_MAX, TakeLimits};
+use crate::{Budget, HEADERS_MAX, InFlightLimits, TakeLimits};
 use axum::body::Body;
 use axum::http::{Method, Request};
 use messenger_base::auth::Scopes;
@@ -262,7 +262,7 @@ async fn what_shards_do_not_answer_is_503_and_says_whether_it_may_have_been_done
 
 #[tokio::test]
 async fn too_much_at_once_is_turned_away() {
-    let limits = AdmissionLimits { requests: 2, request_bytes: 1_500_000, ..admission() };
+    let limits = InFlightLimits { requests: 2, request_bytes: 1_500_000, ..in_flight() };
     let world = world_with(limits, axum::Router::new());
     let alice = world.client("alice");
     let thread = alice.pair("bob").await;
@@ -302,7 +302,7 @@ async fn too_much_at_once_is_turned_away() {
 
 #[tokio::test]
 async fn a_body_that_was_only_announced_takes_no_room() {
-    let world = world_with(AdmissionLimits { request_bytes: 1_048_576, ..admission() }, axum::Router::new());
+    let world = world_with(InFlightLimits { request_bytes: 1_048_576, ..in_flight() }, axum::Router::new());
     let alice = world.client("alice");
     let silent = Body::from_stream(futures_util::stream::pending::<Result<Vec<u8>, String>>());
     let headers = [("content-type", "application/json"), ("content-length", "1048576")];
@@ -313,7 +313,7 @@ async fn a_body_that_was_only_announced_takes_no_room() {
 
 #[tokio::test]
 async fn a_body_that_dawdles_is_given_up() {
-    let limits = AdmissionLimits { body_time: Duration::from_millis(50), ..admission() };
+    let limits = InFlightLimits { body_time: Duration::from_millis(50), ..in_flight() };
     let world = world_with(limits, axum::Router::new());
     let alice = world.client("alice");
     let stuck = Body::from_stream(futures_util::stream::pending::<Result<Vec<u8>, String>>());
@@ -355,7 +355,7 @@ async fn a_handler_that_panics_harms_nobody_else() {
         panic!("a secret of ours")
     }
     let more = axum::Router::new().route("/broken", axum::routing::get(broken));
-    let world = world_with(admission(), more);
+    let world = world_with(in_flight(), more);
     let alice = world.client("alice");
     let problem = alice.get("/broken").await.problem(500, "internal");
     assert!(!problem.to_string().contains("secret"));

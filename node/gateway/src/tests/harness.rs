@@ -5,7 +5,7 @@ pub(super) use super::memory::{Fault, ROUND_TRIP};
 use super::memory::{Memory, Way};
 use crate::middleware::cors::Origins;
 use crate::server::ServeLimits;
-use crate::{AdmissionLimits, Budget, GatewayParts, GatewayState, Pages, openapi, router_with};
+use crate::{Budget, GatewayParts, GatewayState, InFlightLimits, Pages, openapi, router_with};
 use axum::body::Body;
 use axum::http::{HeaderMap, Method, Request, StatusCode, header};
 use bytes::Bytes;
@@ -129,12 +129,12 @@ pub(super) struct Client<'a> {
 }
 
 pub(super) fn world() -> World {
-    world_with(admission(), axum::Router::new())
+    world_with(in_flight(), axum::Router::new())
 }
 
 /// What a node takes on unless it is configured otherwise.
-pub(super) fn admission() -> AdmissionLimits {
-    AdmissionLimits::of(&LimitsConfig::default())
+pub(super) fn in_flight() -> InFlightLimits {
+    InFlightLimits::of(&LimitsConfig::default())
 }
 
 /// A listener's limits with as many connections as a node takes unless it is configured otherwise.
@@ -142,9 +142,9 @@ pub(super) fn serving() -> ServeLimits {
     ServeLimits::new(Budget::new("connections", LimitsConfig::default().connections as usize))
 }
 
-pub(super) fn world_with(admission: AdmissionLimits, more: axum::Router<GatewayState>) -> World {
+pub(super) fn world_with(in_flight: InFlightLimits, more: axum::Router<GatewayState>) -> World {
     made(
-        admission,
+        in_flight,
         more,
         &RateLimitsConfig::never_met(),
         Audit::default(),
@@ -157,7 +157,7 @@ pub(super) fn world_with(admission: AdmissionLimits, more: axum::Router<GatewayS
 /// A world in which not everybody may register.
 pub(super) fn world_registering(registration: Registration) -> World {
     made(
-        admission(),
+        in_flight(),
         axum::Router::new(),
         &RateLimitsConfig::never_met(),
         Audit::default(),
@@ -169,7 +169,7 @@ pub(super) fn world_registering(registration: Registration) -> World {
 
 /// A world with these settings for accounts.
 pub(super) fn world_with_accounts(accounts: AccountsConfig) -> World {
-    made(admission(), axum::Router::new(), &RateLimitsConfig::never_met(), Audit::default(), accounts, false, None)
+    made(in_flight(), axum::Router::new(), &RateLimitsConfig::never_met(), Audit::default(), accounts, false, None)
 }
 
 fn registering(registration: Registration) -> AccountsConfig {
@@ -179,7 +179,7 @@ fn registering(registration: Registration) -> AccountsConfig {
 /// A world in which strangers are asked first.
 pub(super) fn world_asking() -> World {
     made(
-        admission(),
+        in_flight(),
         axum::Router::new(),
         &RateLimitsConfig::never_met(),
         Audit::default(),
@@ -191,7 +191,7 @@ pub(super) fn world_asking() -> World {
 
 pub(super) fn world_limited(limits: &RateLimitsConfig) -> World {
     made(
-        admission(),
+        in_flight(),
         axum::Router::new(),
         limits,
         Audit::default(),
@@ -204,7 +204,7 @@ pub(super) fn world_limited(limits: &RateLimitsConfig) -> World {
 /// A world whose writes are recorded.
 pub(super) fn world_audited(audit: &Audit) -> World {
     made(
-        admission(),
+        in_flight(),
         axum::Router::new(),
         &RateLimitsConfig::never_met(),
         audit.clone(),
@@ -217,7 +217,7 @@ pub(super) fn world_audited(audit: &Audit) -> World {
 /// A world with this place for files, or none.
 pub(super) fn world_with_files(store: Option<Arc<dyn ObjectStore>>) -> World {
     let (limits, media) = (RateLimitsConfig::never_met(), store.map(keeping_in));
-    made(admission(), axum::Router::new(), &limits, Audit::default(), registering(Registration::Open), false, media)
+    made(in_flight(), axum::Router::new(), &limits, Audit::default(), registering(Registration::Open), false, media)
 }
 
 fn keeping_in(store: Arc<dyn ObjectStore>) -> Media {
@@ -229,7 +229,7 @@ fn in_memory() -> Media {
 }
 
 fn made(
-    admission: AdmissionLimits,
+    in_flight: InFlightLimits,
     more: axum::Router<GatewayState>,
     limits: &RateLimitsConfig,
     audit: Audit,
@@ -272,7 +272,7 @@ fn made(
         clock: now,
         phase: phase_watch,
         deadline: crate::DEADLINE,
-        admission,
+        in_flight,
         origins: Origins::new(&[ORIGIN.into()]),
         audit,
         accounts: Some(accounts),

@@ -1,8 +1,8 @@
 //! Tests of a gateway whose shards receive twice as many requests as they can serve.
 
-use super::harness::{Client, Fault, ORIGIN, admission, world, world_with};
+use super::harness::{Client, Fault, ORIGIN, in_flight, world, world_with};
 use super::memory::SERVICE_TIME;
-use crate::middleware::admission::AdmissionLimits;
+use crate::middleware::in_flight::InFlightLimits;
 use crate::server::Shedder;
 use axum::body::Body;
 use axum::http::Request;
@@ -67,7 +67,7 @@ async fn a_flood_costs_only_its_sender_and_is_rejected_before_routing() {
 
 #[tokio::test(start_paused = true)]
 async fn a_flood_cannot_use_up_the_limit_on_requests_in_flight() {
-    let world = world_with(AdmissionLimits { requests: 24, ..admission() }, axum::Router::new());
+    let world = world_with(InFlightLimits { requests: 24, ..in_flight() }, axum::Router::new());
     let (heavy, quiet) = (world.client("alice"), world.client("bob"));
     let path = format!("/v1/threads/{}/messages", heavy.pair("bob").await);
     world.fault(Fault::Saturated);

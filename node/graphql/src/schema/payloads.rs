@@ -11,7 +11,7 @@ use super::scalars::{DateTime, PresenceStatus};
 use crate::failure::Failure;
 use crate::run::Run;
 use async_graphql::{Context, ID, SimpleObject};
-use messenger_admission::rates::Turn;
+use messenger_admission::overload::Turn;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::impact;
 use messenger_gateway::middleware::service_level;

@@ -14,7 +14,7 @@ use crate::loaders::{Loaders, visible_message};
 use crate::run::Run;
 use async_graphql::{Context, ID, SimpleObject, Subscription};
 use futures_util::stream::{self, BoxStream, StreamExt};
-use messenger_admission::rates::{Priority, Turn};
+use messenger_admission::overload::{Priority, Turn};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::MessageView;
 use messenger_proto::ephemeral::{self, Presence};

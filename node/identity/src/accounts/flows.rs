@@ -6,7 +6,6 @@
 //! claimed that no account lists takes it over. An unknown name and a wrong password are answered alike, after as long.
 
 mod addresses;
-mod admission;
 pub mod apps;
 pub mod batch;
 mod claims;
@@ -21,6 +20,7 @@ mod managed;
 mod names;
 mod owners;
 mod passwords;
+mod permit;
 mod provider_sessions;
 mod registration;
 mod schemas;
@@ -28,13 +28,13 @@ mod second_step;
 mod sessions;
 mod totp_secrets;
 
-pub use admission::Admission;
 pub use claims::{CLAIM_LINKS_MAX, ClaimStatus, ClaimTerms, IssuedLink, NoLink};
 pub use codes::OneTimeCode;
 pub use directory::is_emergency_entry_for;
 pub use factors::AddedFactor;
 pub use identities::{Begun, Proof};
 pub use passwords::{Authenticated, Candidate};
+pub use permit::RegistrationPermit;
 pub use registration::Applicant;
 pub use second_step::{Consent, FactorAnswer};
 pub use totp_secrets::Reencrypted;

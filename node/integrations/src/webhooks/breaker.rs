@@ -28,7 +28,7 @@ pub(super) struct Timings {
 
 /// The kind of attempt that the breaker admitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Admission {
+pub(super) enum AttemptKind {
     Normal,
     Trial,
 }
@@ -72,24 +72,24 @@ impl Breaker {
     }
 
     /// Admits an attempt, or returns `None` if it has to wait.
-    pub(super) fn admit(&mut self, now: Instant) -> Option<Admission> {
+    pub(super) fn admit(&mut self, now: Instant) -> Option<AttemptKind> {
         if self.paused_until.is_some_and(|until| now < until) {
             return None;
         }
-        let Some(at) = &mut self.next_trial else { return Some(Admission::Normal) };
+        let Some(at) = &mut self.next_trial else { return Some(AttemptKind::Normal) };
         (now >= *at).then(|| {
             *at = now + self.timings.attempt + self.timings.pause;
-            Admission::Trial
+            AttemptKind::Trial
         })
     }
 
     /// Records the result of an admitted attempt.
-    pub(super) fn record(&mut self, admission: Admission, succeeded: bool, now: Instant) -> Option<Transition> {
-        match (self.next_trial, admission) {
+    pub(super) fn record(&mut self, attempt_kind: AttemptKind, succeeded: bool, now: Instant) -> Option<Transition> {
+        match (self.next_trial, attempt_kind) {
             (None, _) => self.count(succeeded, now),
             // The attempt began before the breaker opened, so it is no evidence of a recovery.
-            (Some(_), Admission::Normal) => None,
-            (Some(_), Admission::Trial) => {
+            (Some(_), AttemptKind::Normal) => None,
+            (Some(_), AttemptKind::Trial) => {
                 self.next_trial = (!succeeded).then(|| now + self.timings.pause);
                 succeeded.then_some(Transition::Closed)
             }
@@ -125,7 +125,7 @@ mod tests {
 
     /// Records `count` equal results, and returns whether the breaker opened.
     fn opens(breaker: &mut Breaker, count: u32, succeeded: bool, now: Instant) -> bool {
-        (0..count).any(|_| breaker.record(Admission::Normal, succeeded, now) == Some(Transition::Opened))
+        (0..count).any(|_| breaker.record(AttemptKind::Normal, succeeded, now) == Some(Transition::Opened))
     }
 
     #[test]
@@ -133,7 +133,7 @@ mod tests {
         let (mut breaker, start) = (Breaker::new(TIMINGS), Instant::now());
         assert!(!opens(&mut breaker, 20, true, start));
         assert!(!opens(&mut breaker, 19, false, start + 59 * SECOND));
-        assert_eq!(breaker.admit(start + 59 * SECOND), Some(Admission::Normal));
+        assert_eq!(breaker.admit(start + 59 * SECOND), Some(AttemptKind::Normal));
         assert!(opens(&mut breaker, 1, false, start + 59 * SECOND));
         assert_eq!((breaker.admit(start + 60 * SECOND), breaker.wait(start + 60 * SECOND)), (None, 29 * SECOND));
     }
@@ -152,13 +152,13 @@ mod tests {
         let (mut breaker, start) = (Breaker::new(TIMINGS), Instant::now());
         let at = |seconds: u32| start + seconds * SECOND;
         assert!(opens(&mut breaker, 10, false, start));
-        assert_eq!(breaker.record(Admission::Normal, true, at(1)), None, "a late success");
-        assert_eq!([29, 30, 31].map(|second| breaker.admit(at(second))), [None, Some(Admission::Trial), None]);
-        assert_eq!(breaker.record(Admission::Trial, false, at(32)), None);
-        assert_eq!([61, 62].map(|second| breaker.admit(at(second))), [None, Some(Admission::Trial)]);
+        assert_eq!(breaker.record(AttemptKind::Normal, true, at(1)), None, "a late success");
+        assert_eq!([29, 30, 31].map(|second| breaker.admit(at(second))), [None, Some(AttemptKind::Trial), None]);
+        assert_eq!(breaker.record(AttemptKind::Trial, false, at(32)), None);
+        assert_eq!([61, 62].map(|second| breaker.admit(at(second))), [None, Some(AttemptKind::Trial)]);
         // That trial is abandoned, as happens when its shard's leader changes.
-        assert_eq!([96, 97].map(|second| breaker.admit(at(second))), [None, Some(Admission::Trial)]);
-        assert_eq!(breaker.record(Admission::Trial, true, at(98)), Some(Transition::Closed));
+        assert_eq!([96, 97].map(|second| breaker.admit(at(second))), [None, Some(AttemptKind::Trial)]);
+        assert_eq!(breaker.record(AttemptKind::Trial, true, at(98)), Some(Transition::Closed));
         assert!(!opens(&mut breaker, 9, false, at(98)), "earlier failures are forgotten");
     }
 
@@ -168,7 +168,7 @@ mod tests {
         breaker.pause(start + 9 * SECOND);
         breaker.pause(start + SECOND);
         assert_eq!((breaker.wait(start), breaker.admit(start + 8 * SECOND)), (9 * SECOND, None));
-        assert_eq!(breaker.admit(start + 9 * SECOND), Some(Admission::Normal));
+        assert_eq!(breaker.admit(start + 9 * SECOND), Some(AttemptKind::Normal));
     }
 
     proptest! {
@@ -177,10 +177,10 @@ mod tests {
             let (mut breaker, mut now) = (Breaker::new(TIMINGS), Instant::now());
             for (elapsed_ms, succeeded) in steps {
                 now += Duration::from_millis(elapsed_ms);
-                let (wait, admission) = (breaker.wait(now), breaker.admit(now));
-                prop_assert_eq!(wait.is_zero(), admission.is_some());
-                if let Some(admission) = admission {
-                    breaker.record(admission, succeeded, now);
+                let (wait, attempt_kind) = (breaker.wait(now), breaker.admit(now));
+                prop_assert_eq!(wait.is_zero(), attempt_kind.is_some());
+                if let Some(attempt_kind) = attempt_kind {
+                    breaker.record(attempt_kind, succeeded, now);
                 }
                 prop_assert!(breaker.wait(now) <= TIMINGS.pause && breaker.buckets.len() <= BUCKETS as usize);
             }

@@ -111,7 +111,7 @@ impl HttpCourier {
         let _permit = timeout_at(latest, endpoint.permits.acquire()).await.ok()?.ok()?;
         // A free permit is granted even after the deadline.
         let now = Some(Instant::now()).filter(|now| *now < latest && !endpoint.is_disabling())?;
-        let admission = endpoint.breaker().admit(now)?;
+        let attempt_kind = endpoint.breaker().admit(now)?;
         if webhook.slack.is_some() {
             return self.attempt_app(webhook, endpoint, &parcel, &turn.cloned().unwrap_or_default()).await;
         }
@@ -135,7 +135,7 @@ impl HttpCourier {
         // A 401 concerns the secret and not one event. The breaker keeps the other deliveries from becoming dead letters.
         let is_declined = outcome.attempt.is_declined() && exchange.status() != Some(401);
         let is_available = verdict == Verdict::Delivered || is_declined;
-        let transition = endpoint.breaker().record(admission, is_available, Instant::now());
+        let transition = endpoint.breaker().record(attempt_kind, is_available, Instant::now());
         match transition {
             Some(Transition::Opened) => {
                 counter!(WEBHOOK_BREAKER_TRIPS).increment(1);

@@ -34,13 +34,13 @@ const COMPLAINT_MAX: usize = 300;
 
 /// What a tool changes. A write has the `route` of its audit records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Effect {
+pub(crate) enum Access {
     Reads,
     Sends(&'static str),
     Reacts(&'static str),
 }
 
-impl Effect {
+impl Access {
     pub(crate) fn scope(self) -> Scope {
         if self == Self::Reads { Scope::Read } else { Scope::Write }
     }
@@ -53,7 +53,7 @@ trait Tool: DeserializeOwned + JsonSchema + Send + 'static {
     const ABOUT: &'static str;
     /// The REST operation whose scope, rate limit and guest rule apply.
     const OPERATION: &'static str;
-    const EFFECT: Effect = Effect::Reads;
+    const ACCESS: Access = Access::Reads;
     type Output: Serialize + JsonSchema;
 
     fn run(self, call: &Call) -> impl Future<Output = Result<Self::Output, ApiError>> + Send;
@@ -65,7 +65,7 @@ type Running<'a> = Pin<Box<dyn Future<Output = Result<Value, ApiError>> + Send +
 pub(crate) struct Entry {
     pub(crate) name: &'static str,
     pub(crate) operation: &'static str,
-    pub(crate) effect: Effect,
+    pub(crate) access: Access,
     pub(crate) description: rmcp::model::Tool,
     pub(crate) run: fn(&Call, Value) -> Running<'_>,
 }
@@ -73,16 +73,16 @@ pub(crate) struct Entry {
 impl Entry {
     fn of<T: Tool>() -> Self {
         let hints = ToolAnnotations::new()
-            .read_only(T::EFFECT == Effect::Reads)
+            .read_only(T::ACCESS == Access::Reads)
             .destructive(false)
-            .idempotent(!matches!(T::EFFECT, Effect::Sends(_)))
+            .idempotent(!matches!(T::ACCESS, Access::Sends(_)))
             // Every tool returns other people's content, or sends content to them.
             .open_world(true);
         let description = rmcp::model::Tool::new(T::NAME, T::ABOUT, schema::<T>(SchemaSettings::draft2020_12()))
             .with_title(T::TITLE)
             .with_raw_output_schema(schema::<T::Output>(SchemaSettings::draft2020_12().for_serialize()))
             .with_annotations(hints);
-        Self { name: T::NAME, operation: T::OPERATION, effect: T::EFFECT, description, run: start::<T> }
+        Self { name: T::NAME, operation: T::OPERATION, access: T::ACCESS, description, run: start::<T> }
     }
 }
 
@@ -186,10 +186,10 @@ mod tests {
     fn a_tool_has_the_effect_and_the_audit_route_of_its_operation() {
         for tool in all() {
             let (class, route) = (class_of(tool.operation).unwrap(), format!("/mcp#{}", tool.name));
-            match tool.effect {
-                Effect::Reads => assert!(matches!(class, Class::Reads | Class::Searches), "{}", tool.name),
-                Effect::Sends(named) => assert_eq!((class, named), (Class::Sends, route.as_str())),
-                Effect::Reacts(named) => assert_eq!(named, route),
+            match tool.access {
+                Access::Reads => assert!(matches!(class, Class::Reads | Class::Searches), "{}", tool.name),
+                Access::Sends(named) => assert_eq!((class, named), (Class::Sends, route.as_str())),
+                Access::Reacts(named) => assert_eq!(named, route),
             }
         }
     }

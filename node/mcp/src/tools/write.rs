@@ -4,7 +4,7 @@
 //! Must not know: the limits of a message; the REST parser applies them.
 //! Invariants: a result has only ids, because the caller may lack `chat.read`.
 
-use super::{Effect, Tool, given, message_id, readable_message, readable_thread, thread_id};
+use super::{Access, Tool, given, message_id, readable_message, readable_thread, thread_id};
 use crate::call::Call;
 use crate::views::root_of;
 use messenger_base::api::error::ApiError;
@@ -84,7 +84,7 @@ impl Tool for SendMessage {
     const TITLE: &'static str = "Send a message";
     const ABOUT: &'static str = "Sends a message to a thread as the user. All members of the thread can read it.";
     const OPERATION: &'static str = "sendMessage";
-    const EFFECT: Effect = Effect::Sends("/mcp#send_message");
+    const ACCESS: Access = Access::Sends("/mcp#send_message");
     type Output = Written;
 
     async fn run(self, call: &Call) -> Result<Written, ApiError> {
@@ -114,7 +114,7 @@ impl Tool for ReplyToMessage {
     const TITLE: &'static str = "Reply to a message";
     const ABOUT: &'static str = "Sends a reply under a message as the user. All members of the thread can read it.";
     const OPERATION: &'static str = "sendMessage";
-    const EFFECT: Effect = Effect::Sends("/mcp#reply_to_message");
+    const ACCESS: Access = Access::Sends("/mcp#reply_to_message");
     type Output = Written;
 
     async fn run(self, call: &Call) -> Result<Written, ApiError> {
@@ -149,7 +149,7 @@ impl Tool for AddReaction {
     const TITLE: &'static str = "React to a message";
     const ABOUT: &'static str = "Adds an emoji reaction to a message as the user.";
     const OPERATION: &'static str = "addReaction";
-    const EFFECT: Effect = Effect::Reacts("/mcp#add_reaction");
+    const ACCESS: Access = Access::Reacts("/mcp#add_reaction");
     type Output = Written;
 
     async fn run(self, call: &Call) -> Result<Written, ApiError> {
@@ -172,7 +172,7 @@ impl Tool for RemoveReaction {
     const TITLE: &'static str = "Remove a reaction";
     const ABOUT: &'static str = "Removes one of the user's own reactions from a message.";
     const OPERATION: &'static str = "removeReaction";
-    const EFFECT: Effect = Effect::Reacts("/mcp#remove_reaction");
+    const ACCESS: Access = Access::Reacts("/mcp#remove_reaction");
     type Output = Written;
 
     async fn run(self, call: &Call) -> Result<Written, ApiError> {

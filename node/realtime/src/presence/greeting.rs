@@ -9,7 +9,7 @@
 
 use super::prefetch::Prefetched;
 use crate::Realtime;
-use messenger_admission::rates::Priority;
+use messenger_admission::overload::Priority;
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};

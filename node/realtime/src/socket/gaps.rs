@@ -7,7 +7,7 @@ use super::replay::deadline;
 use super::work::Done;
 use crate::Realtime;
 use crate::mailbox::{CloseReason, Mailbox};
-use messenger_admission::rates::Priority;
+use messenger_admission::overload::Priority;
 use messenger_proto::cold::UpdateGap;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::query::{ResumeFrom, ResumeQuery};

@@ -18,7 +18,7 @@ use crate::mailbox::{Losses, Mailbox};
 use crate::presence::prefetch::Prefetch;
 use crate::session::{Resumed, Session};
 use crate::{Realtime, encode, turns};
-use messenger_admission::rates::Turn;
+use messenger_admission::overload::Turn;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
@@ -52,7 +52,7 @@ pub(super) struct Answered {
 }
 
 /// The session's state in the node's admission queue.
-enum Admission {
+enum QueueState {
     Idle,
     Waiting {
         is_live: bool,
@@ -79,7 +79,7 @@ pub(super) struct Replay {
     device: DeviceId,
     last_seen: Option<MessageId>,
     index: Asking,
-    admission: Admission,
+    queue_state: QueueState,
     preparation: Preparation,
     /// The time of the last call to [`Replay::start`].
     started_at: Option<Instant>,
@@ -116,7 +116,7 @@ impl Replay {
             device,
             last_seen,
             index: Asking::Queued,
-            admission: Admission::Idle,
+            queue_state: QueueState::Idle,
             preparation: Preparation::default(),
             started_at: None,
             asked: BTreeMap::new(),
@@ -196,7 +196,7 @@ impl Replay {
         for (thread, is_request) in session.take_requests() {
             mailbox.let_in(thread, !is_request);
         }
-        if matches!(self.admission, Admission::Admitted { is_spent: false, .. }) {
+        if matches!(self.queue_state, QueueState::Admitted { is_spent: false, .. }) {
             if idle && self.wants_batch(session, now) {
                 for (shard, query) in self.queries(&shard_of, session, now) {
                     work.push(Box::pin(resume(node.clone(), shard, query, prefetch.contacts_wanted())));
@@ -211,14 +211,14 @@ impl Replay {
         }
         self.release_turn(now);
         let is_live = session.is_caught_up();
-        let may_queue = match self.admission {
-            Admission::Idle => true,
+        let may_queue = match self.queue_state {
+            QueueState::Idle => true,
             // A session that has caught up meanwhile does not stay behind the connecting ones.
-            Admission::Waiting { is_live: was_live } => is_live && !was_live,
-            Admission::Admitted { .. } => false,
+            QueueState::Waiting { is_live: was_live } => is_live && !was_live,
+            QueueState::Admitted { .. } => false,
         };
         if may_queue && (self.wants_index() || (idle && self.wants_batch(session, now))) {
-            self.admission = Admission::Waiting { is_live };
+            self.queue_state = QueueState::Waiting { is_live };
             let (node, user) = (node.clone(), self.user.clone());
             work.push(Box::pin(async move { Done::Turn(node.turn(turns::priority(is_live), &user).await) }));
         }
@@ -234,19 +234,19 @@ impl Replay {
 
     /// Starts a turn.
     pub(super) fn admitted(&mut self, turn: Option<Turn>) {
-        self.admission = Admission::Admitted { _turn: turn, is_spent: false };
+        self.queue_state = QueueState::Admitted { _turn: turn, is_spent: false };
     }
 
     /// Ends the turn, because the connection is closing.
     pub(super) fn end(&mut self) {
-        self.admission = Admission::Idle;
+        self.queue_state = QueueState::Idle;
     }
 
     /// Ends the turn unless a responsive shard is working for it.
     fn release_turn(&mut self, now: Instant) {
         let is_working = self.preparation.is_pending(now) || self.bytes(now) > 0;
-        if !is_working && matches!(self.admission, Admission::Admitted { .. }) {
-            self.admission = Admission::Idle;
+        if !is_working && matches!(self.queue_state, QueueState::Admitted { .. }) {
+            self.queue_state = QueueState::Idle;
         }
     }
 
@@ -291,7 +291,7 @@ impl Replay {
             let (user, device, max_bytes) = (self.user.clone(), self.device.clone(), bytes.max(SHARD_BYTES) as u32);
             queries.push((shard, ResumeQuery { user, device, threads, last_seen: self.last_seen, max_bytes }));
         }
-        if let Admission::Admitted { is_spent, .. } = &mut self.admission {
+        if let QueueState::Admitted { is_spent, .. } = &mut self.queue_state {
             *is_spent = true;
         }
         queries
@@ -475,12 +475,12 @@ mod tests {
         replay.listening(&mut session, Vec::new());
         assert!(replay.wants_batch(&session, now));
         for query in replay.queries(shard_of, &mut session, now) {
-            assert!(matches!(replay.admission, Admission::Admitted { is_spent: true, .. }));
+            assert!(matches!(replay.queue_state, QueueState::Admitted { is_spent: true, .. }));
             replay.resumed(&mut session, answered(query), now);
             replay.release_turn(now);
         }
         assert!(session.is_caught_up() && session.pending() > 0);
-        assert!(matches!(replay.admission, Admission::Idle), "the turn does not wait for the client");
+        assert!(matches!(replay.queue_state, QueueState::Idle), "the turn does not wait for the client");
     }
 
     #[test]
@@ -558,7 +558,7 @@ mod tests {
             replay.admitted(None);
             let asked = replay.queries(shard_of, &mut session, now).remove(0);
             replay.release_turn(now);
-            let keeps = matches!(replay.admission, Admission::Admitted { .. });
+            let keeps = matches!(replay.queue_state, QueueState::Admitted { .. });
             let thread = asked.1.threads[0].thread;
             replay.resumed(&mut session, answer(asked), now);
             replay.retry(&mut session, now + RETRY.max);

@@ -8,7 +8,7 @@ use super::replay::Answered;
 use super::sends::Admitted;
 use crate::presence::greeting::Found;
 use futures_util::stream::FuturesUnordered;
-use messenger_admission::rates::Turn;
+use messenger_admission::overload::Turn;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_integrations::streams::Appended;

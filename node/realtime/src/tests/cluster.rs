@@ -13,7 +13,7 @@ use messenger_fixtures::{MemoryShard, SHARDS, cluster_state, deliver, keys, plai
 use messenger_gateway::Pages;
 use messenger_gateway::middleware::cors::Origins;
 use messenger_gateway::server::{ServeLimits, serve};
-use messenger_gateway::{AdmissionLimits, Budget, GatewayParts, GatewayState, router_with};
+use messenger_gateway::{Budget, GatewayParts, GatewayState, InFlightLimits, router_with};
 use messenger_outbound::push::{Pusher, Services};
 use messenger_proto::command::{Command, CommandResult, CreateThread, Op, ReplyBody, Retention, SendMessage};
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -395,7 +395,7 @@ impl Cluster {
                 clock: Arc::clone(&clock),
                 phase: phase.subscribe(),
                 deadline: Duration::from_secs(2),
-                admission: AdmissionLimits::of(&LimitsConfig::default()),
+                in_flight: InFlightLimits::of(&LimitsConfig::default()),
                 origins: Origins::default(),
                 rates,
                 audit: Audit::default(),

@@ -1,7 +1,7 @@
 //! Tests of the cost and the pacing of new connections.
 
 use super::cluster::Cluster;
-use messenger_admission::rates::Priority;
+use messenger_admission::overload::Priority;
 use messenger_fixtures::SHARDS;
 use messenger_proto::changed::Collection;
 use messenger_proto::ids::UserId;

@@ -63,13 +63,13 @@ pub async fn send_atomically(
 ) -> Result<Vec<Outcome>, Refusal> {
     let count = items.len();
     let mut batch = SendMessages { thread, items: Vec::with_capacity(count) };
-    let (prepared, effect) = impact::observe(|| messages::prepare_each(actor, hook, thread, items)).await;
+    let (prepared, impact) = impact::observe(|| messages::prepare_each(actor, hook, thread, items)).await;
     for (index, prepared) in prepared.into_iter().enumerate() {
         match prepared {
             Ok((header, message)) => {
                 batch.items.push(BatchedSend { id: header.id, body_hash: header.body_hash, message });
             }
-            Err(refusal) => return Ok(aborted(count, &(index, refusal.after(effect)))),
+            Err(refusal) => return Ok(aborted(count, &(index, refusal.after(impact)))),
         }
     }
     if batch.content_size() > ATOMIC_BYTES_MAX {

@@ -133,7 +133,7 @@ pub async fn send_each(
     let mut outcomes = Vec::with_capacity(drafts.len());
     let mut run: Vec<(CommandHeader, SendMessage)> = Vec::with_capacity(drafts.len());
     // Preparing a message attaches its files.
-    let (prepared, effect) = impact::observe(|| prepare_each(actor, hook, thread, drafts)).await;
+    let (prepared, impact) = impact::observe(|| prepare_each(actor, hook, thread, drafts)).await;
     for prepared in prepared {
         outcomes.push(prepared.map(|prepared| run.push(prepared)));
     }
@@ -145,7 +145,7 @@ pub async fn send_each(
     }
     let mut sent = sent.into_iter();
     let outcomes = outcomes.into_iter().map(|prepared| prepared.and_then(|()| sent.next().unwrap_or_else(no_result)));
-    outcomes.map(|outcome| outcome.map_err(|refusal| refusal.after(effect))).collect()
+    outcomes.map(|outcome| outcome.map_err(|refusal| refusal.after(impact))).collect()
 }
 
 fn no_result<T>() -> Result<T, Refusal> {

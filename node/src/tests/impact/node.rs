@@ -16,7 +16,7 @@ use messenger_erased::BoxFuture;
 use messenger_fixtures::faults::{Transport, uptime};
 use messenger_fixtures::{cluster_state, keys};
 use messenger_gateway::middleware::cors::Origins;
-use messenger_gateway::{AdmissionLimits, AsksConsent, DEADLINE, GatewayParts, GatewayState, Pages};
+use messenger_gateway::{AsksConsent, DEADLINE, GatewayParts, GatewayState, InFlightLimits, Pages};
 use messenger_identity::accounts::{Accounts, Providers};
 use messenger_integrations::interactions::{AppNotice, Handler, Interaction, InvokedCommand, Outcome, bot_unavailable};
 use messenger_integrations::slack_apps::App;
@@ -82,7 +82,7 @@ impl Node {
             clock: Arc::clone(&clock),
             phase: watch::channel(Phase::Ready).1,
             deadline: DEADLINE,
-            admission: AdmissionLimits::of(&LimitsConfig::default()),
+            in_flight: InFlightLimits::of(&LimitsConfig::default()),
             origins: Origins::default(),
             audit: Audit::default(),
             asks_consent: AsksConsent(false),

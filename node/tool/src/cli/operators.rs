@@ -21,9 +21,9 @@ use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::{ClusterStatus, NO_ROUTE, NodeStanding};
 use messenger_client::{Answer, Call, Connection, Download, Problem, ServerUrl, TransportError};
 use messenger_proto::ids::Millis;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
-use std::fmt::Write;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::timeout;
@@ -340,19 +340,11 @@ impl Query {
     }
 }
 
-/// A text as it stands in a URL, as one part of its path or of its query.
+/// Percent-encodes a path segment or a query value.
 #[must_use]
 pub fn encoded(text: &str) -> String {
-    let mut encoded = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(char::from(byte));
-        } else {
-            // Writing to a String cannot fail.
-            let _ = write!(encoded, "%{byte:02X}");
-        }
-    }
-    encoded
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Nodes or shards that did not answer, for people.

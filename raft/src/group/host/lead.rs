@@ -57,7 +57,7 @@ impl Host {
     #[must_use]
     pub fn troubles(&self) -> Troubles {
         Troubles {
-            short_of_disk: self.inner.admission.is_short_of_disk(),
+            short_of_disk: self.inner.budget.is_short_of_disk(),
             disk_stalled: self.inner.stall.is_unfit(),
             clock_off: !self.inner.parts.clock.leads_ok(),
         }

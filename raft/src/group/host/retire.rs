@@ -87,8 +87,8 @@ impl Host {
 
     /// After a while, together with all that ended meanwhile, as it reads and writes what is left around them.
     fn reclaim(&self, groups: Vec<GroupId>) {
-        let admission = self.inner.admission.clone();
-        let is_short = move || admission.is_short_of_disk();
+        let budget = self.inner.budget.clone();
+        let is_short = move || budget.is_short_of_disk();
         let (store, reclaims) = (self.inner.parts.store.clone(), self.inner.reclaims.clone());
         self.inner.parts.storage_threads.spawn(boxed(async move {
             let is_first = {

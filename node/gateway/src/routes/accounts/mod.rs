@@ -258,7 +258,7 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
     let device = device(asked.device_id, asked.device_type, asked.platform)?;
     context.require_password_sign_in()?;
     attempts::registration(&state, &username).await?;
-    let admission = context.admission(invitation.as_ref().map(|Bounded(text)| text.as_str())).await?;
+    let permit = context.registration_permit(invitation.as_ref().map(|Bounded(text)| text.as_str())).await?;
     let name = |text: Option<Bounded<NAME_MAX>>| self::text(text).map(profiles::name);
     let profile = Profile {
         display_name: name(asked.display_name),
@@ -268,7 +268,7 @@ async fn register(State(state): State<GatewayState>, request: Request) -> Result
     };
     let language = language.map(|language| language.tag);
     let applicant = Applicant { username, email, password, profile, language, device };
-    match context.register(&admission, key.as_ref(), &applicant).await {
+    match context.register(&permit, key.as_ref(), &applicant).await {
         Ok(done) => Ok(replayed(signed_in(&state, context, StatusCode::CREATED, &done.body).await?, done.replayed)),
         Err(error) => Err(explained(context, error, &applicant).await),
     }

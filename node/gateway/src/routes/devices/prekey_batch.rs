@@ -171,7 +171,7 @@ async fn claim_all(
     if targets > CLAIMED_DEVICES_MAX {
         return Err(ApiError::field("users", "must have at most 2000 devices to claim prekeys for; split the request"));
     }
-    state.admission().check_answer_room(devices * DEVICE_JSON_MAX + targets * BUNDLE_JSON_MAX)?;
+    state.in_flight().check_answer_room(devices * DEVICE_JSON_MAX + targets * BUNDLE_JSON_MAX)?;
     if let Some(key) = key {
         keys::begin_batch(state.actor(caller), key, body_hash(caller, claims)).await?;
     }

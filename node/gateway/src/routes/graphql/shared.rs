@@ -28,6 +28,7 @@ use messenger_service::actor::idempotency::IdempotencyKey;
 use messenger_service::channels::{Listing, MemberFilter};
 use messenger_service::messages;
 use messenger_service::users::profiles::SeenUser;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::value::RawValue;
 use std::fmt::Write;
 
@@ -174,10 +175,7 @@ pub async fn search_messages(
     for (name, value) in filter {
         let Some(value) = value else { continue };
         // Writing to a string cannot fail.
-        let _ = write!(uri, "&{name}=");
-        for byte in value.bytes() {
-            let _ = write!(uri, "%{byte:02X}");
-        }
+        let _ = write!(uri, "&{name}={}", utf8_percent_encode(value, NON_ALPHANUMERIC));
     }
     let uri = Uri::try_from(uri).map_err(|_| ApiError::field("q", "is too long"))?;
     let found = message_search::find(state, viewer, &uri).await?;

@@ -307,7 +307,7 @@ async fn post(State(state): State<GatewayState>, request: Request) -> Result<Res
     if let Some(gathered) = request.extensions().get::<Gathered>() {
         gathered.authenticated_for(&identity, destination.thread);
     }
-    let is_crowded = state.admission().is_crowded();
+    let is_crowded = state.in_flight().is_crowded();
     let turn = state.rates().enter_paced(Class::Sends, &identity, is_crowded).await?;
     let Charged { standing, outcome } = state.rates().charge_identity(Class::Sends, &identity);
     service_level::admitted(arrived);

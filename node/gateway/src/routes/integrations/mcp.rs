@@ -144,7 +144,7 @@ pub fn rejection(state: &GatewayState, base_url: &str, error: ApiError) -> Respo
 /// # Errors
 /// [`ErrorCode::Overloaded`] if too many large responses are unread. The response to a write is always sent.
 pub fn hold(state: &GatewayState, status: StatusCode, body: Vec<u8>, has_effects: bool) -> Result<Response, ApiError> {
-    let held = if has_effects { state.admission().answer_done(body) } else { state.admission().answer(body)? };
+    let held = if has_effects { state.in_flight().answer_done(body) } else { state.in_flight().answer(body)? };
     Ok(respond::response(status, held))
 }
 

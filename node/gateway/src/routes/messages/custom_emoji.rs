@@ -146,7 +146,7 @@ async fn image(
 ) -> Result<Response, ApiError> {
     let found = administration::emoji_image(state.actor(&who), name_in(&path)?).await?;
     let is_current = uri.query() == Some(format!("v={:x}", xxh3_64(&found.bytes)).as_str());
-    let (bytes, holding) = state.admission().answer(found.bytes.to_vec())?;
+    let (bytes, holding) = state.in_flight().answer(found.bytes.to_vec())?;
     let mut response = Response::new(Body::from(bytes));
     if let Some(holding) = holding {
         response.extensions_mut().insert(holding);

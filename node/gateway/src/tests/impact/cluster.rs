@@ -3,7 +3,7 @@
 use crate::middleware::cors::Origins;
 use crate::middleware::endpoint::Endpoint;
 use crate::routes::operation::Operation;
-use crate::tests::harness::{Answer, START, admission};
+use crate::tests::harness::{Answer, START, in_flight};
 use crate::{GatewayParts, GatewayState, Pages};
 use axum::extract::Request;
 use http_body_util::BodyExt;
@@ -76,7 +76,7 @@ fn gateway(transport: Transport) -> GatewayState {
         clock,
         phase: watch::channel(Phase::Ready).1,
         deadline: crate::DEADLINE,
-        admission: admission(),
+        in_flight: in_flight(),
         origins: Origins::new(&[]),
         audit: Audit::default(),
         asks_consent: AsksConsent(false),

@@ -1,6 +1,6 @@
 //! Tests of pages of a thread's messages.
 
-use crate::tests::harness::{Client, admission, world};
+use crate::tests::harness::{Client, in_flight, world};
 use serde_json::Value;
 
 fn ids(page: &Value) -> Vec<String> {
@@ -185,7 +185,7 @@ async fn a_cursor_is_good_for_its_own_list_alone() {
 
 #[tokio::test]
 async fn a_page_too_large_for_what_is_in_flight_is_turned_away() {
-    let limits = crate::AdmissionLimits { answer_bytes: 100_000, ..admission() };
+    let limits = crate::InFlightLimits { answer_bytes: 100_000, ..in_flight() };
     let world = crate::tests::harness::world_with(limits, axum::Router::new());
     let alice = world.client("alice");
     let thread = alice.pair("bob").await;

@@ -11,9 +11,9 @@ mod system_messages;
 pub(crate) mod unread;
 mod workers;
 
-use super::harness::{admission, serving, world, world_with};
+use super::harness::{in_flight, serving, world, world_with};
 use crate::server::{ServeLimits, serve};
-use crate::{AdmissionLimits, TakeLimits};
+use crate::{InFlightLimits, TakeLimits};
 use axum::body::Body;
 use axum::http::Method;
 use base64::Engine;
@@ -243,7 +243,7 @@ async fn a_bad_read_mark_is_refused() {
 
 #[tokio::test]
 async fn a_send_that_was_carried_out_is_said_so_however_much_waits_to_be_taken() {
-    let world = world_with(AdmissionLimits { answer_bytes: 1_000, ..admission() }, axum::Router::new());
+    let world = world_with(InFlightLimits { answer_bytes: 1_000, ..in_flight() }, axum::Router::new());
     let alice = world.client("alice");
     let thread = alice.pair("bob").await;
     let body = json!({"client_seq": 1, "ciphertext": STANDARD.encode(vec![7; 65_536])});
@@ -270,7 +270,7 @@ async fn a_bad_path_is_named_with_everything_else_that_is_bad() {
 
 #[tokio::test]
 async fn a_client_that_takes_its_answer_in_drops_does_not_hold_it_for_ever() {
-    let world = world_with(AdmissionLimits { answer_bytes: 2_000_000, ..admission() }, axum::Router::new());
+    let world = world_with(InFlightLimits { answer_bytes: 2_000_000, ..in_flight() }, axum::Router::new());
     let alice = world.client("alice");
     let thread = alice.pair("bob").await;
     let ciphertext = STANDARD.encode(vec![7; 65_536]);

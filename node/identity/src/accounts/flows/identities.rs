@@ -184,8 +184,8 @@ impl AccountContext<'_> {
 
     /// Whether an invitation is valid and creates a guest.
     async fn invites_guest(&self, invitation: Option<&str>) -> Result<bool, Refusal> {
-        match self.admission(invitation).await {
-            Ok(admission) => Ok(admission.guest.is_some()),
+        match self.registration_permit(invitation).await {
+            Ok(permit) => Ok(permit.guest.is_some()),
             Err(refusal) if refusal.code.retryable() => Err(refusal),
             Err(_) => Ok(false),
         }
@@ -222,8 +222,8 @@ impl AccountContext<'_> {
     /// Makes an account for somebody new, with what is free of what the provider says.
     async fn welcome(&self, person: &Person, invitation: Option<&str>) -> Result<UserId, Refusal> {
         let identity = self.identity_to_link(person).await?;
-        let (admission, user) = (self.admission(invitation).await?, new_user(rand::random()));
-        self.count_use(&admission, &user).await?;
+        let (permit, user) = (self.registration_permit(invitation).await?, new_user(rand::random()));
+        self.count_use(&permit, &user).await?;
         let mut usernames = usernames(person.claims.preferred_username.as_deref()).into_iter();
         let (mut username, mut email) = (usernames.next(), person.email.clone());
         loop {
@@ -233,17 +233,17 @@ impl AccountContext<'_> {
                 email: email.clone().map(|email| (email, true)),
                 password: None,
                 identity: Some(identity.clone()),
-                invitation: admission.invitation,
-                role: admission.role,
+                invitation: permit.invitation,
+                role: permit.role,
                 profile: profiles::of_claims(&person.claims),
             };
-            match self.create_as(account, admission.guest.clone()).await {
+            match self.create_as(account, permit.guest.clone()).await {
                 Err(refusal) if refusal.code == ErrorCode::UsernameTaken => username = usernames.next(),
                 // The account with this address belongs to another person.
                 Err(refusal) if refusal.code == ErrorCode::EmailTaken => email = None,
                 done => {
                     done?;
-                    self.complete_use(&admission, &user).await;
+                    self.complete_use(&permit, &user).await;
                     return Ok(user);
                 }
             }

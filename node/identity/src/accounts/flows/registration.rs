@@ -12,7 +12,9 @@
 //! Invariants: the user id is derived from the key, so a retry continues after a failure at any step. A key is not secret, so a
 //! repeated request must have the account's current password.
 
-use super::{AccountContext, Admission, Admitted, Authenticated, NewAccount, NewDevice, addresses, new_user, refused};
+use super::{
+    AccountContext, Admitted, Authenticated, NewAccount, NewDevice, RegistrationPermit, addresses, new_user, refused,
+};
 use messenger_base::api::error::ApiError;
 use messenger_erased::boxed;
 use messenger_proto::accounts::{AccountAnswer, AccountQuery, PasswordHash, ServerRole};
@@ -59,13 +61,13 @@ impl AccountContext<'_> {
     /// [`ErrorCode::IdempotencyKeyReused`], [`ErrorCode::Overloaded`]; as [`Self::create`] and [`Self::sign_in`].
     pub async fn register(
         &self,
-        admission: &Admission,
+        permit: &RegistrationPermit,
         key: Option<&IdempotencyKey>,
         applicant: &Applicant,
     ) -> Result<Replied<Admitted>, ApiError> {
         let first = match boxed(self.progress(key, applicant)).await? {
             Progress::Created(first) => first,
-            Progress::New(user, hash) => match boxed(self.register_new(admission, applicant, &user, hash)).await {
+            Progress::New(user, hash) => match boxed(self.register_new(permit, applicant, &user, hash)).await {
                 // A delayed attempt has created the account meanwhile, and its hash has another salt.
                 Err(error) if error.code() == ErrorCode::WrongCredentials => {
                     boxed(self.registered(&user, applicant)).await?.ok_or(error)?
@@ -77,7 +79,7 @@ impl AccountContext<'_> {
         let (admitted, (), ()) = tokio::join!(
             boxed(self.sign_in(first, applicant.device.clone())),
             boxed(self.mail_first_code(applicant, &user, None)),
-            boxed(self.erase_address(admission, &user)),
+            boxed(self.erase_address(permit, &user)),
         );
         Ok(Replied { replayed: true, body: admitted? })
     }
@@ -118,7 +120,7 @@ impl AccountContext<'_> {
 
     async fn register_new(
         &self,
-        admission: &Admission,
+        permit: &RegistrationPermit,
         applicant: &Applicant,
         user: &UserId,
         hash: PasswordHash,
@@ -133,14 +135,14 @@ impl AccountContext<'_> {
             role: ServerRole::User,
             profile: applicant.profile.clone(),
         };
-        let create = boxed(self.reserve_admitted(admission, new)).await?;
+        let create = boxed(self.reserve_admitted(permit, new)).await?;
         let unverified_at = (!create.account.email_verified).then_some(FIRST_VERSION);
         let (created, ()) = tokio::join!(boxed(self.store(create)), boxed(self.store_language(applicant, user)));
         let first = created?;
         let (admitted, (), ()) = tokio::join!(
             boxed(self.sign_in(first, applicant.device.clone())),
             boxed(self.mail_first_code(applicant, user, unverified_at)),
-            boxed(self.complete_use(admission, user)),
+            boxed(self.complete_use(permit, user)),
         );
         admitted
     }

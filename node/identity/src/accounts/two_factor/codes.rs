@@ -10,6 +10,7 @@ use messenger_base::api::two_factor::TotpSetup;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::meta::SecretBytes;
 use messenger_proto::two_factor::RECOVERY_CODES;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use sha2::{Digest, Sha256};
 use totp_rs::{Algorithm, Builder, Secret};
 
@@ -36,19 +37,12 @@ pub fn totp_step(secret: &SecretBytes, typed: &str, now: Millis) -> Option<u64> 
     totp.with_secret(secret.0.to_vec()).build().ok()?.check(&digits, now.0 / 1_000)
 }
 
-fn percent_encoded(text: &str) -> String {
-    let encode = |byte: u8| {
-        let is_plain = byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
-        if is_plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
-    };
-    text.bytes().map(encode).collect()
-}
-
 /// What a user needs to set up an authenticator app.
 #[must_use]
 pub fn totp_setup(secret: &SecretBytes, issuer: &str, account: &str) -> TotpSetup {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
     let secret = Secret::from(secret.0.to_vec()).to_base32();
-    let (issuer, account) = (percent_encoded(issuer), percent_encoded(account));
+    let (issuer, account) = (utf8_percent_encode(issuer, ESCAPED), utf8_percent_encode(account, ESCAPED));
     TotpSetup { uri: format!("otpauth://totp/{issuer}:{account}?secret={secret}&issuer={issuer}"), secret }
 }
 

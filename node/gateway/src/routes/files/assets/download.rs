@@ -18,6 +18,7 @@ use messenger_proto::asset::{Asset, KeptAsset, Processing};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::file_name;
 use messenger_service::files::assets;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use std::fmt::Write;
 use std::future;
 use std::ops::Range;
@@ -84,14 +85,8 @@ fn disposition(asset: &Asset) -> String {
     let plain: String = name.chars().map(|letter| if is_plain(letter) { letter } else { '_' }).collect();
     let _ = write!(value, "; filename=\"{plain}\"");
     if plain != name {
-        value.push_str("; filename*=UTF-8''");
-        for byte in name.bytes() {
-            if byte.is_ascii_alphanumeric() || b"-_.".contains(&byte) {
-                value.push(char::from(byte));
-            } else {
-                let _ = write!(value, "%{byte:02X}");
-            }
-        }
+        const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
+        let _ = write!(value, "; filename*=UTF-8''{}", utf8_percent_encode(&name, ESCAPED));
     }
     value
 }

@@ -186,8 +186,8 @@ impl Company {
             role: ServerRole::User,
             profile: profile(who),
         };
-        let admission = context.admission(Some(&invitation)).await.unwrap();
-        let Ok(created) = Box::pin(context.create_admitted(&admission, account)).await else { return Ok(()) };
+        let permit = context.registration_permit(Some(&invitation)).await.unwrap();
+        let Ok(created) = Box::pin(context.create_admitted(&permit, account)).await else { return Ok(()) };
         let admitted = context.sign_in(created, device()).await;
         self.signed_in(who, admitted.ok()).await
     }

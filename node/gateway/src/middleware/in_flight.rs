@@ -1,4 +1,4 @@
-//! Admission control of the gateway: bounds requests, bodies and large answers.
+//! Bounds the requests, bodies and large responses that the gateway has in flight.
 //!
 //! Owns: the bounds on requests in flight, on the bytes of their bodies, and on large answers not yet taken.
 //! Must not know: what a request asks for.
@@ -8,7 +8,7 @@
 use super::held::{self, Holding};
 use bytes::Bytes;
 use messenger_admission::budgets::{Budget, Claim, Claimant, FairQueue};
-use messenger_admission::rates::Turn;
+use messenger_admission::overload::Turn;
 use messenger_base::api::error::ApiError;
 use messenger_base::config::LimitsConfig;
 use messenger_proto::limits::BODY_MAX;
@@ -23,7 +23,7 @@ const SMALL_BODY: usize = 4 * 1024;
 
 /// How much there may be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AdmissionLimits {
+pub struct InFlightLimits {
     /// Requests in flight.
     pub requests: u32,
     /// Bytes of request bodies in flight.
@@ -34,7 +34,7 @@ pub struct AdmissionLimits {
     pub body_time: Duration,
 }
 
-impl AdmissionLimits {
+impl InFlightLimits {
     /// What is configured, and what is not for operators to choose.
     #[must_use]
     pub fn of(limits: &LimitsConfig) -> Self {
@@ -49,7 +49,7 @@ impl AdmissionLimits {
 
 /// What is left of the limits.
 #[derive(Debug)]
-pub(crate) struct Admission {
+pub(crate) struct InFlight {
     requests: Budget,
     request_bytes: Budget,
     answer_bytes: Budget,
@@ -137,10 +137,10 @@ impl BodyRoom {
     }
 }
 
-impl Admission {
+impl InFlight {
     /// All of the limits.
     #[must_use]
-    pub(crate) fn new(limits: AdmissionLimits) -> Self {
+    pub(crate) fn new(limits: InFlightLimits) -> Self {
         Self {
             requests: Budget::new("requests in flight", limits.requests as usize),
             request_bytes: Budget::new("request bytes", limits.request_bytes as usize),
@@ -150,7 +150,7 @@ impl Admission {
     }
 
     /// Goes by other bounds from now on.
-    pub(crate) fn resize(&self, limits: AdmissionLimits) {
+    pub(crate) fn resize(&self, limits: InFlightLimits) {
         self.requests.resize(limits.requests as usize);
         self.request_bytes.resize(limits.request_bytes as usize);
     }
@@ -214,47 +214,47 @@ mod tests {
     use super::*;
     use messenger_proto::error::ErrorCode;
 
-    fn admission() -> Admission {
+    fn in_flight() -> InFlight {
         let limits =
-            AdmissionLimits::of(&LimitsConfig { requests: 2, request_bytes: 100_000, ..LimitsConfig::default() });
-        Admission::new(AdmissionLimits { answer_bytes: 200_000, ..limits })
+            InFlightLimits::of(&LimitsConfig { requests: 2, request_bytes: 100_000, ..LimitsConfig::default() });
+        InFlight::new(InFlightLimits { answer_bytes: 200_000, ..limits })
     }
 
     #[test]
     fn requests_and_their_bytes_are_bounded() {
-        let admission = admission();
-        let [first, second] = [(); 2].map(|()| admission.admit().unwrap());
-        assert!(admission.admit().is_err(), "two are in flight");
+        let in_flight = in_flight();
+        let [first, second] = [(); 2].map(|()| in_flight.admit().unwrap());
+        assert!(in_flight.admit().is_err(), "two are in flight");
         first.body.arrived(30_000).unwrap();
         first.body.clone().arrived(60_000).unwrap();
         assert_eq!(second.body.arrived(40_001).unwrap_err().code(), ErrorCode::Overloaded);
         second.body.arrived(40_000).unwrap();
         drop(first);
-        let third = admission.admit().unwrap();
+        let third = in_flight.admit().unwrap();
         third.body.arrived(60_000).unwrap();
         assert!(third.body.arrived(60_001).is_err());
         drop((second, third));
-        assert!(admission.admit().unwrap().body.arrived(100_000).is_ok());
+        assert!(in_flight.admit().unwrap().body.arrived(100_000).is_ok());
     }
 
     #[test]
     fn large_answers_take_room_until_they_are_gone() {
-        let admission = admission();
-        let large = admission.answer(vec![1; 150_000]).unwrap().0;
+        let in_flight = in_flight();
+        let large = in_flight.answer(vec![1; 150_000]).unwrap().0;
         let rest = large.slice(100_000..);
         drop(large);
-        assert!(admission.answer(vec![1; 100_000]).is_err());
-        assert_eq!(admission.answer(vec![7; SMALL_ANSWER]).unwrap().0.len(), SMALL_ANSWER);
+        assert!(in_flight.answer(vec![1; 100_000]).is_err());
+        assert_eq!(in_flight.answer(vec![7; SMALL_ANSWER]).unwrap().0.len(), SMALL_ANSWER);
         drop(rest);
-        assert!(admission.answer(vec![1; 100_000]).is_ok());
+        assert!(in_flight.answer(vec![1; 100_000]).is_ok());
     }
 
     #[test]
     fn a_check_for_a_large_response_reserves_nothing() {
-        let admission = admission();
-        admission.check_answer_room(200_000).unwrap();
-        let _unread = admission.answer(vec![1; 150_000]).unwrap();
-        assert_eq!(admission.check_answer_room(100_000).unwrap_err().code(), ErrorCode::Overloaded);
-        admission.check_answer_room(SMALL_ANSWER).unwrap();
+        let in_flight = in_flight();
+        in_flight.check_answer_room(200_000).unwrap();
+        let _unread = in_flight.answer(vec![1; 150_000]).unwrap();
+        assert_eq!(in_flight.check_answer_room(100_000).unwrap_err().code(), ErrorCode::Overloaded);
+        in_flight.check_answer_room(SMALL_ANSWER).unwrap();
     }
 }

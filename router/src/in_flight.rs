@@ -1,4 +1,4 @@
-//! Admission control of the router: bounds the calls in flight by count and bytes.
+//! Bounds the router's calls in flight by count and bytes.
 //!
 //! Owns: the count and the bytes of calls in hand, from their arrival to their answer, pauses between attempts included.
 //! Must not know: what the calls are.

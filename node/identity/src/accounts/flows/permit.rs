@@ -1,4 +1,4 @@
-//! Admission of new accounts: by the registration policy, an operator's invitation, or an admin's invite.
+//! The permission to create an account: by the registration policy, an operator's invitation, or an admin's invite.
 //!
 //! Owns: checking an admin's invite, and counting its use around the creation of an account.
 //! Must not know: how invites are created.
@@ -23,7 +23,7 @@ const ADMIT_WITHIN: Duration = Duration::from_secs(2);
 
 /// The permission to create an account.
 #[derive(Default)]
-pub struct Admission {
+pub struct RegistrationPermit {
     /// The operator's invitation that the account uses.
     pub invitation: Option<NameId>,
     /// The role of the account.
@@ -40,9 +40,9 @@ impl AccountContext<'_> {
     ///
     /// # Errors
     /// [`ErrorCode::RegistrationClosed`], [`ErrorCode::InvalidInvitation`]; a shard's refusal.
-    pub async fn admission(&self, invitation: Option<&str>) -> Result<Admission, Refusal> {
+    pub async fn registration_permit(&self, invitation: Option<&str>) -> Result<RegistrationPermit, Refusal> {
         let Some(code) = invitation.filter(|text| invite_codes::is_code(text)) else {
-            return Ok(Admission { invitation: self.invited(invitation)?, ..Admission::default() });
+            return Ok(RegistrationPermit { invitation: self.invited(invitation)?, ..RegistrationPermit::default() });
         };
         let invalid = || Refusal::new(ErrorCode::InvalidInvitation, "The invitation is invalid or has expired.");
         let place = invite_codes::place_of(code).ok_or_else(invalid)?;
@@ -58,28 +58,33 @@ impl AccountContext<'_> {
             threads: Some(GuestThreads { inviter: place.user.clone(), threads: guest.threads }),
             ..GuestTerms::default()
         });
-        Ok(Admission { invitation: None, role: invite.role, invite: Some(place), address, guest })
+        Ok(RegistrationPermit { invitation: None, role: invite.role, invite: Some(place), address, guest })
     }
 
-    /// Records a step in the use of the admission's invite, if it has one.
-    async fn record_use(&self, admission: &Admission, newcomer: &UserId, step: Redemption) -> Result<(), Refusal> {
-        let Some(AccountInvitePlace { user, id }) = admission.invite.clone() else { return Ok(()) };
+    /// Records a step in the use of the permit's invite, if it has one.
+    async fn record_use(
+        &self,
+        permit: &RegistrationPermit,
+        newcomer: &UserId,
+        step: Redemption,
+    ) -> Result<(), Refusal> {
+        let Some(AccountInvitePlace { user, id }) = permit.invite.clone() else { return Ok(()) };
         self.run_once(None, RedeemAccountInvite { user, id, newcomer: newcomer.clone(), step }).await.map(drop)
     }
 
-    /// Counts a use of the admission's invite.
-    pub(super) async fn count_use(&self, admission: &Admission, newcomer: &UserId) -> Result<(), Refusal> {
-        self.record_use(admission, newcomer, Redemption::Begin).await
+    /// Counts a use of the permit's invite.
+    pub(super) async fn count_use(&self, permit: &RegistrationPermit, newcomer: &UserId) -> Result<(), Refusal> {
+        self.record_use(permit, newcomer, Redemption::Begin).await
     }
 
     /// Runs the steps of an invite that follow the creation of the account.
-    pub(super) async fn complete_use(&self, admission: &Admission, newcomer: &UserId) {
-        tokio::join!(boxed(self.admit_guest(admission, newcomer)), boxed(self.erase_address(admission, newcomer)));
+    pub(super) async fn complete_use(&self, permit: &RegistrationPermit, newcomer: &UserId) {
+        tokio::join!(boxed(self.admit_guest(permit, newcomer)), boxed(self.erase_address(permit, newcomer)));
     }
 
     /// Adds a guest to the invite's threads.
-    async fn admit_guest(&self, admission: &Admission, newcomer: &UserId) {
-        if let Some(threads) = admission.guest.as_ref().and_then(|guest| guest.threads.as_ref()) {
+    async fn admit_guest(&self, permit: &RegistrationPermit, newcomer: &UserId) {
+        if let Some(threads) = permit.guest.as_ref().and_then(|guest| guest.threads.as_ref()) {
             // The sign-in that follows needs part of the request's time.
             let deadline = self.deadline.min(Instant::now() + ADMIT_WITHIN);
             if let Err(refusal) = Box::pin(guests::admit(self.router, newcomer, threads, deadline)).await {
@@ -89,53 +94,53 @@ impl AccountContext<'_> {
     }
 
     /// Erases the address from a mailed invite, so that it does not outlive the account.
-    pub(super) async fn erase_address(&self, admission: &Admission, newcomer: &UserId) {
-        if admission.address.is_some()
-            && let Err(refusal) = self.record_use(admission, newcomer, Redemption::Complete).await
+    pub(super) async fn erase_address(&self, permit: &RegistrationPermit, newcomer: &UserId) {
+        if permit.address.is_some()
+            && let Err(refusal) = self.record_use(permit, newcomer, Redemption::Complete).await
         {
             tracing::warn!(%refusal, "failed to erase the address of a used invite");
         }
     }
 
-    async fn refund(&self, admission: &Admission, newcomer: &UserId) -> Result<(), Refusal> {
-        let Some(place) = &admission.invite else { return Ok(()) };
+    async fn refund(&self, permit: &RegistrationPermit, newcomer: &UserId) -> Result<(), Refusal> {
+        let Some(place) = &permit.invite else { return Ok(()) };
         // This prevents a concurrent request with the same idempotency key from creating the account after the refund.
         self.run(SettleName { user: newcomer.clone(), name: place.id }).await?;
         if self.ask(AccountQuery { user: newcomer.clone() }).await?.profile.is_some() {
             return Ok(());
         }
-        self.record_use(admission, newcomer, Redemption::Refund).await
+        self.record_use(permit, newcomer, Redemption::Refund).await
     }
 
     /// Creates an account as a registration does, without hashing a password or signing in.
     #[cfg(test)]
     pub(crate) async fn create_admitted(
         &self,
-        admission: &Admission,
+        permit: &RegistrationPermit,
         new: NewAccount,
     ) -> Result<super::Authenticated, Refusal> {
-        let created = self.store(self.reserve_admitted(admission, new).await?).await?;
-        self.complete_use(admission, &created.user).await;
+        let created = self.store(self.reserve_admitted(permit, new).await?).await?;
+        self.complete_use(permit, &created.user).await;
         Ok(created)
     }
 
-    /// Counts a use of the invite, and reserves the names of an account with the admission's role. An address that the invite was
+    /// Counts a use of the invite, and reserves the names of an account with the permit's role. An address that the invite was
     /// mailed to counts as verified.
     pub(super) async fn reserve_admitted(
         &self,
-        admission: &Admission,
+        permit: &RegistrationPermit,
         mut new: NewAccount,
     ) -> Result<CreateAccount, Refusal> {
-        (new.invitation, new.role) = (admission.invitation, admission.role);
-        if let Some(address) = &admission.address
+        (new.invitation, new.role) = (permit.invitation, permit.role);
+        if let Some(address) = &permit.address
             && new.email.as_ref().is_none_or(|(entered, _)| entered.id() == address.id())
         {
             new.email = Some((address.clone(), true));
         }
         let user = new.user.clone();
-        let reserved = boxed(self.reserve(new, admission.guest.clone(), boxed(self.count_use(admission, &user)))).await;
+        let reserved = boxed(self.reserve(new, permit.guest.clone(), boxed(self.count_use(permit, &user)))).await;
         if matches!(reserved, Err(Refusal { code: ErrorCode::UsernameTaken | ErrorCode::EmailTaken, .. }))
-            && let Err(refusal) = self.refund(admission, &user).await
+            && let Err(refusal) = self.refund(permit, &user).await
         {
             tracing::warn!(%refusal, "failed to refund the use of an invite");
         }

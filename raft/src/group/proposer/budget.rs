@@ -1,4 +1,4 @@
-//! Admission of commands to the proposers of a node.
+//! The budget of the commands that the proposers of a node hold.
 //!
 //! Owns: the byte limit that all groups share, and rejecting commands while storage is at a limit.
 //! Must not know: how commands are batched.
@@ -13,14 +13,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Commands of all groups of a node that wait or are in flight, by bytes; none while storage is at its limits.
 #[derive(Debug, Clone)]
-pub struct Admission {
+pub struct ProposalBudget {
     bytes: Arc<Semaphore>,
     closed: Arc<AtomicBool>,
     short_of_disk: Arc<AtomicBool>,
     pub(super) background: Background,
 }
 
-impl Admission {
+impl ProposalBudget {
     /// Admits at most `bytes` bytes.
     #[must_use]
     pub fn new(bytes: u32) -> Self {
@@ -28,7 +28,7 @@ impl Admission {
         Self { bytes, closed: Arc::default(), short_of_disk: Arc::default(), background: Background::default() }
     }
 
-    /// Reports the waits of sends to the admission control of background work.
+    /// Reports the waits of sends to the pacing of background work.
     pub(in crate::group) fn reporting_to(self, background: Background) -> Self {
         Self { background, ..self }
     }
