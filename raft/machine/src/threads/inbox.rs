@@ -29,6 +29,7 @@ use crate::users::rows::thread_view::ThreadViewKey;
 use messenger_proto::command::{Command, OutboxBarrier, RemoveParticipant, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Shown, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Seq, ThreadId, UserId};
 use messenger_proto::inbox::{SetThreadSettings, SettingsChanged, ThreadSettings, ThreadSettingsReply, ThreadState};
 use messenger_proto::model::ThreadKind;
@@ -36,6 +37,25 @@ use messenger_proto::model::ThreadKind;
 /// What a new member's row says: nothing, unless the thread is a request.
 pub(crate) fn of_newcomer(requests: &[UserId], user: &UserId) -> Option<SettingsRow> {
     requests.contains(user).then(|| SettingsRow { requested: true, ..SettingsRow::default() })
+}
+
+/// Adds to a returning member's settings the number of messages that the member deleted earlier. A new device receives those
+/// messages in its replay, and erases them only if the settings count them.
+pub(crate) fn with_former_deletions(
+    step: &Step<'_>,
+    (thread, head): (ThreadId, &HeadRow),
+    user: &UserId,
+    settings: Option<SettingsRow>,
+) -> Result<Option<SettingsRow>, Stop> {
+    if !head.has_own_deletions || !step.has(Feature::DeviceSync) {
+        return Ok(settings);
+    }
+    Ok(match step.get(&MemberKey { thread, user: user.clone() })?.and_then(|former| former.settings) {
+        Some(SettingsRow { deleted_for_me, rev, at, .. }) if deleted_for_me > 0 => {
+            Some(SettingsRow { rev, at, deleted_for_me, ..settings.unwrap_or_default() })
+        }
+        _ => settings,
+    })
 }
 
 impl Rule for SetThreadSettings {

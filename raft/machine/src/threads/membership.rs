@@ -166,6 +166,7 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
         spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
         let settings = inbox::of_newcomer(&op.requests, user);
         let requested = settings.is_some();
+        let settings = inbox::with_former_deletions(step, (op.thread, &head), user, settings)?;
         let row = MemberRow { role, spans, look_up_to: access::ALL_TOKENS, settings, sees_history: head.channel };
         step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
         roster::insert(step, op.thread, user, &row);

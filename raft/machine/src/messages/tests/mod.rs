@@ -10,6 +10,7 @@ pub(crate) mod edit_history;
 pub(crate) mod later;
 pub(crate) mod link_previews;
 pub(crate) mod message_batch;
+mod own_deletions;
 pub(crate) mod pages;
 mod passive_members;
 pub(crate) mod pins;
