@@ -21,7 +21,7 @@ export const NoteRow = /* @__PURE__ */ replaceable("Note", function NoteRow({ no
   // The space keeps the height of the row until its text is loaded.
   return (
     <p className="note" title={when(note.at)}>
-      {membership?.describeNote(ui, note, isChannel) ?? "\u00a0"}
+      {membership?.describeNote(ui, note, isChannel) ?? (membership === null ? ui.t.warningNotLoaded : "\u00a0")}
     </p>
   );
 });

@@ -73,6 +73,7 @@ export function FirstBanner({ thread, news, hasDevices, isNotStored }: FirstBann
         news.length > 0 && <KeyWarning news={news} />,
         // Messages do not reach their readers.
         group.unverified,
+        thread.group && membership === null && <Alert text={t.warningNotLoaded} />,
         isAsked && <LinkNotice />,
         offer !== "suggested" && backup,
         group.invalid,

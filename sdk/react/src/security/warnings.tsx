@@ -35,7 +35,8 @@ function Banner({ thread }: ThreadProps): ReactElement | null {
   const extras = useLazy(extrasChunk, !thread.readable && (hasWarning || hasNotice));
   if (thread.readable) return null;
   if (extras) return <extras.FirstBanner thread={thread} news={news} hasDevices={hasDevices} isNotStored={isNotStored} />;
-  return extras === null && hasWarning ? (
+  // Only the code that failed to load can tell whether a group has a warning about its members.
+  return extras === null && (hasWarning || thread.group) ? (
     <div className="banner">
       <Alert text={t.warningNotLoaded} />
     </div>
