@@ -17,6 +17,8 @@ export interface UpkeepHandlers {
   readonly wasPublished?: () => Promise<boolean>;
   /** Called after each connection or synchronization, once the cluster has the keys. */
   readonly onPublished?: () => Promise<void>;
+  /** Called after each recovery, which also fetches the changed devices of users who have a warning. */
+  readonly onRecovered?: () => void;
 }
 
 /** A hold can last for days, so it uses the single timer of `recover` instead of starting retries with each call. */
@@ -36,6 +38,8 @@ export class Upkeep {
   #isPublished = false;
   #isSynchronizationDue = false;
   #recovery: ReturnType<typeof setTimeout> | undefined;
+  /** Whether `#recovery` fires at once. A recovery that ends meanwhile must not postpone it. */
+  #isRecoveryDue = false;
   /** The groups whose check has not started. */
   readonly #dueGroups = new Set<string>();
   readonly #closing = new AbortController();
@@ -76,12 +80,15 @@ export class Upkeep {
   recover(after = 0): void {
     if (this.#isClosed()) return;
     clearTimeout(this.#recovery);
+    this.#isRecoveryDue = after === 0;
     this.#recovery = setTimeout(() => {
+      this.#isRecoveryDue = false;
       this.#do(async () => {
         await this.#fetchKeys();
         const pause = this.pausedUntil - Date.now();
         const next = pause > 0 ? pause : await this.#encryption.recover().catch(pauseIfHeld);
-        if (next !== null) this.recover(Math.min(next, RECOVER_MAX_MS));
+        this.#handlers.onRecovered?.();
+        if (next !== null && !this.#isRecoveryDue) this.recover(Math.min(next, RECOVER_MAX_MS));
       });
     }, after);
   }

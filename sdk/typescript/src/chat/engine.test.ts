@@ -4,6 +4,10 @@ import { backupOf } from "./devices/backup.js";
 import type { Message } from "./model.js";
 import { engineOf, goOnline, inMemory } from "../../test/support/engine.js";
 import type { Engine } from "./engine.js";
+import { NOTHING } from "../messages/cleartext.js";
+import { successorOf } from "../messages/ids.js";
+import { loadDetails } from "./threads/details.js";
+import { loadFollowed } from "./threads/followed-list.js";
 import { managementHandlers } from "./threads/management.js";
 import { threadOf } from "./threads/threads.js";
 
@@ -398,4 +402,46 @@ test("a closed engine does not retry a request, because its successor would not 
   await vi.advanceTimersByTimeAsync(20_000);
   expect(fetch).toHaveBeenCalledOnce();
   expect(await changing).toMatchObject({ code: "aborted" });
+});
+
+test("an edit that a page has fetched before its frame is displayed", async () => {
+  const { engine } = threadWithAnn("GROUP");
+  const edited = { id: "m4", kind: "encrypted", threadId: "t1", senderId: "ann", text: "edited", reactions: [] };
+  Object.assign(engine.encryption!, { take: () => Promise.resolve(NOTHING), history: () => Promise.resolve([edited]) });
+  await engine.take({ t: "edit", thread_id: "t1", id: "m4", seq: 4, ciphertext: "AA==" } as LiveFrame);
+  expect(engine.thread("t1").last?.text).toBe("edited");
+});
+
+test("the members are returned although the server no longer has the receipts of the last own message", async () => {
+  const { engine } = threadWithAnn("GROUP");
+  const own = { id: "m4", kind: "encrypted", threadId: "t1", senderId: ME, text: "", reactions: [] };
+  Object.assign(engine.encryption!, { history: () => Promise.resolve([own]) });
+  engine.set({ ...engine.thread("t1"), hasLoadedPins: true });
+  vi.mocked(engine.api.get).mockRejectedValue(new MessengerError("Not found", { code: "not_found" }));
+  expect(await loadDetails(engine, "t1")).toHaveLength(2);
+});
+
+test("a root without replies stays followed although the server's list omits it", async () => {
+  const { engine } = threadWithAnn("GROUP");
+  await engine.take({ t: "reply_thread", thread_id: "t1", root_id: "m4", following: true, last_reply_id: null, unread_count: 0, unread_mentions: 0 } as LiveFrame);
+  vi.mocked(engine.api.get).mockResolvedValue({ reply_threads: [], has_more: false } as never);
+  await loadFollowed(engine);
+  expect(Object.keys(engine.thread("t1").followed ?? {})).toEqual(["m4"]);
+});
+
+test("a return to a channel leaves a hole, even if the device listed the channel only afterward", async () => {
+  const { engine, get } = place();
+  const wire = { ...WIRE, type: "CHANNEL", encryption: "server", channel: { visibility: "public" } } as typeof WIRE;
+  engine.set({ ...threadOf(wire, undefined), holes: [] });
+  get.mockResolvedValue(wire);
+  await engine.take({ t: "thread", op: "participant_added", thread_id: "t1", seq: 3, by: ME, participant: { user_id: ME } } as LiveFrame);
+  expect(engine.thread("t1").holes).toEqual([{ after: "", before: successorOf("m5") }]);
+});
+
+test("the late frame of a message that hiding has deleted does not bring the thread back", async () => {
+  const { engine } = threadWithAnn("1_TO_1");
+  Object.assign(engine.encryption!, { take: () => Promise.resolve(NOTHING) });
+  engine.set({ ...engine.thread("t1"), hidden: true, cleared: 4, erasedSeq: 4 });
+  await engine.take({ t: "msg", thread_id: "t1", id: "m6", seq: 4, sender_id: "ann", expires_at: null, ciphertext: "AA==" } as LiveFrame);
+  expect(engine.thread("t1")).toMatchObject({ hidden: true, unread: 0 });
 });

@@ -169,6 +169,8 @@ export class Engine {
         return Promise.resolve();
       },
       onReadable: (taken) => this.took(taken),
+      // The key store reports no event for a warning about a backup whose account key has a warning already.
+      onRecovered: () => this.keys?.refresh(),
       // The next connection tries again.
       onError: (error) => console.warn("Messenger could not maintain its encryption keys.", error),
       // Keys in memory are new at each start, and must replace the published ones.

@@ -5,7 +5,7 @@
 // Invariant: when `take` resolves, the frame's effects are stored, or the next start can detect that they are missing.
 
 import type { CaughtUpFrame, MsgFrame } from "../generated/schema.js";
-import type { LiveFrame, ThreadFrame } from "../index.js";
+import type { LiveFrame, Taken, ThreadFrame } from "../index.js";
 import type { Engine } from "./engine.js";
 import { isOver } from "./failure.js";
 import { display } from "./messages/display.js";
@@ -14,6 +14,7 @@ import type { Message } from "./model.js";
 import { withArrival, withDoubt } from "./threads/counts.js";
 import { countReply, takeReplyThread } from "./threads/followed.js";
 import {
+  holeUpTo,
   withDeletion,
   withExpiry,
   withFrame,
@@ -54,7 +55,7 @@ export class Frames {
         await engine.pin(frame.thread_id);
         if (frame.t === "reaction" && frame.by === engine.user) engine.reactions?.announced(frame);
         if (frame.t === "del") engine.lists.update(frame.thread_id, (thread) => withDeletion(thread, frame.id));
-        const taken = await engine.contents.take(frame);
+        const taken = await this.#store(frame);
         // The inbox can have an item for a message that is not on this device.
         if (taken.messages.length === 0 && engine.connection !== "online") engine.push({ t: "changed", what: "inbox" });
         return engine.took(taken);
@@ -158,10 +159,15 @@ export class Frames {
     if (frame.sender_id === engine.user && engine.thread(thread).state !== "accepted") await engine.lists.doubt(thread);
     await engine.lost.found([frame]);
     if (frame.notify) this.notifies.set(id, frame.notify);
-    const taken = await engine.contents.take(frame);
-    // The key store reports a message only once, and a page may have fetched it before its frame.
-    const fetched = taken.messages.some((kept) => kept.id === id) ? undefined : await engine.contents.message(thread, id);
-    await display(engine, fetched ? { ...taken, messages: [...taken.messages, fetched] } : taken, true);
+    await display(engine, await this.#store(frame), true);
+  }
+
+  /** A store reports a message or its change only once, and a page may have fetched either before the frame. */
+  async #store(frame: LiveFrame & { thread_id: string; id: string }): Promise<Taken> {
+    const { contents } = this.engine;
+    const taken = await contents.take(frame);
+    const fetched = taken.messages.some(({ id }) => id === frame.id) ? undefined : await contents.message(frame.thread_id, frame.id);
+    return fetched ? { ...taken, messages: [...taken.messages, fetched] } : taken;
   }
 
   /** Counts a message by the fields that the server counts by, so the result does not depend on whether it can be decrypted. */
@@ -170,6 +176,8 @@ export class Frames {
     const { id, thread_id: thread, root_id: root } = frame;
     const isOwn = frame.sender_id === engine.user && frame.content_type !== "system" && !frame.incoming_webhook;
     const isNamed = frame.mentions?.includes(engine.user) === true || frame.group_mentions?.some((it) => engine.groups.has(it)) === true;
+    // The frame is late, and must not end the hiding that has deleted its message.
+    if (frame.seq <= (engine.thread(thread).cleared ?? 0)) return;
     engine.set(withNewest(engine.thread(thread), id, Date.parse(frame.created_at)));
     if (root) await countReply(engine, frame, root, isOwn, isNamed);
     else if (!isOwn && !frame.deleted && frame.envelope_type !== "control")
@@ -209,7 +217,11 @@ export class Frames {
     if (before === undefined || isReturn) {
       // The thread may be unreadable by now, if this is a replay or the user was removed.
       await this.#tryFetch(frame.thread_id);
-      const met = engine.threads.get(frame.thread_id);
+      let met = engine.threads.get(frame.thread_id);
+      // The device may have listed the channel only after the return, and so never have seen it as left.
+      if (isReturn && met?.channel && met.newest) met = { ...met, holes: [...met.holes, holeUpTo(met.newest)] };
+      // The server remembers the reply threads that the user followed before leaving.
+      if (isReturn && before) engine.lists.outdateFollowed();
       if (met === undefined) this.#keepUnapplied(frame);
       else engine.set(withDoubt(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, user) : withNotes(met, frame)));
       return engine.save();

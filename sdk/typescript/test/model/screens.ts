@@ -31,8 +31,12 @@ export function listOf(device: Device): object {
 const reactionsOf = (reactions: readonly { emoji: string; by: readonly string[] }[]): string[] =>
   reactions.flatMap(({ emoji, by }) => by.map((user) => `${emoji} ${user}`)).sort();
 
-/** A user who is added to a signed group receives keys only once the other members have verified the addition. */
-const mayLackKeys = (thread: Thread, user: string): boolean => isSignedGroup(thread.id) && joinedLate(thread, user);
+/** The threads and users of the calls to `revokeGrant`. Their ids differ between sequences. */
+export const revokedGrants = new Set<string>();
+
+/** A member of a signed group receives keys only while the other members can verify the membership. */
+const mayLackKeys = (thread: Thread, user: string): boolean =>
+  isSignedGroup(thread.id) && (joinedLate(thread, user) || revokedGrants.has(`${thread.id} ${user}`));
 
 /** A device without the keys of an encrypted message knows everything about it except its text. */
 function entryOf(message: Message, isReadable: boolean, mayLackKey = false): object | string {
@@ -85,7 +89,9 @@ export async function expectedConversations(fresh: Device): Promise<object> {
     if (!readable) return [id, await encrypted(thread)] as const;
     fresh.open(id);
     await Promise.all([fresh.chat.timeline(id).loadOlder(), fresh.chat.call("members", { thread: id })]);
-    return [id, conversationOf(fresh, fresh.chat.threads.peek().get(id) ?? thread)] as const;
+    // The stores receive the pins only with the next batch of changes.
+    const { pins } = (await fresh.chat.call("snapshot", {})).threads.find((other) => other.id === id) ?? thread;
+    return [id, conversationOf(fresh, { ...(fresh.chat.threads.peek().get(id) ?? thread), pins })] as const;
   });
   return byKey(await Promise.all(opened));
 }

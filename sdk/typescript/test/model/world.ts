@@ -164,11 +164,19 @@ export class World {
   /** A reload must not reveal or remove a warning. */
   async #compareWarnings(): Promise<void> {
     const device = new Turn(this.devices, this.#random, () => undefined).device;
-    await this.#idle(this.devices);
-    const before = warningsOf(device);
+    // A new device postpones its checks of other devices for ten seconds, unless its user declines to restore the history.
+    await device.chat.call("decline", {});
+    await this.#converge("the published warnings", async () => {
+      const { keyNews, unverified } = await device.chat.call("snapshot", {});
+      const published = { keyNews: device.chat.keyNews.peek(), unverified: device.chat.unverified.peek() };
+      return { [device.name]: [published, { keyNews, unverified }] };
+    });
+    const [before, { length }] = [warningsOf(device), device.line.traffic];
     this.steps.push(`${device.name}: reload`);
     await device.reload(false);
     await this.#settle();
-    await this.#converge("the warnings", () => Promise.resolve({ [device.name]: [before, warningsOf(device)] }));
+    // Another device of the user can back up its warnings at any time, and this one then adopts them.
+    const hasNews = (): boolean => device.line.traffic.slice(length).some((event) => event.includes('"what":"trust"'));
+    await this.#converge("the warnings", () => Promise.resolve(hasNews() ? {} : { [device.name]: [before, warningsOf(device)] }));
   }
 }

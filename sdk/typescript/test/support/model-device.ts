@@ -9,7 +9,13 @@ import { memoryStorage } from "../../src/storage/memory.js";
 import type { AccountModel } from "./account-model.js";
 import { engineOf, goOnline, inMemory } from "./engine.js";
 
-export const settle = (ms = 1000) => vi.advanceTimersByTimeAsync(ms);
+/** Advances the timers. An on-demand module loads in real time, so it is awaited in between. */
+export async function settle(ms = 1000): Promise<void> {
+  for (const part of [Math.floor(ms / 2), Math.ceil(ms / 2)]) {
+    await vi.dynamicImportSettled();
+    await vi.advanceTimersByTimeAsync(part);
+  }
+}
 
 export class Device {
   engine!: Engine;

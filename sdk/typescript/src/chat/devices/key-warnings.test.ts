@@ -128,3 +128,11 @@ test("a restore that fails for one thread reports that, displays the rest, and i
   await vi.advanceTimersByTimeAsync(60_000);
   expect([resumeRestore.mock.calls.length, restored.mock.calls.length]).toEqual([2, 2]);
 });
+
+test("a warning that the key store adds without an event is displayed after the devices are fetched", async () => {
+  const { engine, encryption, store, shown } = await start([warning("phone")]);
+  encryption.recover.mockImplementation(() => ((store.warnings = [warning("phone"), warning("~backup-device")]), Promise.resolve(null)));
+  engine.core.upkeep?.recover();
+  await settle();
+  expect(shown()).toEqual(["phone", "~backup-device"]);
+});

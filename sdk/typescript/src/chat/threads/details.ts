@@ -1,6 +1,7 @@
 // Fetches the details of a thread that the user has opened. Loaded on demand.
 
 import type { Engine } from "../engine.js";
+import { isOver } from "../failure.js";
 import { loadRecipients } from "../messages/recipients.js";
 import type { Mark, Member } from "../model.js";
 
@@ -37,7 +38,10 @@ export async function loadDetails(engine: Engine, thread: string): Promise<Membe
     before.channel === undefined &&
     !before.members.every((member) => member.id === user || isKnown(before.marks[member.id]))
   )
-    await loadRecipients(engine, thread, own.id);
+    // The server may no longer return the message to this user.
+    await loadRecipients(engine, thread, own.id).catch((error: unknown) => {
+      if (!isOver(error)) throw error;
+    });
   await engine.save();
   return before.members;
 }

@@ -2,7 +2,7 @@
 //
 // Owns: `Thread.followed`. `ListSync` decides when the server's counts are loaded, and replies are counted as they arrive.
 // Must not know: the text of a reply.
-// Invariant: counting a reply causes a request only if the user may have started to follow because of it.
+// Invariant: counting a reply causes a request only if it is the first, or the user may have started to follow because of it.
 
 import { isInaccessible } from "../../errors.js";
 import type { MsgFrame, ReplyThread, ReplyThreadChange } from "../../generated/schema.js";
@@ -13,6 +13,8 @@ import { later, withArrival, withDoubt, withoutArrivals } from "./counts.js";
 const ROUTE = "/v1/messages/{message_id}/reply-thread";
 /** Reply threads that one conversation remembers. */
 const KEPT_MAX = 500;
+/** In a larger channel, a request by every device after each first reply would cost too much. The periodic refresh corrects its counts. */
+const CHECKED_MEMBERS_MAX = 250;
 
 export function setFollowed(engine: Engine, id: string, root: string, state: Followed | undefined): void {
   const thread = engine.threads.get(id);
@@ -49,11 +51,12 @@ export function takeReplyThread(engine: Engine, wire: ReplyThread, isCurrent = f
 export async function syncReplyThread(engine: Engine, root: string, change?: ReplyThreadChange): Promise<void> {
   const wasFollowed = [...engine.threads.values()].some(({ followed }) => followed?.[root] !== undefined);
   const path = { message_id: root };
-  const [wire, changed] = await engine.lists.racing(change ? engine.api.patch(ROUTE, { path, body: change }) : engine.api.get(ROUTE, { path }));
-  // The user may have started to follow since the server responded.
-  if (!wire.following && !wasFollowed && change === undefined) return;
-  takeReplyThread(engine, wire);
-  if (changed.has(wire.thread_id)) engine.lists.outdateFollowed();
+  await engine.lists.racing(change ? engine.api.patch(ROUTE, { path, body: change }) : engine.api.get(ROUTE, { path }), (wire, changed) => {
+    // The user may have started to follow since the server responded.
+    if (!wire.following && !wasFollowed && change === undefined) return;
+    takeReplyThread(engine, wire);
+    if (changed.has(wire.thread_id)) engine.lists.outdateFollowed();
+  });
   await engine.save();
 }
 
@@ -72,7 +75,8 @@ export async function countReply(engine: Engine, frame: MsgFrame, root: string, 
     if (mentions) engine.set(withArrival(engine.thread(thread), { id, seq, mentions, root }));
     // A deleted reply no longer shows whom it mentioned, and a root that is not on this device may be the user's.
     if (deleted) engine.lists.outdateFollowed();
-    else if (isFirst && !kept) await engine.lists.doubt(thread);
+    // The server does not list a followed root before its first reply, so the device may not know of it.
+    else if (isFirst && (!kept || (known.channel?.count ?? 0) <= CHECKED_MEMBERS_MAX)) await engine.lists.doubt(thread);
     return;
   }
   if (before && id <= before.last) return;
@@ -80,7 +84,7 @@ export async function countReply(engine: Engine, frame: MsgFrame, root: string, 
   const counts = { unread: unread + (deleted ? 0 : 1), mentions: (before?.mentions ?? 0) + (mentions ? 1 : 0) };
   const state = isOwn || id <= read ? { unread: 0, mentions: 0 } : { ...before, ...counts };
   setFollowed(engine, thread, root, { ...state, read: isOwn ? later(id, read) : read, last: id });
-  if (before) return;
+  if (before?.last) return;
   // The frame may be a replay from before the user unfollowed.
   syncReplyThread(engine, root).catch((error: unknown) => {
     if (!isInaccessible(error)) return engine.lists.outdateFollowed();

@@ -100,11 +100,15 @@ export class ListSync {
     this.schedule();
   }
 
-  /** Returns a response, and the threads whose changes it may lack. */
-  async racing<T>(request: Promise<T>): Promise<[T, ReadonlySet<string>]> {
+  /** Passes a response to `apply`, with the threads whose changes it may lack. No other change can come between the two. */
+  async racing<T, R>(request: Promise<T>, apply: (response: T, changed: ReadonlySet<string>) => R): Promise<R> {
     const changed = new Set<string>();
     this.#races.add(changed);
-    return [await request.finally(() => this.#races.delete(changed)), changed];
+    try {
+      return apply(await request, new Set(changed));
+    } finally {
+      this.#races.delete(changed);
+    }
   }
 
   /** Makes a change that a response in flight would undo. That applies even if the response is the first to list the thread. */

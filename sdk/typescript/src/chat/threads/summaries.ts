@@ -29,13 +29,10 @@ function isAhead(wire: ThreadSummary, { read, isReadUntold, tally }: StoredThrea
   );
 }
 
-/** Returns a page after applying it. `hasNews` is set unless the device knew the latest event of all its threads. */
-export async function takePage(
-  engine: Engine,
-  query: { cursor?: string; state?: "requested"; ids?: string },
-): Promise<ThreadPage & { hasNews: boolean }> {
-  const atRequest = new Map(engine.threads);
-  const [page, changed] = await engine.lists.racing(engine.api.get("/v1/threads", { query: { ...query, page_size: THREADS_PER_PAGE } }));
+/** `hasNews` is set unless the device knew the latest event of all the page's threads. */
+type AppliedPage = ThreadPage & { hasNews: boolean };
+
+function applyPage(engine: Engine, page: ThreadPage, atRequest: Map<string, StoredThread>, changed: ReadonlySet<string>): AppliedPage {
   let hasNews = page.threads.length === 0;
   for (const wire of page.threads) {
     const [earlier, before] = [atRequest.get(wire.id), engine.threads.get(wire.id)];
@@ -48,7 +45,15 @@ export async function takePage(
     else engine.set(changed.has(wire.id) || mayBeBack ? withDoubt(thread) : { ...thread, doubts: 0 });
     if (inReplies(thread, "unread") !== (wire.unread_replies ?? 0)) engine.lists.outdateFollowed();
   }
+  return { ...page, hasNews };
+}
+
+/** Returns a page after applying it. */
+export async function takePage(engine: Engine, query: { cursor?: string; state?: "requested"; ids?: string }): Promise<AppliedPage> {
+  const atRequest = new Map(engine.threads);
+  const request = engine.api.get("/v1/threads", { query: { ...query, page_size: THREADS_PER_PAGE } });
+  const page = await engine.lists.racing(request, (page, changed) => applyPage(engine, page, atRequest, changed));
   await engine.save();
   await takePreviews(engine, page);
-  return { ...page, hasNews };
+  return page;
 }

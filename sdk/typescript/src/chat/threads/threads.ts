@@ -3,7 +3,7 @@
 import type { Limits as WireLimits, MeFrame, OwnThreadSettings, Participant, Thread as WireThread, ThreadFrame } from "../../index.js";
 import type { Limits, Member, Message, Millis, Note, ReadingPosition } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
-import { behind, streamed, UNKNOWN } from "../messages/holes.js";
+import { behind, streamed, UNKNOWN, type Hole } from "../messages/holes.js";
 import { later, NO_UNREAD, withDoubt, withRemoval } from "./counts.js";
 import { withNote } from "./members.js";
 import { successorOf } from "../../messages/ids.js";
@@ -42,6 +42,9 @@ export function limitsFrom(wire: WireLimits): Limits {
   return { editSeconds: wire.edit_seconds, deleteSeconds: wire.delete_seconds, maxPins: wire.max_pins, slowModeSeconds: wire.slow_mode_seconds };
 }
 
+/** An import adds messages that the stream does not deliver, and so does the time during which a user was not in a channel. */
+export const holeUpTo = (id: string): Hole => ({ after: "", before: successorOf(id) });
+
 /** A thread as REST and `created` have it, with what only this device knows of it. */
 export function threadOf(wire: WireThread, before: StoredThread | undefined, id = before?.id ?? wire.id): StoredThread {
   // Otherwise the server could move the draft of an encrypted thread into a readable one.
@@ -53,8 +56,7 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
   // A response can predate a removal whose frame has not arrived yet. A user who was added again has another joining time.
   const ended = (before?.ended ?? []).filter((member) => isOvertaken || listed.some((other) => isSameMembership(member, other)));
   const hasEnded = (member: Member): boolean => ended.some((other) => isSameMembership(member, other));
-  // A user who returns to a channel can read what was written meanwhile, but the stream does not deliver it.
-  const missed = wire.channel && before?.left && newest > known ? [{ after: "", before: successorOf(newest) }] : [];
+  const missed = wire.channel && before?.left && newest > known ? [holeUpTo(newest)] : [];
   const thread: StoredThread = {
     last: null,
     unread: 0,
@@ -116,7 +118,7 @@ export function withHole(thread: StoredThread, id: string): StoredThread {
 /** An import has added messages up to `last`. They are fetched when they are displayed, together with the new reply counts of older ones. */
 export function withImport(thread: StoredThread, last: string): StoredThread {
   const read = thread.unread === 0 && !thread.unreadPartial && last > thread.read ? last : thread.read;
-  return { ...thread, read, newest: last > thread.newest ? last : thread.newest, holes: [...thread.holes, { after: "", before: successorOf(last) }] };
+  return { ...thread, read, newest: last > thread.newest ? last : thread.newest, holes: [...thread.holes, holeUpTo(last)] };
 }
 
 /** A message disappears at some time; what is over by now is forgotten. */
