@@ -73,18 +73,23 @@ const AHEAD: usize = 4;
 /// How long whoever asked may take for a frame.
 const TAKEN_WITHIN: Duration = Duration::from_secs(30);
 
-/// `GET /admin/backup`. Callers send `splits=true`, which only a node of version 11 requires.
+/// `GET /admin/backup`; `splits=true` declares that the caller records splits.
 pub(super) async fn source(
     State(context): State<Opaque<AdminContext>>,
     _: Named,
     uri: Uri,
 ) -> Result<Response, Problem> {
     let mut asked = Asked::of(&uri)?;
-    asked.take("splits", "must be true", |text| (text == "true").then_some(()));
+    let records_splits = asked.take("splits", "must be true or false", |text| text.parse().ok()).unwrap_or(false);
     asked.finish()?;
     let record = context.meta.record(AdminContext::deadline()).await?;
     if record.restore.is_some() {
         return Err(ApiError::new(ErrorCode::Conflict, "The cluster is restoring a backup.").into());
+    }
+    if !records_splits && !record.splits.is_empty() {
+        let why =
+            "The cluster's shards have split, which this release of `messenger backup` cannot record. Upgrade it.";
+        return Err(ApiError::new(ErrorCode::Conflict, why).into());
     }
     json(&BackupSource {
         cluster_id: record.cluster.to_string(),
