@@ -1,6 +1,5 @@
 /** What happens in a sequence: every call of the engine, changes that arrive from elsewhere, and faults. */
 import type { Args, CallName, Message, Thread } from "../../src/chat/index.js";
-import { revokedGrants } from "./screens.js";
 import { Inapplicable, type Turn } from "./turn.js";
 
 /** How often an action is chosen, and what it does. */
@@ -54,12 +53,6 @@ function send(turn: Turn): Args<"send"> {
 async function restore(turn: Turn): Promise<void> {
   const sibling = turn.sibling();
   await turn.call("restore", { key: await turn.call("beginBackup", {}) }, sibling);
-}
-
-function revocation(turn: Turn): Args<"revokeGrant"> {
-  const args = { ...inEncrypted(turn), ...ofUser(turn) };
-  revokedGrants.add(`${args.thread} ${args.user}`);
-  return args;
 }
 
 const NEEDS_APP = "It needs a bot or a Slack app, and changes no list. `bots.test.ts` covers it.";
@@ -177,7 +170,7 @@ export const CALLS: { [N in CallName]: Use<N> | string } = {
   reopenKeyStore: [RARE, () => ({ reset: false })],
   membership: [RARE, inEncrypted],
   continueGroup: [0.5, inEncrypted],
-  revokeGrant: [RARE, revocation],
+  revokeGrant: [RARE, (turn) => ({ ...inEncrypted(turn), ...ofUser(turn) })],
   approveMember: [RARE, (turn) => ({ ...inEncrypted(turn), ...ofUser(turn) })],
   approveDevice: [0.5, (turn) => ({ device: turn.sibling().name })],
   hasAccountKey: [RARE, nothing],

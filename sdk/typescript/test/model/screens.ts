@@ -31,12 +31,8 @@ export function listOf(device: Device): object {
 const reactionsOf = (reactions: readonly { emoji: string; by: readonly string[] }[]): string[] =>
   reactions.flatMap(({ emoji, by }) => by.map((user) => `${emoji} ${user}`)).sort();
 
-/** The threads and users of the calls to `revokeGrant`. Their ids differ between sequences. */
-export const revokedGrants = new Set<string>();
-
-/** A member of a signed group receives keys only while the other members can verify the membership. */
-const mayLackKeys = (thread: Thread, user: string): boolean =>
-  isSignedGroup(thread.id) && (joinedLate(thread, user) || revokedGrants.has(`${thread.id} ${user}`));
+/** A user who is added to a signed group receives keys only once the other members have verified the addition. */
+const mayLackKeys = (thread: Thread, user: string): boolean => isSignedGroup(thread.id) && joinedLate(thread, user);
 
 /** A device without the keys of an encrypted message knows everything about it except its text. */
 function entryOf(message: Message, isReadable: boolean, mayLackKey = false): object | string {

@@ -171,12 +171,10 @@ export class World {
       const published = { keyNews: device.chat.keyNews.peek(), unverified: device.chat.unverified.peek() };
       return { [device.name]: [published, { keyNews, unverified }] };
     });
-    const [before, { length }] = [warningsOf(device), device.line.traffic];
+    const before = warningsOf(device);
     this.steps.push(`${device.name}: reload`);
     await device.reload(false);
     await this.#settle();
-    // Another device of the user can back up its warnings at any time, and this one then adopts them.
-    const hasNews = (): boolean => device.line.traffic.slice(length).some((event) => event.includes('"what":"trust"'));
-    await this.#converge("the warnings", () => Promise.resolve(hasNews() ? {} : { [device.name]: [before, warningsOf(device)] }));
+    await this.#converge("the warnings", () => Promise.resolve({ [device.name]: [before, warningsOf(device)] }));
   }
 }
