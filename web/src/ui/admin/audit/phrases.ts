@@ -187,9 +187,7 @@ const WRITES = [
   [SETTINGS, {}],
 ] as const;
 
-const subjects = byEnd(
-  WRITES.flatMap(([table, verbs]) => entriesOf(table).map(([subject, ends]) => [{ subject, verbs }, ends] as const)),
-);
+const subjects = byEnd(WRITES.flatMap(([table, verbs]) => entriesOf(table).map(([subject, ends]) => [{ subject, verbs }, ends] as const)));
 const actions = byEnd(entriesOf(ACTIONS));
 const exceptions = byEnd<Phrase>(EXCEPTIONS.map(([verb, subject, ends]) => [[verb, subject], ends] as const));
 
