@@ -181,7 +181,7 @@ function byEnd<V>(entries: readonly (readonly [V, string])[]): Map<string, V> {
 const entriesOf = <K extends string>(table: Ends<K>): [K, string][] => Object.entries(table) as [K, string][];
 
 /** The verb of each method that writes. The default is `change`. */
-const WRITES = [
+const WRITES: readonly (readonly [Ends<Subject>, Partial<Record<string, Verb>>])[] = [
   [THINGS, { POST: "create", DELETE: "delete" }],
   [RELATIONS, { POST: "add", PUT: "add", DELETE: "remove" }],
   [SETTINGS, {}],
