@@ -214,10 +214,14 @@ export class Api {
       const pause = Math.max(backoff.next(), isAsked ? (error.retryAfter ?? 0) * 1000 : 0);
       // These codes deny any effect, but describe only the last attempt. An inactive version rejects every attempt.
       const deniesEffect = /^(unavailable|overloaded)$/.test(error.code) && !error.detail.includes("cluster finalize");
-      if (Date.now() + pause >= until) return result(deniesEffect ? uncertain : outcome);
-      await sleep(pause, call.signal).catch(() => {
-        throw aborted(call.signal);
-      });
+      if (Date.now() + pause < until) {
+        await sleep(pause, call.signal).catch(() => {
+          throw aborted(call.signal);
+        });
+        // A suspended tab can wake up long after the deadline.
+        if (Date.now() < until) continue;
+      }
+      return result(deniesEffect ? uncertain : outcome);
     }
   }
 

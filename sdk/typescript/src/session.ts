@@ -7,6 +7,8 @@ import { MARGIN_S, type TokenSource } from "./token.js";
 
 /** Where a session's tokens are kept. */
 const KEY = "session";
+/** It is short enough for the server to accept the suspended tab's refresh token again. */
+const LOCK_WAIT_MS = 5_000;
 
 /** The last registration that may be unfinished. With a new key, its retry would find the username taken. */
 let unfinished: { username: string; key: string } | undefined;
@@ -107,30 +109,34 @@ export class Session implements TokenSource {
   async token(refused?: string): Promise<string> {
     const { accessToken, expiresAt } = this.#kept;
     if (accessToken !== refused && expiresAt - Date.now() > MARGIN_S * 1000) return accessToken;
-    this.#refreshing ??= this.#refresh(refused).finally(() => {
+    this.#refreshing ??= alone(`messenger-sdk refresh ${this.#kept.deviceId}`, () => this.#refresh(refused)).finally(() => {
       this.#refreshing = undefined;
     });
     return this.#refreshing;
   }
 
   async #refresh(refused: string | undefined): Promise<string> {
-    return alone(`messenger-sdk refresh ${this.#kept.deviceId}`, async () => {
-      // Another tab may have been first.
-      const kept = parse(await this.#storage.get(KEY));
-      if (kept?.deviceId !== this.#kept.deviceId) throw signedOut("This device was signed out.");
-      this.#kept = kept;
-      if (kept.accessToken !== refused && kept.expiresAt - Date.now() > MARGIN_S * 1000) return kept.accessToken;
-      try {
-        this.#kept = keep(await this.#api.post("/v1/auth/refresh", { body: { refresh_token: kept.refreshToken } }));
-      } catch (error) {
-        // A suspension ends some day, and the device goes on with what it has.
+    // Another tab may have been first.
+    const stored = await this.#storage.get(KEY);
+    const kept = parse(stored);
+    if (kept?.deviceId !== this.#kept.deviceId) throw signedOut("This device was signed out.");
+    this.#kept = kept;
+    if (kept.accessToken !== refused && kept.expiresAt - Date.now() > MARGIN_S * 1000) return kept.accessToken;
+    const renewed = await this.#api
+      .post("/v1/auth/refresh", { body: { refresh_token: kept.refreshToken } })
+      .then(keep, (error: unknown) => {
+        // A suspension is temporary, so the device keeps its tokens.
         if (!(error instanceof MessengerError) || error.status !== 401 || error.code === "suspended") throw error;
-        await this.#storage.delete(KEY);
-        throw signedOut(error.message, error);
-      }
-      await this.#storage.set(KEY, JSON.stringify(this.#kept));
-      return this.#kept.accessToken;
-    });
+        return error;
+      });
+    // Another tab has taken over while this one was suspended. Storing the outdated response would sign the device out.
+    if ((await this.#storage.get(KEY)) !== stored) return this.#refresh(refused);
+    if (renewed instanceof MessengerError) {
+      await this.#storage.delete(KEY);
+      throw signedOut(renewed.message, renewed);
+    }
+    await this.#storage.set(KEY, JSON.stringify((this.#kept = renewed)));
+    return renewed.accessToken;
   }
 
   /** Signs this device out. The server deletes the device and its keys. */
@@ -168,10 +174,13 @@ export function newDeviceId(): string {
   return `d${freshKey().slice(0, 16)}`;
 }
 
-/** Runs while no other tab runs what has the same name. Where the platform has no locks there are no tabs either. */
+/** Runs `run` under a lock that all tabs share, and takes the lock from a tab that is suspended. A platform without locks has no tabs. */
 export async function alone<T>(name: string, run: () => Promise<T>): Promise<T> {
-  if (typeof navigator === "undefined" || !("locks" in navigator)) return run();
-  return navigator.locks.request(name, run);
+  const locks = (globalThis as { navigator?: Partial<Navigator> }).navigator?.locks;
+  let running: Promise<T> | undefined;
+  for (const options of [{ signal: AbortSignal.timeout(LOCK_WAIT_MS) }, { steal: true }])
+    if (!running) await locks?.request(name, options, () => (running = run())).catch(() => undefined);
+  return running ?? run();
 }
 
 export type { Credentials, Registration, SignedIn, User };

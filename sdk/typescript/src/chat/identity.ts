@@ -22,6 +22,8 @@ export interface TokenRequest {
 export type TokenFunction = (request: TokenRequest) => Promise<string | null> | string | null;
 
 const signedOut = (detail: string): MessengerError => new MessengerError("Not signed in", { code: "signed_out", detail });
+const noToken = (detail: string, cause?: unknown): MessengerError =>
+  new MessengerError("No token", { code: "unreachable", retryable: true, detail, cause });
 
 export function deviceIdIn(storage: Storage): Promise<string> {
   return alone("messenger-sdk device id", async () => {
@@ -36,22 +38,13 @@ async function mint(token: TokenFunction, request: TokenRequest): Promise<string
   const timeout = new Promise<never>((_, reject) => (timer = setTimeout(() => reject(new Error("timed out")), TIMEOUT_MS)));
   const result: unknown = await Promise.race([Promise.resolve(request).then(token), timeout])
     .catch((cause: unknown) => {
-      throw new MessengerError("No token", {
-        code: "unreachable",
-        retryable: true,
-        detail: `the token function failed: ${String(cause)}`,
-        cause,
-      });
+      throw noToken(`the token function failed: ${String(cause)}`, cause);
     })
     .finally(() => clearTimeout(timer));
   if (result === null) throw signedOut("the token function returned null");
   if (typeof result === "string" && /^[\w-]+\.[\w-]+\.[\w-]+$/.test(result.trim())) return result.trim();
   // This is often the error page of a backend that is restarting.
-  throw new MessengerError("No token", {
-    code: "unreachable",
-    retryable: true,
-    detail: "the token function must return a JWT as a string",
-  });
+  throw noToken("the token function must return a JWT as a string");
 }
 
 /** Waits for a token unless `userId` is given. */
