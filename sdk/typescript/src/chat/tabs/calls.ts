@@ -239,7 +239,7 @@ export interface Calls {
   membership(args: { thread: string; devices?: boolean }): Membership & Partial<GroupStatus> & { isLinked?: boolean };
   /** Continues a signed group in a new one with its verified, active members and its settings. Requires a linked device. */
   continueGroup(args: { thread: string }): { thread: string };
-  /** Ends the signed rights of a user whom `membership` lists as `absent`. */
+  /** Ends the signed rights of a user whom `membership` lists as `absent`. Rejects any other user with `conflict`. */
   revokeGrant(args: { thread: string; user: string }): null;
   /** Approves an unverified member, or with `admin` an unverified admin. */
   approveMember(args: { thread: string; user: string; admin?: boolean }): null;

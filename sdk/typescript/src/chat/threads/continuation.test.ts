@@ -6,6 +6,7 @@ import type { StoredThread } from "../storage/database.js";
 import { historyStore } from "../stores/history.js";
 import { NO_UNREAD } from "./counts.js";
 import { linkContinuations } from "./continuation.js";
+import { managementHandlers } from "./management.js";
 
 /** The first user is the admin. */
 function group(id: string, users: string[], fields: Partial<StoredThread> = {}): StoredThread {
@@ -88,4 +89,17 @@ test("the joint history has no holes while its pages are loaded", async () => {
     expect([store.value.messages.map(({ id }) => id).join(""), store.value.more]).toEqual([expected, expected.length < 9]);
     await store.loadOlder();
   }
+});
+
+test("only the grant of an absent user can be revoked", async () => {
+  const removed: string[] = [];
+  const encryption = {
+    groupStatus: () => Promise.resolve({ absent: ["eve"] }),
+    signMembership: (_thread: string, _action: string, users: string[]) => Promise.resolve(removed.push(...users)),
+    close: () => Promise.resolve(),
+  };
+  const { revokeGrant } = managementHandlers(engineOf({ encryption }));
+  await expect(revokeGrant({ thread: "old", user: "ann" })).rejects.toMatchObject({ code: "conflict" });
+  await revokeGrant({ thread: "old", user: "eve" });
+  expect(removed).toEqual(["eve"]);
 });

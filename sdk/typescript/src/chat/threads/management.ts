@@ -102,7 +102,10 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
     },
     continueGroup: async ({ thread }) => ({ thread: await (await import("./continuation.js")).continueGroup(engine, thread) }),
     async revokeGrant({ thread, user: other }) {
-      await engine.requireEncryption().encryption.signMembership(thread, "remove", [other]).catch(explainFullLog);
+      const { encryption } = engine.requireEncryption();
+      // The signature alone would withhold the keys from a user whom the group still lists.
+      if (!(await encryption.groupStatus(thread))?.absent.includes(other)) throw new CallError("conflict", "the user is a member, or has no signed rights");
+      await encryption.signMembership(thread, "remove", [other]).catch(explainFullLog);
       return null;
     },
     async approveMember({ thread, user: other, admin }) {
