@@ -228,8 +228,8 @@ export class Frames {
     }
     const noted = withNotes(before, frame);
     const isKnown = frame.seq <= before.seq && frame.op !== "pinned" && frame.op !== "unpinned";
-    // The server's list orders a thread by its last change too. A live frame does not move a thread that the user is looking at.
-    const isActivity = before.readable && engine.connection !== "online" && !frame.op.endsWith("pinned") && !frame.imported;
+    // The server's list orders a thread by its last change too.
+    const isActivity = before.readable && !frame.op.endsWith("pinned") && !frame.imported;
     const active = Math.max(before.active, isActivity ? Date.parse(frame.at) : 0);
     engine.set(isKnown ? noted : { ...withFrame(noted, frame, user), active });
     if (before.channel === undefined || noted !== before)

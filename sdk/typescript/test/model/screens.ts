@@ -21,11 +21,15 @@ function rowOf(thread: Thread, user: string): object {
   };
 }
 
-/** The conversation list. Its order is omitted, because a change of a thread deliberately moves it only after a reconnect. */
+/** The conversation list. A new device cannot read encrypted messages, so it cannot know where their threads belong. */
 export function listOf(device: Device): object {
-  const { unreadTotal, blocks } = device.chat;
+  const { unreadTotal, blocks, conversations } = device.chat;
+  const order = conversations
+    .peek()
+    .filter(({ readable, left }) => readable && !left)
+    .map(({ id }) => id);
   const threads = byKey(listed(device).map((thread) => [thread.id, rowOf(thread, device.user)]));
-  return { threads, unreadTotal: unreadTotal.peek(), blocks: [...blocks.peek()].sort() };
+  return { threads, order, unreadTotal: unreadTotal.peek(), blocks: [...blocks.peek()].sort() };
 }
 
 const reactionsOf = (reactions: readonly { emoji: string; by: readonly string[] }[]): string[] =>

@@ -166,6 +166,8 @@ export class World {
     const device = new Turn(this.devices, this.#random, () => undefined).device;
     // A new device postpones its checks of other devices for ten seconds, unless its user declines to restore the history.
     await device.chat.call("decline", {});
+    // Another device's warnings arrive with its next upload to the backup, which would otherwise wait for three seconds.
+    for (const { chat, user } of this.devices) if (user === device.user) await chat.call("prepareSignOut", { send: false });
     await this.#converge("the published warnings", async () => {
       const { keyNews, unverified } = await device.chat.call("snapshot", {});
       const published = { keyNews: device.chat.keyNews.peek(), unverified: device.chat.unverified.peek() };
