@@ -1,6 +1,12 @@
+interface Request {
+  id: string;
+  run: () => Promise<unknown>;
+  resolve: (value: unknown) => void;
+  reject: (error: Error) => void;
+}
+
 /** One Web Lock. `stall` delays the notice of a theft, as for a suspended tab, until the returned function is called. */
 export function locks() {
-  type Request = { id: string; run: () => Promise<unknown>; resolve(value: unknown): void; reject(error: Error): void };
   const queue: Request[] = [];
   let held: (Request & { name: string }) | undefined;
   let [count, lockName, stalled] = [0, "", Promise.resolve()];
@@ -11,7 +17,11 @@ export function locks() {
     void Promise.resolve()
       .then(own.run)
       .then(own.resolve, own.reject)
-      .finally(() => held === own && ((held = undefined), grant()));
+      .finally(() => {
+        if (held !== own) return;
+        held = undefined;
+        grant();
+      });
   };
   const aborted = (): Error => new DOMException("aborted", "AbortError");
   return {
@@ -19,7 +29,11 @@ export function locks() {
       new Promise((resolve, reject) => {
         const request = { id: String(++count), run, resolve, reject };
         lockName = name;
-        signal?.addEventListener("abort", () => queue.includes(request) && (queue.splice(queue.indexOf(request), 1), reject(aborted())));
+        signal?.addEventListener("abort", () => {
+          if (!queue.includes(request)) return;
+          queue.splice(queue.indexOf(request), 1);
+          reject(aborted());
+        });
         const robbed = steal ? held : undefined;
         void stalled.then(() => robbed?.reject(aborted()));
         if (steal) held = undefined;
