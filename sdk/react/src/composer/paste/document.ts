@@ -29,6 +29,8 @@ function parsed(html: string): HTMLElement {
   const isRows = /<t[rd]\b/i.test(source) && !/<table\b/i.test(source);
   const { body } = new DOMParser().parseFromString(isRows ? `<table>${source}</table>` : source, "text/html");
   for (const element of body.querySelectorAll(IGNORED)) element.remove();
+  // KaTeX hides its MathML, and displays a copy whose meaning depends on positions.
+  for (const math of body.querySelectorAll(".katex math")) math.closest(".katex")?.replaceWith(math);
   applySheets(body, sheets);
   return body;
 }

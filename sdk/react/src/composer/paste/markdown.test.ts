@@ -89,6 +89,15 @@ test.each([
   ["<table><tr><td>10<sup>3</sup></td><td>b</td></tr></table>", "| 10³ | b |\n| --- | --- |"],
   ["<pre>a<sup>2</sup>\n  b</pre>", "a²\n  b"],
   ["<b>1</b><sup>st</sup> X<sup>®</sup><sup>[1]</sup>", "**1**st X®[1]"],
+  ['10<span style="position:relative;top:-.5em">3</span> m<span style="font-variant-position:super">2</span>', "10³ m²"],
+  ['<b>a</b><span style="position:relative;top:1px">2</span>', "**a**2"],
+  ["<math><mn>3</mn><mfrac><mn>1</mn><mn>2</mn></mfrac></math>", "3(1/2)"],
+  ["<math><mfrac><mrow><mi>a</mi><mo>+</mo><mi>b</mi></mrow><msqrt><mn>2</mn></msqrt></mfrac></math>", "(a+b)/(√(2))"],
+  [
+    '<span class="katex"><span style="position:absolute;clip:rect(1px,1px,1px,1px)"><math><msup><mn>10</mn><mn>3</mn></msup></math></span>' +
+      "<span>10<span>3</span></span></span>",
+    "10³",
+  ],
 ])("the scripts of %s keep their meaning", (html, text) => expect(markdownOf(html, "")).toBe(text));
 
 test.each([
@@ -113,3 +122,15 @@ test.each([
   '<style>b { display:none }</style><b style="display:inline">a</b>',
   "<details><summary><b>a</b></summary>secret<p>secret</p></details>",
 ])("only the visible text of %s is pasted", (html) => expect(markdownOf(html, "a")).toBe("**a**"));
+
+test.each(['bgcolor="#036"', 'background="a.png"', 'style="background-image:linear-gradient(red,blue)"'])(
+  "white text on a cell with %s is kept",
+  (attribute) => {
+    const html = `<table role="presentation" style="background-color:#fff"><tr><td ${attribute}><b style="color:#fff">Total</b> 5</td></tr></table>`;
+    expect(markdownOf(html, "Total 5")).toBe("**Total** 5");
+  },
+);
+
+test("a selection that is entirely hidden is pasted as plain text", () => {
+  expect(markdownOf('<span style="color:#fff;background:#fff">a</span>', "a")).toBeNull();
+});

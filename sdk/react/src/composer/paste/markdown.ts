@@ -144,5 +144,8 @@ export function markdownOf(html: string, plain: string, isLiteral = false): stri
   if (html.length > HTML_MAX || /^https?:\/\/\S+$/.test(plain.trim())) return null;
   const pasted = documentOf(html);
   const markdown = isLiteral || pasted.isCode || plain.length > TEXT_MAX ? null : formatted(pasted.body, plain);
-  return markdown ?? (pasted.isPlainWrong ? plainTextOf(pasted) + (plain.endsWith(" ") ? " " : "") : null);
+  if (markdown !== null || !pasted.isPlainWrong) return markdown;
+  const text = plainTextOf(pasted);
+  // A user who has selected only hidden text has seen it.
+  return text.trim() === "" ? null : text + (plain.endsWith(" ") ? " " : "");
 }

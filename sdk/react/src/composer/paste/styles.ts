@@ -77,11 +77,14 @@ function inheritedBy(element: Element, outer: Inherited): Inherited {
     const value = styleOf(element, property);
     return value === undefined || isIgnored.test(value) ? undefined : value;
   };
+  // The color of a picture or a gradient is unknown.
+  const hasImage = element.hasAttribute("background") || /url\(|gradient\(/.test(own("background(?:-image)?") ?? "");
+  const fill = own("background(?:-color)?", TRANSPARENT) ?? element.getAttribute("bgcolor")?.toLowerCase();
   return {
     visibility: own("visibility") ?? outer.visibility,
     size: own("font-size") ?? outer.size,
     color: own("color") ?? outer.color,
-    background: own("background(?:-color)?", TRANSPARENT) ?? outer.background,
+    background: hasImage ? undefined : (fill ?? outer.background),
     isPainted: outer.isPainted || /text/.test(own("background|(?:-webkit-)?background-clip") ?? ""),
   };
 }
