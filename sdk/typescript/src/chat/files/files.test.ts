@@ -206,6 +206,18 @@ test.each(["overtaken", "discarded", "rejected"])("the messages behind an upload
   await vi.waitFor(() => expect([[...ready.keys()], uploads.holds("t")]).toEqual([["a", "b"], false]));
 });
 
+test("a file that waits for its turn can be sent past the running upload", async () => {
+  const cluster = new Cluster();
+  const { uploads, ready, shown } = uploadsOf(cluster, storeOf().store);
+  const stalled = vi.spyOn(cluster.api, "answer").mockReturnValueOnce(new Promise(() => undefined));
+  await uploads.add(message("video", [file(made(5))]));
+  await vi.waitFor(() => expect(stalled).toHaveBeenCalled());
+  await uploads.add(message("document", [file(made(5))]));
+  await vi.waitFor(() => expect(shown.get("document")?.error).toBe("behind_upload"));
+  await uploads.sendNow("t", shown.get("document")?.id ?? "");
+  await vi.waitFor(() => expect([...ready.keys()]).toEqual(["document"]));
+});
+
 test.each(["finished", "overtaken"])("a message in a continued group waits until the old group's upload is %s", async (fate) => {
   const cluster = new Cluster();
   const { uploads, ready, shown } = uploadsOf(cluster, storeOf().store);

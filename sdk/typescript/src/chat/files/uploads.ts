@@ -59,7 +59,9 @@ interface Active {
   readonly sealed: Map<string, Blob>;
   /** How much of each file is there, 0 to 1. */
   readonly progress: Map<SendingFile, number>;
-  /** `behind` means that its files are uploaded, and an earlier message holds it. Pages do not display it while `copying` or `queueing`. */
+  /** Set while its upload waits for another one. It starts the upload immediately. */
+  skipTurn?: (() => void) | undefined;
+  /** `behind` means that its files are uploaded, and it waits for an earlier message. Pages do not display it while `copying` or `queueing`. */
   stage: "copying" | "storing" | "uploading" | "behind" | "queueing";
 }
 
@@ -223,6 +225,7 @@ export class Uploads {
       ({ sending, stage }) => stage === "copying" || !sending.files.flatMap(partsOf).every(isUploaded),
     );
     for (const { sending } of unfinished) sending.mayBeOvertaken = true;
+    this.active.get(id)?.skipTurn?.();
     this.advance();
     for (const active of unfinished) if (active.stage === "uploading") await this.save(active);
   }
@@ -232,9 +235,9 @@ export class Uploads {
     return [...this.active.values()].filter((it) => it.sending.thread === thread && isDisplayed(it)).map((it) => this.shown(it));
   }
 
-  private shown({ sending, progress, stage }: Active): Message {
+  private shown({ sending, progress, stage, skipTurn }: Active): Message {
     const { id, thread, text, replyTo, extras, at, error } = sending;
-    const delay = stage === "behind" ? "behind_upload" : undefined;
+    const delay = stage === "behind" || skipTurn ? "behind_upload" : undefined;
     const outgoing = { ...extras, clientSeq: 0, threadId: thread, text, at, error, delay, files: filesOf(sending), as: id };
     const message = messageToSend(outgoing, this.owner.user, this.owner.device);
     const files = message.files.map((attachment, index): Attachment => {
@@ -263,12 +266,7 @@ export class Uploads {
     if (this.owner.lacksKeys(thread)) return;
     active.stage = "uploading";
     try {
-      if (!files.flatMap(partsOf).every(isUploaded)) {
-        const size = files.reduce((sum, { file }) => sum + file.size, 0);
-        await (size < LARGE ? this.small : this.large).take(async () => {
-          for (const file of files) for (const part of partsOf(file)) if (!stop.signal.aborted) await this.upload(active, file, part);
-        });
-      }
+      if (!files.flatMap(partsOf).every(isUploaded)) await this.uploadInTurn(active);
       if (!this.active.has(id)) return;
       active.stage = this.holding(thread, id).length > 0 ? "behind" : "queueing";
       if (active.stage === "behind") return this.tell(active);
@@ -286,6 +284,24 @@ export class Uploads {
       this.tell(active);
     }
     this.advance();
+  }
+
+  private uploadInTurn(active: Active): Promise<void> {
+    const { files } = active.sending;
+    const size = files.reduce((sum, { file }) => sum + file.size, 0);
+    let uploading: Promise<void> | undefined;
+    const uploadAll = async (): Promise<void> => {
+      active.skipTurn = undefined;
+      this.tell(active);
+      for (const file of files) for (const part of partsOf(file)) if (!active.stop.signal.aborted) await this.upload(active, file, part);
+    };
+    return new Promise((resolve, reject) => {
+      const start = (): Promise<void> => (uploading ??= uploadAll().then(resolve, reject));
+      void (size < LARGE ? this.small : this.large).take(start);
+      if (uploading) return;
+      active.skipTurn = () => void start();
+      this.tell(active);
+    });
   }
 
   private async upload(active: Active, file: SendingFile, part: Part): Promise<void> {
