@@ -132,6 +132,33 @@ for (const kind of ["encrypted", "readable"]) {
   });
 }
 
+test("a message does not get between forwards whose files are being copied", async () => {
+  const { ann, ben, page } = await chat("readable", "Originals");
+  await create(ann, "encrypted", "Slow copies", [ben]);
+  await sendFile(ben.page, "#1");
+  await send(ben.page, "#2");
+  await message(page, "#2").waitFor();
+  let finish;
+  const finished = new Promise((resolve) => (finish = resolve));
+  await ann.context.route(/\/v1\/assets\/.+/, (route) => finished.then(() => route.continue()));
+  try {
+    await choose(page, "#1", "Select");
+    await message(page, "#2").click({ position: { x: 4, y: 12 } });
+    await button(page, "Forward").click();
+    await page.getByRole("dialog").getByRole("checkbox", { name: "Slow copies" }).check();
+    await button(page.getByRole("dialog"), "Forward").click();
+    await page.keyboard.press("Escape");
+    await open(page, "Slow copies");
+    await send(page, "#3");
+    await message(page, "#3").waitFor();
+  } finally {
+    finish();
+  }
+  await open(ben.page, "Slow copies");
+  for (const text of ["#1", "#2", "#3"]) await message(ben.page, text).waitFor();
+  assert.equal(await orderOf(ben.page), "#1 #2 #3");
+});
+
 test("the user can send past a long upload", async () => {
   const { ann, ben, page } = await chat("encrypted", "Long upload");
   let finish;

@@ -45,6 +45,8 @@ export function NewPoll({ thread, root }: { thread: string; root: string | undef
     const filled = options.map((text) => text.trim()).filter(Boolean);
     const found = problemOf(filled);
     if (found) return setProblem(words[found]);
+    // An earlier message may still wait for its photos to be prepared.
+    await paneOf(chat, thread, root).submitted.peek().at(-1)?.done;
     await chat.call("sendPoll", { thread, key, question: question.trim(), poll: { options: filled, ...settings }, rootId: root });
     if (form.current) closeDialog();
     paneOf(chat, thread, root).list?.toEnd();

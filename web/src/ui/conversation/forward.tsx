@@ -14,6 +14,7 @@ import { closeDialog, Dialog, openDialog } from "../shared/dialog";
 import { Icon } from "#react/shared/icons";
 import { KindMark } from "#react/shared/kind";
 import { whyClosed } from "#react/composer/closed";
+import { guardUnload } from "#react/conversation/pane";
 import { listIcons } from "#react/shared/list-icons";
 
 const CHATS_MAX = 10;
@@ -41,13 +42,13 @@ function Forward({ messages, onDone }: { messages: readonly Message[]; onDone: (
     setBusy(true);
     setWrong("");
     try {
-      for (const to of chosen) {
-        for (const { thread: from, id } of messages) {
-          const copy = `${key}.${to}.${id}`;
-          if (!sent.has(copy)) await call("forward", { from, id, to, key: copy });
-          sent.add(copy);
-        }
-      }
+      // The calls are made together, so that no later message gets between them while a file is copied.
+      const forward = async (to: string, { thread: from, id }: Message): Promise<void> => {
+        const copy = `${key}.${to}.${id}`;
+        if (!sent.has(copy)) await call("forward", { from, id, to, key: copy });
+        sent.add(copy);
+      };
+      await Promise.all(chosen.flatMap((to) => messages.map((message) => forward(to, message)))).finally(guardUnload());
       // The user may have closed the dialog while files were being copied.
       if (dialogs.peek() === opened) closeDialog();
       onDone?.();

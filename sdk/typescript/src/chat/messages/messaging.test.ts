@@ -199,6 +199,22 @@ test("a text does not overtake an earlier forward or poll", async () => {
   expect(add.mock.calls.map(([, text]) => text)).toEqual(["text 1", "poll", "last"]);
 });
 
+test("a poll is forwarded as a text with its options", async () => {
+  const { engine, calls, take } = await start();
+  await take(msg(1, { poll: { options: [{ text: "yes", votes: 0 }, { text: "no", votes: 0 }] } }));
+  const add = vi.spyOn(engine.pending, "add").mockResolvedValue(1);
+  await calls.forward({ from: "town", id: idOf(1), to: "town", key: "a" });
+  expect(add.mock.calls[0]?.[1]).toBe("text 1\n- yes\n- no");
+});
+
+test("the deletion of a message erases its unfinished edit", async () => {
+  const { calls, take, town } = await start();
+  await take(msg(1));
+  await calls.draft({ thread: "town", mode: { kind: "edit", thread: "town", id: idOf(1), text: "text 1!" } });
+  await take({ t: "del", thread_id: "town", id: idOf(1), seq: 2, reason: "expired" });
+  expect(town().draftModes).toEqual({});
+});
+
 test("a text does not overtake the messages that are moved from an encrypted chat", async () => {
   let last = 0;
   const { engine, calls } = await start({ queue: () => Promise.resolve(++last), giveUp: () => Promise.resolve() });

@@ -41,7 +41,8 @@ export async function forwardOf(engine: Engine, { from, id, to, key }: Args<"for
   if (message === undefined || !isSaid(message)) throw new CallError("message_deleted", "the message is no longer available");
   await engine.prepareSend(to);
   const attached = kept?.files ?? [];
-  const copy = { key, text: message.text, replyTo: null, extras: { forwarded: true } };
+  const text = [message.text, ...(message.poll?.options ?? []).map((option) => `- ${option.text}`)].join("\n");
+  const copy = { key, text, replyTo: null, extras: { forwarded: true } };
   const isShared = attached.length === 0 || (isReadable(from) && isReadable(to));
   return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(engine, message) };
 }

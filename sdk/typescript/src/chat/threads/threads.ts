@@ -137,9 +137,10 @@ export function withStreamed(thread: StoredThread, id: string): StoredThread {
   return { ...thread, holes: streamed(thread.holes, id) };
 }
 
-/** A message was deleted or has expired. No frame reports the end of its pin. */
+/** A message was deleted or has expired. No frame reports the end of its pin, and an unfinished edit contains its text. */
 export function withDeletion(thread: StoredThread, id: string): StoredThread {
-  return withRemoval(thread.pins.includes(id) ? { ...thread, pins: thread.pins.filter((pin) => pin !== id) } : thread, id);
+  const draftModes = Object.fromEntries(Object.entries(thread.draftModes ?? {}).filter(([, mode]) => mode.id !== id));
+  return withRemoval({ ...thread, draftModes, pins: thread.pins.filter((pin) => pin !== id) }, id);
 }
 
 /** Adds or replaces a member. A channel keeps only this user and the admins. */
