@@ -2,8 +2,8 @@
 //!
 //! Owns: one lane per thread, retries, and the request fields for roots and mentions.
 //! Must not know: how a message is encrypted.
-//! Invariants: a thread's messages are sent one at a time, oldest first, and a stuck thread delays no other. A message leaves its lane
-//! only when it is committed, rejected or discarded, and the store shows that first.
+//! Invariants: a thread's messages are sent one at a time, oldest first, and a stuck thread delays only its continuation.
+//! A message leaves its lane only when it is committed, rejected or discarded, and the store shows that first.
 
 use super::message::content_of;
 use super::transport::Transport;
@@ -214,6 +214,7 @@ impl Inner {
         let mut backoff = Backoff::new(self.options.timeouts.task_backoff(), 1);
         let (mut failures, mut reported) = (AuthFailures::default(), None);
         while let Some(number) = self.outbox.next_of(thread) {
+            self.wait_for_earlier_groups(thread, number).await?;
             hurried.mark_unchanged();
             match self.attempt(number).await {
                 Ok(()) => self.committed(thread, number)?,
@@ -235,6 +236,38 @@ impl Inner {
             failures.reset();
         }
         Ok(())
+    }
+
+    /// Waits for the earlier messages to the closed groups that `thread` continues, because they are sent to `thread` too.
+    async fn wait_for_earlier_groups(self: &Arc<Self>, thread: ThreadId, number: ClientSeq) -> Result<()> {
+        if !thread.is_signed_group() {
+            return Ok(());
+        }
+        let has_earlier = |lane: &Lane| lane.numbers.first().is_some_and(|first| *first < number);
+        let others: Vec<ThreadId> = {
+            let lanes = self.outbox.lanes.borrow();
+            lanes.by_thread.iter().filter(|(id, lane)| **id != thread && has_earlier(lane)).map(|(id, _)| *id).collect()
+        };
+        for other in others {
+            if self.leads_to(other, thread)? {
+                self.start_lanes(Some(other));
+                let mut lanes = self.outbox.lanes.subscribe();
+                // The sender is part of `self`, so the channel stays open.
+                let _ = lanes.wait_for(|lanes| !lanes.by_thread.get(&other).is_some_and(has_earlier)).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether `group` is continued in `thread`, directly or through other groups.
+    fn leads_to(&self, mut group: ThreadId, thread: ThreadId) -> Result<bool> {
+        for _ in 0..CONTINUATIONS_MAX {
+            match self.key_store.continued_in(group)? {
+                Some(next) if next != thread => group = next,
+                next => return Ok(next.is_some()),
+            }
+        }
+        Ok(false)
     }
 
     /// Succeeds if the message is no longer queued.

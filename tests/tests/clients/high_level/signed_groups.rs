@@ -1,7 +1,7 @@
 //! Signed membership through the Rust client. The SDK's tests cover a dishonest node.
 
-use super::{World, event, say};
-use messenger_client::messenger::{Event, Messenger};
+use super::{World, event, received, say};
+use messenger_client::messenger::{Event, Messenger, SendOptions};
 use messenger_tests::wait::eventually;
 use serde_json::json;
 
@@ -40,4 +40,22 @@ async fn an_admins_device_signs_an_unsigned_removal_in_the_background() {
     let log = format!("/v1/threads/{thread}/membership-log");
     let is_signed = async || (unlinked.get(&log).await.expect(200)["length"] == 2).then_some(());
     eventually("the removal is signed", is_signed).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_message_to_a_continuation_follows_those_that_were_queued_for_the_closed_group() {
+    let world = World::new();
+    let (ann, ben) = world.pair().await;
+    let closed = ann.create_signed_group("signed", &[ben.user_id().clone()]).await.unwrap().thread.id;
+    let continuation = ann.continue_group(closed).await.unwrap().thread.id;
+    say(&ann, continuation, "hello").await;
+    reads(&ben, "hello").await;
+    let texts: Vec<String> = (0..10).map(|number| number.to_string()).collect();
+    for (at, text) in texts.iter().enumerate() {
+        let thread = if at + 1 < texts.len() { closed } else { continuation };
+        ann.queue(thread, text, SendOptions::default()).await.unwrap();
+    }
+    for text in &texts {
+        assert_eq!(received(&ben).await.text, *text);
+    }
 }
