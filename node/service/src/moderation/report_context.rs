@@ -79,6 +79,8 @@ async fn versions(
                     let reported = reported.filter(in_history);
                     return Ok(Some(MessageVersions { current: version, reported }));
                 }
+                // Many edits push the reported version out of the history, and a later one must not stand in for it.
+                Some(_) if version.message.edited_at.is_some_and(|written| written > filed_at) => {}
                 Some(at) if at >= filed_at && reported.is_none() && version.is_replaced() => reported = Some(version),
                 Some(_) => {}
             }

@@ -3,6 +3,7 @@
 use crate::api::surface::rows::get_with;
 use crate::api::surface::scene::{Scene, post};
 use http::Method;
+use messenger_proto::edit_history::VERSIONS_MAX;
 use messenger_tests::device::{Device, text};
 use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
@@ -11,6 +12,7 @@ pub async fn all(scene: &Scene) {
     let admin = crate::api::surface::admin::admin(scene).await;
     let (ann, bob) = (scene.phone(1, "ann"), scene.phone(2, "bob"));
     let deleted = report_context(scene, &admin, &ann, &bob).await;
+    edited_beyond_the_history(scene, &admin, &ann, &bob).await;
     audit(&admin, &ann, &deleted).await;
     user_holds(scene, &admin).await;
 
@@ -58,6 +60,19 @@ async fn report_context(scene: &Scene, admin: &Device, ann: &Device, bob: &Devic
     admin.get(&download).await.expect_problem(404, "not_found");
     let _ = admin.delete(&hold).await.expect(204);
     json!({"id": id, "thread_id": thread})
+}
+
+async fn edited_beyond_the_history(scene: &Scene, admin: &Device, ann: &Device, bob: &Device) {
+    let thread = scene.readable_group(ann, &[&bob.user]).await;
+    let id = text(&ann.send_body(&thread, json!({"content": "Rude"})).await, "id");
+    let filed = post(bob, "/v1/reports", &json!({"message_id": id, "reason": "abuse"})).await.expect(202);
+    for number in 0..=VERSIONS_MAX {
+        let _ = ann.patch(&format!("/v1/messages/{id}"), &json!({"content": number.to_string()})).await.expect(200);
+    }
+    let context = format!("/v1/admin/reports/{}/{}/context", bob.user, text(&filed, "report_id"));
+    let found = admin.get(&context).await.expect(200);
+    assert_eq!(found["message"]["content"], VERSIONS_MAX.to_string());
+    assert_eq!(found["reported_message"], Value::Null);
 }
 
 async fn audit(admin: &Device, ann: &Device, deleted: &Value) {

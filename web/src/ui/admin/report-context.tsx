@@ -51,6 +51,7 @@ function chatOf({ type, title, participant_ids }: NonNullable<ReportContext["thr
 
 export function Context({ report, context }: { report: AbuseReport; context: ReportContext }): JSX.Element {
   const { thread, message, reported_message: earlier } = context;
+  const isEdited = earlier !== undefined || Date.parse(message?.edited_at ?? "") > Date.parse(report.at);
   const absence = thread?.encryption === "server" ? tv().messageGone : tt().preservedEncrypted;
   return (
     <>
@@ -62,7 +63,7 @@ export function Context({ report, context }: { report: AbuseReport; context: Rep
       )}
       {message && (
         <div class="admin-message">
-          {earlier && <span class="quiet small">{tv().editedSince}</span>}
+          {isEdited && <span class="quiet small">{tv().editedSince}</span>}
           <Text of={message} />
           {message.attachments.map(({ id, name }, index) => (
             <Attachment key={index} report={report} id={id} name={typeof name === "string" ? name : id} />
