@@ -67,9 +67,17 @@ impl Category {
     fn actions(self) -> Vec<String> {
         const WRITES: &[&str] = &["POST", "PUT", "PATCH", "DELETE"];
         let (methods, routes): (&[&str], &[&str]) = match self {
-            Self::Administration => {
-                (WRITES, &["/v1/admin/*", "/v1/moderation/*", "/admin/*", "/v1/webhooks*", "/v1/channels/{thread_id}"])
-            }
+            Self::Administration => (
+                WRITES,
+                &[
+                    "/v1/admin/*",
+                    "/v1/moderation/*",
+                    "/admin/*",
+                    "/v1/webhooks*",
+                    "/v1/imports*",
+                    "/v1/channels/{thread_id}",
+                ],
+            ),
             Self::Access => (&["GET"], &["/v1/admin/*", "/v1/moderation/*", "/admin/*"]),
             Self::Deletions => (
                 &["DELETE", "POST"],
