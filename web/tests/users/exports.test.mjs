@@ -46,6 +46,11 @@ test("a chat's export keeps its format, can be replaced, and is not offered once
   await lookAtBoth(page, "export-chat-kept");
   await button(page, "Prepare a new file").click();
   assert.match(await download(), /later, by/);
+  await page.getByRole("radio").first().check();
+  await button(page, "Prepare file").click();
+  assert.match(await download(), /<html/);
+  await page.getByRole("radio", { name: /JSON Lines/ }).check();
+  assert.doesNotMatch(await download(), /<html/);
 
   await closeDialogs(page);
   await page.route("**/v1/tasks/*", (route) =>

@@ -5,7 +5,7 @@
 // Invariant: the form promises a later download only if the export was remembered.
 
 import { saveFile } from "#react/shared/save-file";
-import { readEntries, readEntry, writeEntry } from "#sdk/chat/devices/entries";
+import { readEntries, writeEntry } from "#sdk/chat/devices/entries";
 import type { Task } from "messenger-sdk";
 import { failureOf } from "messenger-sdk/chat";
 import type { ComponentChildren, JSX } from "preact";
@@ -28,12 +28,12 @@ interface Export {
   isRemembered: boolean;
 }
 
-/** An entry's value is the task's id, its format and its expiry, separated by spaces. */
+/** Each format of a subject has an entry. Its value is the task's id, its format and its expiry, separated by spaces. */
 async function remember(subject: string, { id, expires_at }: Task, format: string): Promise<void> {
   for (const [name, value] of await readEntries(api, PREFIX)) {
     if (Date.parse(value.split(" ")[2] ?? "") < Date.now()) await writeEntry(api, name, undefined);
   }
-  await writeEntry(api, PREFIX + subject, `${id} ${format} ${expires_at}`);
+  await writeEntry(api, `${PREFIX}${subject}.${format}`, `${id} ${format} ${expires_at}`);
 }
 
 const unlessNotFound = (error: unknown): null => {
@@ -41,15 +41,19 @@ const unlessNotFound = (error: unknown): null => {
   return null;
 };
 
-async function recall(subject: string): Promise<Export | null> {
-  const [id, format] = (await readEntry(api, PREFIX + subject))?.split(" ") ?? [];
-  if (id === undefined || format === undefined) return null;
-  const task = await api.get(TASK, { path: { task_id: id } }).catch(unlessNotFound);
-  return task && { task, format, isRemembered: true };
+/** Returns the exports of a subject, oldest first. */
+async function recall(subject: string): Promise<Export[]> {
+  const found: Export[] = [];
+  for (const value of (await readEntries(api, `${PREFIX}${subject}.`)).values()) {
+    const [id = "", format = ""] = value.split(" ");
+    const task = await api.get(TASK, { path: { task_id: id } }).catch(unlessNotFound);
+    if (task) found.push({ task, format, isRemembered: true });
+  }
+  return found.sort((a, b) => Date.parse(a.task.created_at) - Date.parse(b.task.created_at));
 }
 
 interface Props<F extends string> {
-  /** Identifies what is exported. The latest export of each subject is remembered. */
+  /** Identifies what is exported. The latest export of each subject and format is remembered. */
   subject: string;
   formats: readonly [F, ...F[]];
   create(format: F): Promise<Task>;
@@ -61,19 +65,25 @@ interface Props<F extends string> {
 export function ExportForm<F extends string>(props: Props<F>): JSX.Element {
   const { subject, formats } = props;
   const [chosen, choose] = useState<F>();
-  const [latest, setLatest] = useState<Export | null>(null);
-  const format = chosen ?? formats.find((it) => it === latest?.format) ?? formats[0];
-  const task = latest?.format === format ? latest.task : undefined;
+  const [all, setAll] = useState<readonly Export[]>([]);
+  const format = chosen ?? formats.find((it) => it === all.at(-1)?.format) ?? formats[0];
+  const latest = all.find((it) => it.format === format);
+  const setLatest = (next: Export | null, of: string = format): void =>
+    setAll((all) => all.filter((it) => it.format !== of).concat(next ?? []));
+  const task = latest?.task;
   const isRunning = task?.state === "running";
   const isReady = task?.state === "ready";
 
   const stop = async (): Promise<void> => {
-    if (latest?.task.state !== "running") return;
-    await api.delete(TASK, { path: { task_id: latest.task.id } }).catch((error: unknown) => {
-      // The export may have just ended.
-      if (failureOf(error).code !== "conflict") throw error;
-    });
-    setLatest(null);
+    const running = all.find((it) => it.task.state === "running");
+    if (!running) return;
+    await api.delete(TASK, { path: { task_id: running.task.id } }).then(
+      () => setLatest(null, running.format),
+      (error: unknown) => {
+        // The export may have just ended.
+        if (failureOf(error).code !== "conflict") throw error;
+      },
+    );
   };
   const prepare = async (): Promise<void> => {
     await stop();
@@ -95,7 +105,7 @@ export function ExportForm<F extends string>(props: Props<F>): JSX.Element {
     saveFile(file, props.fileName(task, format));
   };
   const form = useForm(() => (isReady ? download(task) : prepare()), { quota_exceeded: td().tooManyExports });
-  useEffect(() => form.run(async () => setLatest(await recall(subject))), [subject]);
+  useEffect(() => form.run(async () => setAll(await recall(subject))), [subject]);
 
   const [pollProblem, setPollProblem] = useState("");
   useEffect(() => {
