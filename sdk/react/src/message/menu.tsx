@@ -65,7 +65,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
   };
   const hide: MenuItem | false = (message.lost === true || !thread.left) && {
     icon: moreIcons.trash,
-    label: t.deleteForMe,
+    label: wordsOf(t).deleteForMe,
     danger: true,
     run: () => askDeleteForMe(ui, thread.id, [message]),
   };
@@ -84,7 +84,7 @@ function itemsFor(ui: Ui, thread: Thread, message: Message, actions: MessageActi
       : void attempt("pin", { ...at, on: !isPinned });
   const canWrite = whyClosed(ui, thread) === null;
   const canReply = canWrite && actions.reply !== undefined;
-  const remove = (): void => ask(ui, wordsOf(t).deleteAsk, t.deleteHint, t.delete, () => void attempt("remove", at));
+  const remove = (): void => ask(ui, wordsOf(t).deleteAsk, wordsOf(t).deleteHint, t.delete, () => void attempt("remove", at));
   const words = stringsOf(t, actionStrings);
   const canMark = !thread.left && thread.state === "accepted" && message.rootId === undefined;
   const report = (): void =>

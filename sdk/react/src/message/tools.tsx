@@ -8,6 +8,7 @@ import { useUi, type Ui } from "../shared/context.js";
 import { IconButton } from "../shared/icons.js";
 import type { MenuEvent } from "../shared/overlays.js";
 import type { ThreadMessageProps } from "../shared/parts.js";
+import { wordsOf } from "../strings/words.js";
 import { openActions, toggleReaction, type MessageActions } from "./actions.js";
 
 export const canReact = (thread: Thread, message: Message): boolean =>
@@ -38,7 +39,7 @@ export function MessageTools({ thread, message, actions }: ToolsProps): ReactEle
           )}
         </>
       )}
-      <IconButton icon="more" label={t.messageActions} onClick={(event) => openActions(ui, event, thread, message, actions)} />
+      <IconButton icon="more" label={wordsOf(t).messageActions} onClick={(event) => openActions(ui, event, thread, message, actions)} />
     </span>
   );
 }

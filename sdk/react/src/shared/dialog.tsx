@@ -52,7 +52,7 @@ export function Dialog({ title, children, footer }: { title: string; children: R
 }
 
 /** Asks before something that can't be undone. */
-export function ask(ui: Ui, question: string, hint: string, action: string, run: () => void): void {
+export function ask(ui: Ui, question: string, hint: string, action: string, run: () => void, details?: ReactNode): void {
   const { t, openDialog, closeDialog } = ui;
   openDialog(
     <Dialog
@@ -76,6 +76,7 @@ export function ask(ui: Ui, question: string, hint: string, action: string, run:
       }
     >
       <p className="quiet">{hint}</p>
+      {details}
     </Dialog>,
   );
 }

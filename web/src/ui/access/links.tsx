@@ -5,6 +5,7 @@ import { failureOf } from "messenger-sdk/chat";
 import type { ComponentChildren, JSX } from "preact";
 import { api } from "../../state/api";
 import { explain, say } from "../../state/store";
+import { OwnIntegrations } from "../settings/own-integrations";
 import { ask, closeDialogs, Dialog } from "../shared/dialog";
 import { perform, Progress, useValue, type Loaded } from "../team/loading";
 import { accessChanges, Change, linkName, origin, undoHint, words } from "./change";
@@ -63,13 +64,16 @@ export function OwnLinks(): JSX.Element {
     for (const { device_id, kind, current } of sessions)
       if (!current && kind !== "api_key") await api.delete("/v1/users/me/sessions/{device_id}", { path: { device_id } });
   };
-  const endButton = (hint: string, end: () => void): JSX.Element => (
-    <button type="button" class="button danger" onClick={() => ask(words().endAsk, hint, words().end, end)}>
+  const endButton = (hint: string, end: () => void, details?: JSX.Element): JSX.Element => (
+    <button type="button" class="button danger" onClick={() => ask(words().endAsk, hint, words().end, end, details)}>
       {words().end}
     </button>
   );
   const linkActions = ({ link: { protocol, provider }, change_id }: AttributedLink): ComponentChildren =>
-    !change_id && protocol === "oidc" && provider && endButton(words().unlinkHint, () => perform(unlink(provider), access.reload));
+    !change_id &&
+    protocol === "oidc" &&
+    provider &&
+    endButton(words().unlinkHint, () => perform(unlink(provider), access.reload), <OwnIntegrations sparesThisDevice />);
   const changeActions = (change: AccessChange): ComponentChildren => {
     if (change.undone_at) return null;
     if (change.kind !== "relink") return <span class="quiet small">{words().askAdmin}</span>;

@@ -17,7 +17,7 @@ import { originOf, REASON_MAX, release } from "../team/retention";
 import { AccountsField, type Chosen } from "./organization/choosers";
 import { act, loadNames } from "./parts";
 
-/** The number of people that the form holds at a time. */
+/** The maximum number of people that can be selected at once. */
 const CHOSEN_MAX = 20;
 
 const pageAt = (cursor: string | null): { page_size: number; cursor?: string } => ({ page_size: 50, ...(cursor !== null && { cursor }) });
@@ -112,7 +112,7 @@ export function Holds(): JSX.Element {
   });
   const chats = usePaged((cursor) => holds.list(cursor));
   const releaseUser = (user_id: string): void =>
-    ask(tt().releaseAsk, `${tt().releaseHint} ${tv().otherHoldsStay}`, tt().release, () =>
+    ask(tt().releaseAsk, `${tt().releaseHint} ${tt().otherHoldsStay}`, tt().release, () =>
       act(api.delete("/v1/admin/user-holds/{user_id}", { path: { user_id } }), people.reload),
     );
   const chatsOf = (user: string): JSX.Element => (

@@ -1,5 +1,6 @@
 // The queue of abuse reports, oldest first.
 
+import { signal } from "@preact/signals";
 import actions from "#react/strings/generated/actions";
 import { stringsOf } from "#react/strings/index";
 import type { AbuseReport, AdminOverview, ReportContext, ServerRole } from "messenger-sdk/team";
@@ -36,6 +37,9 @@ function useWasVisible(element: { current: Element | null }): boolean {
   return wasVisible;
 }
 
+/** The messages that were deleted from this screen. Several reports can display the same one. */
+const deleted = signal<readonly string[]>([]);
+
 function Report({ report, role, onChange }: { report: AbuseReport; role: ServerRole; onChange(): void }): JSX.Element {
   const { message_id: message, thread_id: thread, author, resolved_by: resolver, resolved_at: resolvedAt } = report;
   const sender = accountOf(report);
@@ -43,12 +47,18 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
   const system = author?.type === "system";
   const name = authorOf({ sender, system, webhook });
   const revoke = (from: string, id: string): void => act(admin.revokeIncomingWebhook(from, id), onChange);
-  const deleteMessage = (id: string): void => act(admin.deleteMessage(id).then(() => admin.setResolved(report, true)), onChange);
+  const deleteAndResolve = async (id: string): Promise<void> => {
+    await admin.deleteMessage(id);
+    deleted.value = [...deleted.value, id];
+    await admin.setResolved(report, true);
+  };
+  const deleteMessage = (id: string): void => act(deleteAndResolve(id), onChange);
+  const isDeleted = message !== undefined && deleted.value.includes(message);
   const card = useRef<HTMLLIElement>(null);
   const wasVisible = useWasVisible(card);
-  const context = useValue(() => (wasVisible ? loadContext(report) : Promise.resolve(undefined)), String(wasVisible));
+  const context = useValue(() => (wasVisible ? loadContext(report) : Promise.resolve(undefined)), [wasVisible, isDeleted].join());
   // The server does not report whether an encrypted message still exists. Deleting one resolves its report.
-  const mayExist = message !== undefined && (context.value?.thread?.encryption === "e2e" || context.error !== null);
+  const mayExist = message !== undefined && !isDeleted && (context.value?.thread?.encryption === "e2e" || context.error !== null);
   const canDelete = context.value?.message !== undefined || (mayExist && resolver === undefined);
   return (
     <li ref={card} class="stack admin-card">

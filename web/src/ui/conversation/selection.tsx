@@ -11,6 +11,7 @@ import { attempt, authorOf, chat, threads, ui } from "../../state/store";
 import { toTyped } from "messenger-sdk/text";
 import { ask, openMenu, type MenuItem } from "../shared/dialog";
 import { IconButton } from "#react/shared/icons";
+import { wordsOf } from "#react/strings/words";
 import { moreIcons } from "#react/shared/more-icons";
 import { openForward } from "./forward";
 import { askDeleteForMe, canDelete } from "#react/message/menu";
@@ -21,7 +22,7 @@ function askDeleteForAll(thread: string, messages: readonly Message[], onDone: (
     for (const { id } of messages) if ((await attempt("remove", { thread, id })) === undefined) return;
     onDone();
   };
-  ask(tm().deleteForAllAsk(messages.length), t().deleteHint, t().delete, () => void run());
+  ask(tm().deleteForAllAsk(messages.length), wordsOf(t()).deleteHint, t().delete, () => void run());
 }
 
 function transcript(messages: readonly Message[]): string {
@@ -48,7 +49,7 @@ export function SelectionBar({ id, selection, onEnd }: SelectionProps): JSX.Elem
   const messages = chat.value.timeline(id).value.messages.filter((message) => selection.has(message.id) && !message.hidden);
   const said = messages.filter(isSaid);
   const remove = (event: MouseEvent): void => {
-    const items: MenuItem[] = [{ icon: moreIcons.trash, label: t().deleteForMe, danger: true, run: () => askDeleteForMe(ui.value, thread.id, messages, onEnd) }];
+    const items: MenuItem[] = [{ icon: moreIcons.trash, label: wordsOf(t()).deleteForMe, danger: true, run: () => askDeleteForMe(ui.value, thread.id, messages, onEnd) }];
     if (messages.every((message) => isSaid(message) && canDelete(ui.value, thread, message))) items.push({ icon: moreIcons.trash, label: tm().deleteForAll, danger: true, run: () => askDeleteForAll(thread.id, messages, onEnd) });
     openMenu(event, items);
   };

@@ -34,7 +34,7 @@ export interface Search extends Results {
 /** Searches all conversations, or only `thread`. */
 export function useSearch(query: string, thread: string | null, filter: SearchFilter): Search {
   const [attempt, setAttempt] = useState(0);
-  const isOffline = connection.value !== "online" && connection.value !== "connecting";
+  const isOffline = !["online", "connecting", "suspended"].includes(connection.value);
   const { search, stop } = useMemo(() => {
     let isOver = false;
     const search = new MessageSearch({

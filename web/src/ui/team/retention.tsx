@@ -91,7 +91,7 @@ function AgeChoice({ label, setting: { max_age_seconds: current }, warning, requ
 }
 
 export function release(hold: LegalHold, then: () => void): void {
-  ask(tt().releaseAsk, tt().releaseHint, tt().release, () => perform(holds.release(hold.thread_id), then));
+  ask(tt().releaseAsk, `${tt().releaseHint} ${tt().otherHoldsStay}`, tt().release, () => perform(holds.release(hold.thread_id), then));
 }
 
 export const originOf = (hold: Pick<LegalHold, "placed_by" | "created_at">): string => tt().holdBy(nameOf(hold.placed_by), dateTime(Date.parse(hold.created_at)));

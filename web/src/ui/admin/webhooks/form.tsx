@@ -58,7 +58,7 @@ export function WebhookForm({ webhook, onSaved }: { webhook?: Webhook; onSaved(s
       keys.set(id, key);
       // Only the owner can send a URL.
       const saved = await (webhook
-        ? webhooks.update(webhook.id, { ...settings, ...(url !== webhook.url && { url }) })
+        ? webhooks.update(webhook.id, { ...settings, ...(url !== (webhook.url ?? "") && { url }) })
         : webhooks.create({ ...settings, url }, { key }));
       closeDialog();
       onSaved(saved);
@@ -86,7 +86,9 @@ export function WebhookForm({ webhook, onSaved }: { webhook?: Webhook; onSaved(s
             name="url"
             type="url"
             dir="ltr"
-            required
+            // A listener has no URL.
+            required={webhook?.url !== null}
+            disabled={webhook?.url === null}
             maxLength={2048}
             autocomplete="off"
             placeholder="https://"
