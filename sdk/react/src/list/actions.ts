@@ -45,9 +45,13 @@ export function threadItems(ui: Ui, thread: Thread, extra: MenuItem[] = []): (Me
   const change = (settings: ThreadSettings): void => void attempt("settings", { thread: thread.id, change: settings });
   return [
     ...(thread.left || thread.state !== "accepted" ? [] : [markItem(ui, thread)]),
-    { icon: "star", label: thread.favourite ? t.unfavourite : t.favourite, run: () => change({ favourite: !thread.favourite }) },
+    { icon: "star", label: thread.favourite ? wordsOf(t).unfavourite : t.favourite, run: () => change({ favourite: !thread.favourite }) },
     ...extra,
-    { icon: listIcons.archive, label: thread.archived ? t.unarchive : t.archive, run: () => change({ archived: !thread.archived }) },
+    {
+      icon: listIcons.archive,
+      label: thread.archived ? wordsOf(t).unarchive : t.archive,
+      run: () => change({ archived: !thread.archived }),
+    },
     null,
     ...muteItems(ui, thread),
   ];

@@ -9,6 +9,7 @@ import { failureOf, may, statusOf, type Thread } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { attempt, call, chat, explain, isBlocked, isGuest, isMuted, me, partner, people, say, threads, titleOf, ui } from "../../state/store";
 import { openGallery } from "../conversation/extras";
+import { wordsOf } from "#react/strings/words";
 import { initials, ThreadAvatar } from "#react/shared/avatar";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog, openMenu } from "../shared/dialog";
 import { Choices } from "../shared/entries";
@@ -124,9 +125,9 @@ export function Details({ id }: { id: string }): JSX.Element | null {
         {thread.group && !thread.left && !isGuest.value && may(thread, me.value?.id, "edit_details") && <Action icon="edit" label={t().edit} run={() => openDialog(<Rename thread={thread} />)} />}
         <Action icon="photo" label={t().media} run={() => openGallery(id)} />
         {!thread.left && <Action icon={isMuted(thread) ? "muted" : moreIcons.bell} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
-        <Action icon="star" label={thread.favourite ? t().unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
+        <Action icon="star" label={thread.favourite ? wordsOf(t()).unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
         {chat.value.sections.value && <Action icon={moreIcons.apps} label={stringsOf(t(), sections).moveTo} run={(event) => openMenu(event, sectionChoices(ui.value, thread))} />}
-        <Action icon={listIcons.archive} label={thread.archived ? t().unarchive : t().archive} run={change({ archived: !thread.archived })} />
+        <Action icon={listIcons.archive} label={thread.archived ? wordsOf(t()).unarchive : t().archive} run={change({ archived: !thread.archived })} />
         {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? t().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}
         {!thread.left && thread.state === "accepted" && <RetentionEntry thread={thread} />}
         {other !== null && !thread.readable && <Action icon={moreIcons.shield} label={td().verify} run={() => openDialog(<Verify user={other} />)} />}
