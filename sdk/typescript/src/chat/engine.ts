@@ -228,6 +228,8 @@ export class Engine {
 
   /** Displays a message of this device that was committed. */
   async sent(kept: KeptMessage): Promise<void> {
+    // A message accepts a request, and its own device receives no frame for that.
+    if (this.threads.get(kept.threadId)?.state !== "accepted") await this.lists.doubt(kept.threadId);
     await this.took({ ...NOTHING, messages: [kept] });
     this.#retell(kept.threadId);
     if (kept.files !== undefined) this.files().then((files) => files.sent(kept)).catch(() => undefined);

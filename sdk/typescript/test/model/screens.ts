@@ -21,12 +21,16 @@ function rowOf(thread: Thread, user: string): object {
   };
 }
 
-/** The conversation list. A new device cannot read encrypted messages, so it cannot know where their threads belong. */
-export function listOf(device: Device): object {
+/**
+ * The conversation list. A new device cannot know the position of an encrypted thread, or of one that has an unsent message on one of the
+ * user's `devices`.
+ */
+export function listOf(device: Device, devices: readonly Device[]): object {
   const { unreadTotal, blocks, conversations } = device.chat;
+  const hasUnsent = (id: string): boolean => devices.some(({ chat }) => chat.threads.peek().get(id)?.last?.outgoing);
   const order = conversations
     .peek()
-    .filter(({ readable, left }) => readable && !left)
+    .filter(({ id, readable, left }) => readable && !left && !hasUnsent(id))
     .map(({ id }) => id);
   const threads = byKey(listed(device).map((thread) => [thread.id, rowOf(thread, device.user)]));
   return { threads, order, unreadTotal: unreadTotal.peek(), blocks: [...blocks.peek()].sort() };

@@ -145,10 +145,10 @@ export class World {
         this.#withNewDevice(user, async (fresh) => {
           // Opening a conversation sends requests, which could correct the list.
           if (!areListsEqual) {
-            const expected = listOf(fresh);
+            const expected = listOf(fresh, own);
             await this.#idle(own);
-            areListsEqual = own.every((device) => isDeepStrictEqual(plain(listOf(device)), plain(expected)));
-            if (!areListsEqual) return pairs(listOf, expected);
+            areListsEqual = own.every((device) => isDeepStrictEqual(plain(listOf(device, own)), plain(expected)));
+            if (!areListsEqual) return pairs((device) => listOf(device, own), expected);
           }
           own.forEach(conversationsOf);
           const expected = await expectedConversations(fresh);

@@ -199,6 +199,17 @@ test("a text does not overtake an earlier forward or poll", async () => {
   expect(add.mock.calls.map(([, text]) => text)).toEqual(["text 1", "poll", "last"]);
 });
 
+test("a request is accepted only once the server has stored the user's message", async () => {
+  const { engine, calls, town } = await start();
+  engine.set({ ...town(), state: "requested", doubts: 0 });
+  vi.spyOn(engine.pending, "add").mockResolvedValue(1);
+  await calls.send({ thread: "town", key: "a", text: "hello", replyTo: null });
+  expect(town()).toMatchObject({ state: "requested", doubts: 0 });
+  const { messages } = await engine.contents.takeMessages([msg(1, { sender_id: "me" }) as never]);
+  await engine.sent(messages[0] as KeptMessage);
+  expect(town().doubts).toBe(1);
+});
+
 test("a poll is forwarded as a text with its options", async () => {
   const { engine, calls, take } = await start();
   await take(msg(1, { poll: { options: [{ text: "yes", votes: 0 }, { text: "no", votes: 0 }] } }));

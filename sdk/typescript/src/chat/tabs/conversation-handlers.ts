@@ -45,10 +45,8 @@ export function conversationHandlers(engine: Engine): Pick<Handlers, Conversatio
         thread,
         prepared(thread, typed).then((text) => ({ key, text, replyTo, files, extras })),
       );
-      const before = engine.thread(thread);
-      if (before.state === "requested") engine.set({ ...before, state: "accepted" });
       // The user may have started the next message in the meantime.
-      if (!keepDraft && draftOf(before, extras.rootId) === draft)
+      if (!keepDraft && draftOf(engine.thread(thread), extras.rootId) === draft)
         engine.set(withDraft(engine.thread(thread), { root: extras.rootId, text: "" }));
       await engine.save();
       return null;

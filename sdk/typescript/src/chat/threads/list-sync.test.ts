@@ -332,6 +332,14 @@ test("a live deletion needs a request only if the server has counted the message
   }
 });
 
+test("a thread moves down when the server no longer counts its newest message", async () => {
+  const { device, thread } = await synced();
+  const { active } = device.engine.thread(thread.id);
+  device.engine.set({ ...device.engine.thread(thread.id), active: active + HOUR });
+  await device.engine.lists.list();
+  expect(device.engine.thread(thread.id).active).toBe(active);
+});
+
 test("a mention that overtakes the response of the list stays counted", async () => {
   const { device, model, thread } = await synced();
   device.beforeResponse = async () => {

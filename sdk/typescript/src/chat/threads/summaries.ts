@@ -39,6 +39,8 @@ function applyPage(engine: Engine, page: ThreadPage, atRequest: Map<string, Stor
     const newest = wire.last_msg_id ?? "";
     hasNews ||= before === undefined || before.seq < wire.last_seq || before.newest !== newest;
     const thread = summaryOf(wire, before);
+    // A thread moves down if the user can no longer see its newest messages. A frame that arrived during the request may be later.
+    if (thread.readable && before?.active === earlier?.active) thread.active = Date.parse(wire.updated_at);
     // A message ends hiding and archiving without a frame of its own.
     const mayBeBack = (wire.me.hidden || wire.me.archived) && thread.newest > newest && thread.newest !== earlier?.newest;
     if (before && isAhead(wire, before, earlier)) engine.set(withDoubt({ ...thread, tally: before.tally }));
