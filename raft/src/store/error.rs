@@ -57,8 +57,9 @@ pub enum OpenError {
     },
 }
 
-const MIGRATE: &str = "run release 0.5.0 until version 11 is active and this node has caught up, or stop all nodes and \
-    run `messenger migrate` with the data directories of all of them; see docs/operating/upgrade.md";
+const MIGRATE: &str = "stop all nodes and run `messenger migrate` with the data directories of all of them, also if a \
+    migration was interrupted. If the other nodes already run version 11, run this node with release 0.5.0 until it has \
+    caught up. See docs/operating/upgrade.md";
 
 fn remedy(found: Version) -> &'static str {
     if found < Version::FIRST { "data from before the first release cannot be migrated" } else { MIGRATE }

@@ -203,14 +203,18 @@ async fn a_single_server_migrates_by_itself_and_keeps_the_original_for_a_week() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_migration_after_a_rollback_keeps_a_new_original() {
+async fn a_migration_after_a_rollback_replaces_no_earlier_original() {
     let directory = scratch();
     let (root, later) = (directory.path().join("node"), directory.path().join("later"));
     write(&root, (1, &[1]), OLD, &log(&[1], 2), 2).await;
     drop(migrations::open(&root, &options()).unwrap());
     write(&later, (1, &[1]), OLD, &log(&[1], 4), 4).await;
     std::fs::rename(root.join(ORIGINAL), later.join(ORIGINAL)).unwrap();
-    let before = state(&later, shard());
+    let (before, earlier) = (state(&later, shard()), files(&later.join(ORIGINAL)));
+    let refusal = migrations::open(&later, &options()).err().unwrap();
+    assert!(refusal.to_string().contains("already exists"), "{refusal}");
+    assert!(files(&later.join(ORIGINAL)) == earlier, "the earlier original was modified");
+    std::fs::remove_dir_all(later.join(ORIGINAL)).unwrap();
     drop(migrations::open(&later, &options()).unwrap());
     assert_eq!(state(&later.join(ORIGINAL), shard()), before);
 }

@@ -69,7 +69,7 @@ pub fn run(args: &MigrateArgs) -> Result<(), CliError> {
     outln!("{}", summary(&migrated, args.dry_run));
     if !args.dry_run {
         eprintln!("each directory keeps its original in `{ORIGINAL}`, which its node deletes after {KEPT_DAYS} days");
-        let removal = if lost.is_empty() { "" } else { " remove the lost nodes from the cluster," };
+        let removal = if lost.is_empty() { "" } else { " replace the lost nodes," };
         eprintln!("next: start every node on its directory,{removal} and run `messenger cluster finalize`");
     }
     Ok(())
@@ -78,9 +78,10 @@ pub fn run(args: &MigrateArgs) -> Result<(), CliError> {
 /// The result, with a line for each entry or command that was skipped.
 pub(super) fn summary(Migrated { from, entries, skipped }: &Migrated, is_dry_run: bool) -> String {
     let verb = if is_dry_run { "would migrate" } else { "migrated" };
-    let result = format!(
-        "{verb} format {from} to {}; log entries that the nodes apply at their start: {entries}",
-        Version::FLOOR
-    );
+    let pending = match entries {
+        0 => String::new(),
+        _ => format!("; log entries that the nodes apply at their start: {entries}"),
+    };
+    let result = format!("{verb} format {from} to {}{pending}", Version::FLOOR);
     skipped.iter().fold(result, |text, skipped| format!("{text}\nskipped in {skipped}"))
 }

@@ -2,11 +2,11 @@
 //!
 //! Owns: creating and deleting the copy.
 //! Must not know: what the migration changes.
-//! Invariants: the copy is a complete data directory or absent, and a repeated migration replaces it only after a rollback. It is
-//! deleted after [`KEPT_DAYS`], because it retains messages that users delete later.
+//! Invariants: the copy is a complete data directory or absent, and a migration never replaces it. It is deleted after
+//! [`KEPT_DAYS`], because it retains messages that users delete later.
 
 use crate::store::engine::DATABASE;
-use crate::store::{format, mark};
+use crate::store::{OpenError, format, mark};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
@@ -20,21 +20,29 @@ pub const KEPT_DAYS: u64 = 7;
 /// Marks a database that has a copy. The file is inside the database, so a rollback removes it.
 const COPIED: &str = "COPIED";
 
-/// Creates the copy, unless an interrupted attempt has. The directory must be locked.
+/// Rejects a directory whose migration would make an original unusable.
+pub(super) fn check(root: &Path) -> Result<(), OpenError> {
+    let reason = if root.canonicalize().is_ok_and(|path| path.ends_with(ORIGINAL)) {
+        "this is the original that a migration has kept; specify the directory that contains it".into()
+    } else if root.join(ORIGINAL).exists() && !root.join(DATABASE).join(COPIED).exists() {
+        format!("the migration keeps the original in `{ORIGINAL}`, which already exists; move it elsewhere")
+    } else {
+        return Ok(());
+    };
+    Err(OpenError::Io { path: root.to_owned(), reason })
+}
+
+/// Creates the copy, unless an interrupted attempt has. The directory must be locked, and have passed [`check`].
 pub(super) fn keep(root: &Path) -> io::Result<()> {
     let (original, draft) = (root.join(ORIGINAL), root.join(format!("{ORIGINAL}.new")));
     let marker = root.join(DATABASE).join(COPIED);
+    if original.exists() {
+        return Ok(());
+    }
     if marker.exists() {
-        if original.exists() {
-            return Ok(());
-        }
         fs::remove_file(&marker)?;
     }
     if draft.exists() {
-        fs::remove_dir_all(&draft)?;
-    }
-    if original.exists() {
-        fs::rename(&original, &draft)?;
         fs::remove_dir_all(&draft)?;
     }
     fs::DirBuilder::new().recursive(true).mode(0o700).create(draft.join(DATABASE))?;
@@ -55,10 +63,11 @@ pub(super) fn keep(root: &Path) -> io::Result<()> {
     }
     File::open(draft.join(DATABASE))?.sync_all()?;
     File::open(&draft)?.sync_all()?;
-    fs::rename(&draft, &original)?;
-    File::open(root)?.sync_all()?;
+    // The marker comes first, so that a copy without it was not made by a migration of this database.
     File::create(&marker)?;
-    File::open(root.join(DATABASE))?.sync_all()
+    File::open(root.join(DATABASE))?.sync_all()?;
+    fs::rename(&draft, &original)?;
+    File::open(root)?.sync_all()
 }
 
 /// Deletes the copy if it is old enough at `now`. This blocks.

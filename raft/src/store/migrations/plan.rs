@@ -6,7 +6,7 @@
 //! possible are applied with newer rules. The entries come from the newest log, which has every acknowledged one.
 
 use super::old_entries::is_old;
-use super::{Migrated, MigrationError, Skipped};
+use super::{Migrated, MigrationError, Skipped, original};
 use crate::entry::Entry;
 use crate::store::codec::AppliedRow;
 use crate::store::offline::{OfflineStore, StoredReplica};
@@ -87,6 +87,9 @@ impl Plan {
         }
         if is_needed && !plan.groups.is_empty() {
             check_complete(record.as_ref(), &directories, lost, &plan.groups)?;
+        }
+        if is_needed {
+            roots.iter().try_for_each(|root| original::check(root))?;
         }
         Ok(is_needed.then_some(plan))
     }

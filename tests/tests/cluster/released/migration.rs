@@ -37,7 +37,7 @@ async fn every_acknowledged_message_of_a_killed_cluster_is_on_every_replica() {
         if release == released::SIXTH {
             assert!(printed.starts_with("nothing to migrate"), "{printed}");
         } else {
-            assert!(printed.starts_with("migrated format") && !printed.contains("start: 0"), "{release}: {printed}");
+            assert!(printed.starts_with("migrated format") && printed.contains("log entries"), "{release}: {printed}");
         }
         assert!(!printed.contains("skipped"), "{release}: {printed}");
         std::fs::remove_file(cluster.data().join("keys/operator")).expect("it had an owner");
@@ -80,8 +80,16 @@ async fn old_directories_stay_unchanged_until_all_of_them_are_migrated_together(
         assert!(output.status.code() == Some(status) && printed(&output).contains(advice), "{arguments:?}: {output:?}");
         assert!(all() == before, "{arguments:?} modified a directory");
     }
-    released::migrate(&cluster.data());
     let original = Path::new(&first).join("before-migration");
+    std::fs::create_dir(&original).expect("an operator's own directory");
+    let output = messenger(&[], &["migrate", &first, &second, &third]);
+    assert!(!output.status.success() && printed(&output).contains("already exists"), "{output:?}");
+    assert!(all() == before, "a directory was modified");
+    std::fs::remove_dir(&original).expect("it is still empty");
+    released::migrate(&cluster.data());
+    let [one, two, three] = [&first, &second, &third].map(|root| format!("{root}/before-migration"));
+    let output = messenger(&[], &["migrate", &one, &two, &three]);
+    assert!(!output.status.success() && printed(&output).contains("this is the original"), "{output:?}");
     let kept =
         |(path, hash): (PathBuf, String)| (Path::new(&first).join(path.strip_prefix(&original).expect("inside")), hash);
     let database = Path::new(&first).join("db");
