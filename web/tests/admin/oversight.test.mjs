@@ -246,6 +246,13 @@ test("a hold on a person preserves present and future direct chats until it is r
   await button(page, "Place hold").click();
   await items(page, "Holds on people").filter({ hasText: "Eve Evans" }).getByText("Case 17").waitFor();
   await lookAtBothSizes(page, "holds");
+  await choose(page, button(page, "Add people"), "Eve Evans");
+  const chosen = page.locator("form").getByText("Eve Evans");
+  await chosen.waitFor();
+  await button(page, "Place hold").click();
+  await chosen.waitFor({ state: "detached" });
+  await page.reload();
+  await items(page, "Holds on people").filter({ hasText: "Eve Evans" }).getByText("Case 17").waitFor();
 
   const future = await direct(mo, eve);
   for (const [{ ask, say }, thread, text] of [

@@ -257,6 +257,12 @@ test("a draft, its quote and an unfinished edit survive a reload and leaving the
   await holds(field, "a draft");
   await absent(page.locator(".composer .mode"));
   assert.equal(await ben.page.locator(".message").count(), 2);
+
+  await choose(page, "a better answer", "Reply");
+  await choose(page, "a better answer", "Edit");
+  await holds(field, "a better answer");
+  await field.press("Escape");
+  await page.locator(".composer .mode").getByText("Replying to").waitFor();
 });
 
 test("a paste keeps superscripts, and omits text that was not visible", async () => {
@@ -327,6 +333,7 @@ test("a suspended user is told so, and nothing that they wrote is posted when th
   await composer(page).press("Enter");
   await message(ben.page, "#4").waitFor();
   assert.equal(await orderOf(ben.page), "#4");
+  await absent(page.getByText("This account is suspended."));
   await message(page, "#1").getByText("Try again").click();
   await message(ben.page, "#1").waitFor();
 });

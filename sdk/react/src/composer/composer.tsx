@@ -95,7 +95,7 @@ export const ComposerForm = /* @__PURE__ */ replaceable("Composer", function Com
   };
 
   const leaveMode = (): void => {
-    onMode(null);
+    onMode(mode?.quote ?? null);
     pane.draft.store();
     focus(input.current);
   };

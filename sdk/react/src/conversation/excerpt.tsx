@@ -10,7 +10,7 @@ import { Dialog } from "../shared/dialog.js";
 import { useHandlers } from "../shared/stable.js";
 import links from "../strings/generated/links.js";
 import { stringsOf } from "../strings/index.js";
-import { paneOf } from "./pane.js";
+import { beginEdit, paneOf } from "./pane.js";
 
 type Side = "earlier" | "later";
 
@@ -75,7 +75,7 @@ export function Excerpt({ message: target, onShow, onOpenReplies }: ExcerptProps
   const pane = paneOf(chat, target.thread);
   const actions = useHandlers<MessageActions>({
     reply: leaving((message) => (pane.mode.value = { kind: "reply", message })),
-    edit: leaving((message) => (pane.mode.value = { kind: "edit", message })),
+    edit: leaving((message) => beginEdit(pane, message)),
     openReplies: onOpenReplies && leaving(onOpenReplies),
     jump: leaving((id) => pane.list?.jump(id)),
   });

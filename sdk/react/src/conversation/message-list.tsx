@@ -18,7 +18,7 @@ import { useHandlers } from "../shared/stable.js";
 import { conversationWords } from "../strings/conversation.js";
 import { useHistory } from "./history.js";
 import { useJump, useTarget } from "./jump.js";
-import { paneOf } from "./pane.js";
+import { beginEdit, paneOf } from "./pane.js";
 import { useReading } from "./reading.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
 import { VirtualList } from "./virtual.js";
@@ -112,7 +112,7 @@ export const Messages = /* @__PURE__ */ replaceable(
       ...handlersIn(handlers),
       onSelectMessage: handlers.onSelectMessage,
       reply: (message) => (pane.mode.value = { kind: "reply", message }),
-      edit: (message) => (pane.mode.value = { kind: "edit", message }),
+      edit: (message) => beginEdit(pane, message),
       openReplies: onRootChange,
       jump,
     });

@@ -19,6 +19,13 @@ export interface ComposerMode {
   reason?: string | undefined;
   /** The mode comes from the stored draft, and not from an action of the user in this tab. */
   isRestored?: boolean;
+  /** The draft's quote, which returns after the edit. */
+  quote?: ComposerMode | null | undefined;
+}
+
+export function beginEdit({ mode }: Pane, message: Message): void {
+  const before = mode.peek();
+  mode.value = { kind: "edit", message, quote: before?.kind === "edit" ? before.quote : before };
 }
 
 export type Tray = Signal<readonly Chosen[]>;

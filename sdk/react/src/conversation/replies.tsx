@@ -28,7 +28,7 @@ import { conversationWords } from "../strings/conversation.js";
 import { wordsOf } from "../strings/words.js";
 import { useApp } from "./apps.js";
 import { useTarget } from "./jump.js";
-import { paneOf } from "./pane.js";
+import { beginEdit, paneOf } from "./pane.js";
 import { useReading } from "./reading.js";
 import { useAnnouncement, useListPane } from "./timeline.js";
 import { VirtualList } from "./virtual.js";
@@ -77,7 +77,7 @@ export const ReplyPanel = /* @__PURE__ */ replaceable(
     useEffect(() => void (lacksTarget && timeline.loadOlder().then(() => setPages(pages + 1))), [lacksTarget, pages]);
     const actions = useHandlers<MessageActions>({
       ...handlersIn(handlers),
-      edit: (message) => (pane.mode.value = { kind: "edit", message }),
+      edit: (message) => beginEdit(pane, message),
       jump,
     });
 

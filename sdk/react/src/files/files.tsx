@@ -173,7 +173,7 @@ export function FileRow({ message, file, isSending }: { message: Message; file: 
             <span className="sr">{t.save} </span>
             <bdi>{name}</bdi>
           </span>
-          <span className="quiet small">{busy ? t.downloading : fileSize(file.size, locale)}</span>
+          <span className="quiet small">{busy ? wordsOf(t).downloading : fileSize(file.size, locale)}</span>
         </span>
       </button>
     </div>

@@ -25,8 +25,14 @@ export function UnsentReason({ thread, message }: ThreadMessageProps): ReactElem
     return <p className="held">{wordsOf(t).delayed(t.delays[error] ?? wordsOf(t).failedWith(error))}</p>;
   }
   const given = thread.readable && message.reason !== undefined ? `${t.failed}: ${message.reason}` : undefined;
+  // The suspension that rejected the message has ended.
+  const outdated = error === "suspended" && ui.isOnline ? t.failed : undefined;
   const reason =
-    given ?? (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ?? sentence(error) ?? wordsOf(t).failedWith(error);
+    outdated ??
+    given ??
+    (message.files.length > 0 ? files?.fileSentence(ui, error) : undefined) ??
+    sentence(error) ??
+    wordsOf(t).failedWith(error);
   const isFinal = error === "user_deleted";
   return (
     <button

@@ -25,14 +25,28 @@ const pageAt = (cursor: string | null): { page_size: number; cursor?: string } =
 /** Deleted accounts all have the same name. */
 const heldName = (user: string): string => (profiles.value.get(user)?.deleted ? `${nameOf(user)} (${user})` : nameOf(user));
 
+async function heldUsers(): Promise<Set<string>> {
+  const held = new Set<string>();
+  let cursor: string | null = null;
+  do {
+    const page: { user_holds: UserHold[]; next_cursor: string | null } = await api.get("/v1/admin/user-holds", { query: pageAt(cursor) });
+    for (const { user_id } of page.user_holds) held.add(user_id);
+    cursor = page.next_cursor;
+  } while (cursor !== null);
+  return held;
+}
+
 function NewHold({ onChange }: { onChange(): void }): JSX.Element {
   const element = useRef<HTMLFormElement>(null);
   const [people, setPeople] = useState<readonly Chosen[]>([]);
   const form = useForm(async (data) => {
     const reason = typed(data, "reason").trim();
     try {
+      // Placing a hold again replaces its reason, so an empty field would erase it.
+      const unchanged = reason === "" ? await heldUsers() : undefined;
       for (const person of people) {
-        await api.put("/v1/admin/user-holds/{user_id}", { path: { user_id: person.id }, body: reason === "" ? {} : { reason } });
+        if (!unchanged?.has(person.id))
+          await api.put("/v1/admin/user-holds/{user_id}", { path: { user_id: person.id }, body: reason === "" ? {} : { reason } });
         // After a failure, the form lists only the people who are not held yet.
         setPeople((chosen) => chosen.filter((other) => other !== person));
       }

@@ -1,5 +1,6 @@
 // Starts compliance exports, follows their progress and downloads them.
 
+import { wordsOf } from "#react/strings/words";
 import { saveFile } from "#react/shared/save-file";
 import type { ComplianceExportInfo, ComplianceTask } from "messenger-sdk/team";
 import type { JSX } from "preact";
@@ -80,7 +81,7 @@ function Download({ id, part, parts }: { id: string; part: number; parts: number
   };
   return (
     <button type="button" class="button main" disabled={isBusy} onClick={download}>
-      {isBusy ? t().downloading : parts === 1 ? t().download : to().exports.downloadPart(part, parts)}
+      {isBusy ? wordsOf(t()).downloading : parts === 1 ? t().download : to().exports.downloadPart(part, parts)}
     </button>
   );
 }

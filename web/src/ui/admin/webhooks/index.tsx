@@ -49,6 +49,8 @@ function Card(props: CardProps): JSX.Element {
   const { id, url, enabled, status, owner_id: owner, failing_since: failingSince } = webhook;
   const name = webhook.description || (url ?? id);
   const undelivered = (status?.dead_letters ?? 0) + (status?.missed ?? 0);
+  // The server sets `failing_since` only after ten attempts.
+  const isFailing = failingSince !== null || (Boolean(status?.recent_failures) && status?.recent_failures === status?.recent_attempts);
   const replay = (): void => act(webhooks.replayEvents(id, { dead_letters: true }), () => onChange());
   return (
     <li class="stack admin-card">
@@ -56,8 +58,8 @@ function Card(props: CardProps): JSX.Element {
         <h3 class="grow">
           <bdi>{name}</bdi>
         </h3>
-        <span class={enabled && failingSince === null ? "badge" : "badge bad"}>
-          {enabled ? (failingSince === null ? tv().active : tv().failing) : tv().disabled}
+        <span class={enabled && !isFailing ? "badge" : "badge bad"}>
+          {enabled ? (isFailing ? tv().failing : tv().active) : tv().disabled}
         </span>
         <IconButton icon="more" label={`${ta().manage}: ${name}`} onClick={(event) => openMenu(event, menuOf(props))} />
       </div>
