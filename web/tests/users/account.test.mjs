@@ -74,9 +74,11 @@ test("who leaves takes their messages along, if they want that", async () => {
 test("a deletion is reported as one even if the session ends before the response arrives", async () => {
   const { page } = await signUp(all, "Eve Stone");
   await openAccount(page);
+  // A slow node makes the page repeat the deletion, but the session ends only once.
+  const sessionEnded = page.waitForResponse("**/v1/auth/refresh");
   await page.route("**/v1/users/me", async (route) => {
     if (route.request().method() !== "DELETE") return route.continue();
-    const [response] = await Promise.all([route.fetch(), page.waitForResponse("**/v1/auth/refresh")]);
+    const [response] = await Promise.all([route.fetch(), sessionEnded]);
     // This is the network's delay. A page that does not wait for the response signs out during it.
     await page.waitForTimeout(1_000);
     await route.fulfill({ response });
@@ -86,4 +88,5 @@ test("a deletion is reported as one even if the session ends before the response
   await dialog.getByLabel("Password", { exact: true }).fill(PASSWORD);
   await dialog.getByRole("button", { name: "Delete account" }).click();
   assert.equal(await page.getByText(/Your account has been deleted|You were signed out/).innerText(), "Your account has been deleted.");
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });
