@@ -220,6 +220,8 @@ export class Frames {
       let met = engine.threads.get(frame.thread_id);
       // The device may have listed the channel only after the return, and so never have seen it as left.
       if (isReturn && met?.channel && met.newest) met = { ...met, holes: [...met.holes, holeUpTo(met.newest)] };
+      // The server has rejected any marker that moved while the user was not a member. The doubt fetches its marker.
+      if (isReturn && met && !met.isReadUntold) met = { ...met, read: "", seen: "" };
       // The server remembers the reply threads that the user followed before leaving.
       if (isReturn && before) engine.lists.outdateFollowed();
       if (met === undefined) this.#keepUnapplied(frame);

@@ -7,6 +7,7 @@ export { prepareSignOut } from "./devices/sign-out.js";
 export { DeviceFiles } from "./files/index.js";
 export { eraseExpired } from "./history/expiry.js";
 export { embedHandlers, pollOf } from "./messages/embeds.js";
+export { findQueued } from "./messages/interrupted-send.js";
 export { lookupHandlers } from "./messages/lookups.js";
 export { forwardOf, messagingHandlers, moveWaiting } from "./messages/messaging.js";
 export { Reactions } from "./messages/reactions.js";

@@ -15,9 +15,12 @@ export async function takeFetched(engine: Engine, thread: string, given: readonl
   const { messages, removed, recover } = await engine.contents.takeMessages(fetched);
   await engine.groups.prepare(messages);
   const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
-  // A page can reveal an edit or a deletion of the last message whose frame this device has not received.
-  const last = messages.find(({ id }) => id === engine.threads.get(thread)?.last?.id);
-  if (last) engine.set(withPreview(engine.thread(thread), engine.shown(last)));
+  for (const kept of messages) {
+    const { last, lastReply = "" } = engine.threads.get(thread) ?? {};
+    // A page can reveal a change of the last message, or a message between it and a later reply, whose frame this device has not received.
+    if (kept.id === last?.id || (kept.id < lastReply && !engine.hidden.has(kept)))
+      engine.set(withPreview(engine.thread(thread), engine.shown(kept)));
+  }
   await engine.took({ messages: messages.filter((message) => !isFetched(message)), removed, recover });
   return messages.filter(isFetched);
 }

@@ -3,6 +3,7 @@
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 import { MessengerError, type KeptMessage, type LiveFrame } from "../../index.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { takeFetched } from "./fetched.js";
 import { may } from "../model.js";
 import { syncReplyThread } from "../threads/followed.js";
 import { handlersOf } from "../tabs/handlers.js";
@@ -208,6 +209,35 @@ test("a request is accepted only once the server has stored the user's message",
   const { messages } = await engine.contents.takeMessages([msg(1, { sender_id: "me" }) as never]);
   await engine.sent(messages[0] as KeptMessage);
   expect(town().doubts).toBe(1);
+});
+
+test("an expired message is not counted when the read marker moves", async () => {
+  const { engine, take, town } = await start();
+  for (const number of [1, 2, 3]) await take(msg(number));
+  await take({ t: "del", thread_id: "town", id: idOf(3), seq: 4, reason: "expired" });
+  engine.set({ ...town(), holes: [], tally: { upTo: idOf(3), unread: 2, mentions: 0, arrivals: [] } });
+  await take({ t: "read", thread_id: "town", up_to: idOf(1), by: "me" });
+  expect(town().unread).toBe(1);
+});
+
+test("a fetched message between the preview and a later reply becomes the preview", async () => {
+  const { engine, take, town } = await start();
+  await take(msg(1));
+  await take(msg(3, { root_id: idOf(1) }));
+  await takeFetched(engine, "town", [msg(2) as never]);
+  expect(town().last?.id).toBe(idOf(2));
+});
+
+test("a message that the user has deleted for themselves does not move its thread", () => {
+  const thread = threadOf(wireThread("town", CHANNEL), undefined);
+  expect(withPreview(thread, { id: idOf(1), at: thread.active + 1, hidden: true } as never).active).toBe(thread.active);
+});
+
+test("a marker that moved while the user was not a member is dropped at their return", async () => {
+  const { engine, take, town } = await start();
+  engine.set({ ...town(), left: true, read: idOf(1) });
+  await take({ t: "thread", op: "participant_added", thread_id: "town", seq: 9, at: AT, by: "ann", participant: participant("me") });
+  expect(town().read).toBe("");
 });
 
 test("a poll is forwarded as a text with its options", async () => {

@@ -5,19 +5,17 @@
 // Invariant: a call is recorded before its message is queued, and calls run one at a time.
 
 import type { Contents } from "../../messages/contents.js";
+import { loadOffline } from "../chunks.js";
 import type { Engine } from "../engine.js";
 import type { Millis } from "../model.js";
 import type { Database } from "../storage/database.js";
-import { writtenAt } from "./messages.js";
 import { Turns } from "../files/turns.js";
 
 const SENDS = "sends";
 /** Calls that are remembered, and messages that are searched for an interrupted one. A tab repeats a call within seconds. */
-const REMEMBERED = 100;
-/** The clocks of a page and its worker may be rounded differently. */
-const SLACK_MS = 1_000;
+export const REMEMBERED = 100;
 
-interface Send {
+export interface Send {
   key: string;
   at: Millis;
   /** Set once the message is known to be queued. */
@@ -43,7 +41,7 @@ export class Sends {
   /** Calls `queue`, which returns the message's `clientSeq`, unless a call with the same key has already queued the message. */
   once(message: { key: string; thread: string; text: string }, queue: () => Promise<number>): Promise<void> {
     return this.#turns.take(async () => {
-      const { key, thread, text } = message;
+      const { key } = message;
       const sends = (await this.database.value<Send[]>(SENDS)) ?? [];
       const earlier = sends.find((send) => send.key === key);
       if (earlier?.clientSeq !== undefined) return;
@@ -51,13 +49,7 @@ export class Sends {
       const others = sends.filter((other) => other !== earlier).slice(-REMEMBERED);
       let clientSeq: number | undefined;
       if (earlier === undefined) await this.database.setValue(SENDS, [...others, send]);
-      else {
-        // The queue is in another store, so the engine may have stopped between the two writes.
-        const queued = (await this.contents.waiting()).filter(({ threadId }) => threadId === thread);
-        const sent = (await this.contents.history(thread, REMEMBERED)).filter(({ senderDeviceId }) => senderDeviceId === this.device);
-        const isNew = (number: number): boolean => writtenAt(number) >= (send.at - SLACK_MS) * 1000 && !others.some((other) => other.clientSeq === number);
-        clientSeq = [...queued, ...sent].find((found) => found.text === text && isNew(found.clientSeq))?.clientSeq;
-      }
+      else clientSeq = await (await loadOffline()).findQueued(this.contents, this.device, message, send.at, others);
       clientSeq ??= await queue();
       // The message is queued, so the call must not fail. A repeat would find the message.
       await this.database.setValue(SENDS, [...others, { ...send, clientSeq }]).catch(() => undefined);

@@ -340,6 +340,13 @@ test("a thread moves down when the server no longer counts its newest message", 
   expect(device.engine.thread(thread.id).active).toBe(active);
 });
 
+test("a list that reaches its end reveals a removal that was not replayed", async () => {
+  const { device, model, thread } = await synced();
+  model.threads.shift();
+  await device.engine.lists.list();
+  expect(device.engine.thread(thread.id).doubts).toBe(1);
+});
+
 test("a mention that overtakes the response of the list stays counted", async () => {
   const { device, model, thread } = await synced();
   device.beforeResponse = async () => {

@@ -254,7 +254,8 @@ export class ListSync {
   /** Requests the thread list until a page has no news, or all of it if `isComplete` is set. */
   async list(isComplete = false, onFirstPage?: () => void): Promise<void> {
     const { engine } = this;
-    const unlisted = new Set(isComplete ? engine.threads.keys() : []);
+    const isListed = ({ hidden, state }: StoredThread): boolean => isComplete || (!hidden && state !== "declined");
+    const unlisted = new Set([...engine.threads.values()].filter(isListed).map(({ id }) => id));
     for (const list of [{}, { state: "requested" }] as const) {
       for (let cursor: string | null = ""; cursor !== null;) {
         const page = await takePage(engine, { ...list, ...(cursor && { cursor }) });
@@ -263,6 +264,7 @@ export class ListSync {
         for (const { id } of page.threads) unlisted.delete(id);
         // The list is ordered by activity, so no news follows a page that has none.
         cursor = isComplete || (page.hasNews && !("state" in list)) ? page.next_cursor : null;
+        if (cursor !== page.next_cursor) unlisted.clear();
       }
     }
     // The server omits a thread that the user has left, but also a hidden one.

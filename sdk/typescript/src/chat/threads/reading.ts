@@ -5,6 +5,7 @@
 // Invariant: a marker is stored before it is sent, and stays due until the server has accepted it.
 
 import type { KeptMessage } from "../../index.js";
+import { isGone } from "../../messages/cleartext.js";
 import { successorOf } from "../../messages/ids.js";
 import type { Engine } from "../engine.js";
 import { isOver } from "../failure.js";
@@ -58,7 +59,7 @@ export class Reading {
     const { tally, read, seen = "", holes, followed = {} } = thread;
     const since = unreadSince(thread, engine.user);
     const incoming = recent
-      .filter((kept) => kept.id > read && kept.kind !== "deleted" && kept.senderDeviceId !== IMPORT_DEVICE)
+      .filter((kept) => kept.id > read && !isGone(kept) && kept.senderDeviceId !== IMPORT_DEVICE)
       .map((kept) => engine.shown(kept))
       .filter((message) => !isWrittenBy(message, engine.user) && !(message.at < since));
     const countTo = (last: string): number => incoming.filter(({ id, rootId }) => id <= last && !rootId).length;

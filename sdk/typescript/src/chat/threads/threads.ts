@@ -105,7 +105,7 @@ function previewOf({ last, lastReply = "" }: StoredThread, message: Message): Pa
 
 /** Displays a new or changed message in the list, unless a later one is there. */
 export function withPreview(thread: StoredThread, message: Message): StoredThread {
-  return (thread.last?.id ?? "") <= message.id ? { ...thread, ...previewOf(thread, message), active: Math.max(thread.active, message.at) } : thread;
+  return (thread.last?.id ?? "") <= message.id ? { ...thread, ...previewOf(thread, message), active: Math.max(thread.active, message.hidden ? 0 : message.at) } : thread;
 }
 
 /** Records that messages may be missing between the last one on this device and `id`. */
