@@ -5,7 +5,7 @@ import { MessengerError, type KeptMessage, type LiveFrame } from "../../index.js
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { takeFetched } from "./fetched.js";
 import { may } from "../model.js";
-import { syncReplyThread } from "../threads/followed.js";
+import { setFollowed, syncReplyThread } from "../threads/followed.js";
 import { handlersOf } from "../tabs/handlers.js";
 import { summaryOf } from "../threads/summaries.js";
 import { threadOf, withPreview } from "../threads/threads.js";
@@ -238,6 +238,13 @@ test("a marker that moved while the user was not a member is dropped at their re
   engine.set({ ...town(), left: true, read: idOf(1) });
   await take({ t: "thread", op: "participant_added", thread_id: "town", seq: 9, at: AT, by: "ann", participant: participant("me") });
   expect(town().read).toBe("");
+});
+
+test("a mention in a newly followed reply thread puts the server's count of mentions in doubt", async () => {
+  const { engine, town } = await start();
+  engine.set({ ...town(), doubts: 0, tally: { upTo: idOf(3), unread: 1, mentions: 1, arrivals: [] } });
+  setFollowed(engine, "town", idOf(1), { unread: 1, mentions: 1, read: "", last: idOf(2) });
+  expect(town().doubts).toBe(1);
 });
 
 test("a poll is forwarded as a text with its options", async () => {

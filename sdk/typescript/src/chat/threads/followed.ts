@@ -27,7 +27,7 @@ export function setFollowed(engine: Engine, id: string, root: string, state: Fol
   const tally = { ...thread.tally, mentions: Math.max(0, thread.tally.mentions - Math.max(0, added)) };
   // Following moves a reply thread's mentions of everyone out of the conversation's count.
   const changed = withoutArrivals({ ...thread, followed, tally }, (it) => it.root === root && state !== undefined);
-  engine.lists.update(id, () => (tally.mentions > 0 && !thread.followed?.[root] ? withDoubt(changed) : changed));
+  engine.lists.update(id, () => (thread.tally.mentions > 0 && !thread.followed?.[root] ? withDoubt(changed) : changed));
 }
 
 /** Applies a response or a `reply_thread` frame. `isCurrent` is set if nothing can have overtaken it. */
