@@ -17,6 +17,7 @@ export async function takeFetched(engine: Engine, thread: string, given: readonl
   const isFetched = (message: KeptMessage): boolean => fetched.some(({ id }) => id === message.id);
   for (const kept of messages) {
     const { last, lastReply = "" } = engine.threads.get(thread) ?? {};
+    if (last && kept.id < last.id) continue;
     // A page can reveal a change of the last message, or a message between it and a later reply, whose frame this device has not received.
     if (kept.id === last?.id || (kept.id < lastReply && !engine.hidden.has(kept)))
       engine.set(withPreview(engine.thread(thread), engine.shown(kept)));
