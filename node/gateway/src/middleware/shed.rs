@@ -3,7 +3,10 @@
 //! Routing, authenticating and auditing a request are a large part of its cost, so a node could spend most of its time on rejections.
 //! Once admission control has rejected a request, later ones with a known credential skip those steps if they would be rejected too.
 //!
-//! Owns: the recently rejected credentials, and the response.
+//! The response is then delayed. An HTTP/1 connection is not read meanwhile and an HTTP/2 stream stays occupied, so a client with a
+//! bounded number of them slows down whether or not it observes `Retry-After`.
+//!
+//! Owns: the recently rejected credentials, the response, and the limit on delayed responses.
 //! Must not know: how admission control decides.
 //! Invariants: this never admits a request, and stores only hashes of credentials. Without overload, it costs one atomic load.
 
@@ -15,6 +18,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::Response;
+use messenger_admission::budgets::{Budget, Claim, Claimant};
 use messenger_admission::overload::Priority;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
@@ -31,6 +35,28 @@ use xxhash_rust::xxh3::xxh3_128;
 const CREDENTIALS_MAX: usize = 4_096;
 /// All credentials are forgotten at this interval, so that each is verified again.
 const LIFETIME: Duration = Duration::from_secs(5);
+
+/// How long a rejection is delayed. It equals the `Retry-After` that a client should wait.
+const DELAY: Duration = Duration::from_secs(1);
+/// The most delayed rejections of a listener. One user can have a fifth of them, and any further ones are sent at once.
+const DELAYED_MAX: usize = 16_384;
+
+/// A rejection that has not been sent yet.
+pub(crate) struct Rejection {
+    pub(crate) response: Response,
+    /// Set if the response may be delayed.
+    delay: Option<Claim>,
+}
+
+impl Rejection {
+    /// Waits for the delay, if there is one.
+    pub(crate) async fn delayed(self) -> Response {
+        if self.delay.is_some() {
+            tokio::time::sleep(DELAY).await;
+        }
+        self.response
+    }
+}
 
 struct Recent {
     identities: BTreeMap<u128, Arc<Identity>>,
@@ -107,7 +133,7 @@ fn priority_of(request: &Request) -> Option<Priority> {
 
 /// A listener's check for requests that it need not route. The default rejects nothing.
 #[derive(Clone, Default)]
-pub struct Shedder(Option<GatewayState>);
+pub struct Shedder(Option<(GatewayState, Budget)>);
 
 impl std::fmt::Debug for Shedder {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -119,12 +145,13 @@ impl Shedder {
     /// The check for the listener that serves this gateway.
     #[must_use]
     pub fn of(state: &GatewayState) -> Self {
-        Self(Some(state.clone()))
+        Self(Some((state.clone(), Budget::new("delayed rejections", DELAYED_MAX))))
     }
 
-    /// The response to a request that admission control would reject.
-    pub(crate) fn reject(&self, request: &Request) -> Option<Response> {
-        let state = self.0.as_ref().filter(|state| state.rejected().is_active.load(Ordering::Relaxed))?;
+    /// The response to a request that admission control would reject. A delay occupies one of the listener's `connections`, so there is
+    /// none while those are nearly exhausted.
+    pub(crate) fn reject(&self, request: &Request, connections: &Budget) -> Option<Rejection> {
+        let (state, delayed) = self.0.as_ref().filter(|(state, _)| state.rejected().is_active.load(Ordering::Relaxed))?;
         let (credential, priority) = (credential(request.headers())?, priority_of(request)?);
         let mut guard = state.rejected().lock();
         if guard.take_if(|recent| recent.until <= Instant::now()).is_some() {
@@ -133,13 +160,17 @@ impl Shedder {
         let recent = guard.as_mut()?;
         let check =
             |identity: &Identity| state.rates().check_load(priority, identity, state.in_flight().is_crowded()).err();
-        if let Some(identity) = recent.identities.get(&credential) {
+        let claimant_of = |identity: &Identity| Claimant::default().signed_in(&identity.user);
+        let claimant = if let Some(identity) = recent.identities.get(&credential) {
             check(identity)?;
+            claimant_of(identity)
         } else {
             let identity = state.bearers().recall_token(bearer_of(request.headers()).ok()?)?;
             check(&identity)?;
+            let claimant = claimant_of(&identity);
             recent.insert(credential, identity);
-        }
+            claimant
+        };
         let (path, trace, now) = (request.uri().path(), TraceId::of(request.headers()), Rfc3339(state.now()));
         let body = format!(r#"{},"instance":"{path}","trace_id":"{trace}","timestamp":"{now}"}}"#, recent.problem);
         let mut headers = recent.headers.clone();
@@ -150,6 +181,7 @@ impl Shedder {
         (*response.status_mut(), *response.headers_mut()) = (StatusCode::SERVICE_UNAVAILABLE, headers);
         service_level::count(request.method(), path, response.status(), Some(ErrorCode::Overloaded));
         state.metrics().answered(&response, Duration::ZERO);
-        Some(response)
+        let delay = if connections.is_nearly_full() { None } else { delayed.take(claimant, 1).ok() };
+        Some(Rejection { response, delay })
     }
 }

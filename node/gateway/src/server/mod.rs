@@ -25,7 +25,7 @@ use hyper_util::server::graceful::GracefulShutdown;
 use messenger_admission::budgets::{Budget, Claim};
 use messenger_base::api::peer::PeerAddress;
 use messenger_base::tls::ListenerTls;
-use messenger_erased::boxed;
+use messenger_erased::{BoxFuture, boxed};
 use messenger_raft::transport::{NOISE, Refusals};
 use std::convert::Infallible;
 use std::error::Error;
@@ -115,6 +115,7 @@ pub async fn serve(
             unread: unread.clone(),
             hsts: hsts.clone(),
             shedder: limits.shedder.clone(),
+            connections: room.clone(),
         });
         let app = app.clone();
         let (tls, builder, watcher) = (tls.clone(), Arc::clone(&builder), graceful.watcher());
@@ -255,6 +256,7 @@ struct Shared {
     take: TakeLimits,
     unread: Unread,
     shedder: Shedder,
+    connections: Budget,
     hsts: Option<HeaderValue>,
 }
 
@@ -268,9 +270,9 @@ impl hyper::service::Service<Request<Incoming>> for Front {
         let mut request =
             request.map(|body| if is_http2 { discard_when_dropped(body) } else { self.shared.unread.track(body) });
         let shared = Arc::clone(&self.shared);
-        if let Some(rejection) = shared.shedder.reject(&request) {
+        if let Some(rejection) = shared.shedder.reject(&request, &shared.connections) {
             return Responding {
-                routed: Either::Right(std::future::ready(Ok(rejection))),
+                routed: Either::Right(boxed(async { Ok(rejection.delayed().await) })),
                 shared,
                 under_way,
                 is_http2,
@@ -290,7 +292,7 @@ impl hyper::service::Service<Request<Incoming>> for Front {
 
 /// The future of a response. It is a named type, so that it needs no box.
 struct Responding {
-    routed: Either<RouteFuture<Infallible>, std::future::Ready<Result<Response, Infallible>>>,
+    routed: Either<RouteFuture<Infallible>, BoxFuture<'static, Result<Response, Infallible>>>,
     shared: Arc<Shared>,
     /// Moves to the response's body.
     under_way: Option<Use>,

@@ -4,6 +4,7 @@ use super::harness::{Client, Fault, ORIGIN, in_flight, world, world_with};
 use super::memory::SERVICE_TIME;
 use crate::middleware::in_flight::InFlightLimits;
 use crate::server::Shedder;
+use messenger_admission::budgets::{Budget, Claimant};
 use axum::body::Body;
 use axum::http::Request;
 use futures_util::future::join_all;
@@ -33,7 +34,8 @@ async fn a_flood_costs_only_its_sender_and_is_rejected_before_routing() {
     let (heavy, quiet) = (world.client("alice"), world.client("bob"));
     let path = format!("/v1/threads/{}/messages", heavy.pair("bob").await);
     quiet.get(&path).await.expect(200);
-    let shedder = Shedder::of(&world.state);
+    let (shedder, connections) = (Shedder::of(&world.state), Budget::new("connections", 8));
+    let reject = |request| shedder.reject(&request, &connections);
     let request = |client: &Client<'_>, path: &str| {
         let request = Request::post(path).header("authorization", format!("Bearer {}", client.token()));
         let trace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-00";
@@ -42,10 +44,17 @@ async fn a_flood_costs_only_its_sender_and_is_rejected_before_routing() {
     let compare = async {
         for _ in 0..15_000 {
             sleep(Duration::from_millis(1)).await;
-            let Some(early) = shedder.reject(&request(&heavy, &path)) else { continue };
-            assert!(shedder.reject(&request(&quiet, &path)).is_none());
-            assert!(shedder.reject(&request(&heavy, "/v1/events/ack")).is_none());
+            let Some(early) = reject(request(&heavy, &path)) else { continue };
+            assert!(reject(request(&quiet, &path)).is_none());
+            assert!(reject(request(&heavy, "/v1/events/ack")).is_none());
             let routed = world.request(request(&heavy, &path)).await;
+            let full = connections.take(Claimant::default(), 7).unwrap();
+            let (immediate, began) = (reject(request(&heavy, &path)), tokio::time::Instant::now());
+            drop(full);
+            immediate.expect("the flood continues").delayed().await;
+            assert_eq!(began.elapsed(), Duration::ZERO, "a delay must not occupy the last connections");
+            let early = early.delayed().await;
+            assert_eq!(began.elapsed(), Duration::from_secs(1));
             for name in ["content-type", "retry-after", "x-request-id", "cache-control", "access-control-allow-origin"]
             {
                 assert_eq!(early.headers()[name], routed.headers[name]);
@@ -62,7 +71,7 @@ async fn a_flood_costs_only_its_sender_and_is_rejected_before_routing() {
     assert_eq!(few, [202; 16]);
     let accepted = flood.iter().filter(|status| **status == 202).count();
     assert!((flood.len() * 4 / 10..flood.len() * 6 / 10).contains(&accepted), "{accepted} of {}", flood.len());
-    assert!(shedder.reject(&request(&heavy, &path)).is_none());
+    assert!(reject(request(&heavy, &path)).is_none());
 }
 
 #[tokio::test(start_paused = true)]
