@@ -1,6 +1,6 @@
 /** Typed calls of the cluster's REST API, with retries on the next server. */
 import { APPROVAL_MS, watchForApproval } from "./approval.js";
-import { Backoff, sleep, USUAL_PAUSE, type Pause } from "./backoff.js";
+import { Backoff, Pauses, USUAL_PAUSE, type Pause } from "./backoff.js";
 import { MessengerError } from "./errors.js";
 import type { paths } from "./generated/schema.js";
 import { problemOf } from "./problem.js";
@@ -110,6 +110,8 @@ export class Api {
   declare readonly isSigning?: boolean;
   /** @internal Once it is set, no further attempt is made. */
   declare isClosed?: boolean;
+  /** @internal The pauses after attempts that received no response. Wake them when the network is back. */
+  readonly retries = new Pauses();
   readonly #tokens: TokenSource | undefined;
   readonly #deadline: number;
   readonly #attempt: number;
@@ -215,9 +217,8 @@ export class Api {
       // These codes deny any effect, but describe only the last attempt. An inactive version rejects every attempt.
       const deniesEffect = /^(unavailable|overloaded)$/.test(error.code) && !error.detail.includes("cluster finalize");
       if (Date.now() + pause < until) {
-        await sleep(pause, call.signal).catch(() => {
-          throw aborted(call.signal);
-        });
+        if (!call.signal?.aborted) await (error.status ? new Pauses() : this.retries).wait(pause, call.signal);
+        if (call.signal?.aborted) throw aborted(call.signal);
         // A suspended tab can wake up long after the deadline.
         if (Date.now() < until) continue;
       }

@@ -187,6 +187,11 @@ export class Backup {
     this.keep.take({ t: "device", user_id: user }).then(({ recover }) => recover && this.engine.core.upkeep?.recover()).catch(() => undefined);
   }
 
+  /** Calls {@link recheck} for every contact who has a warning. */
+  recheckAll(): void {
+    for (const user of new Set(this.engine.keyNews.map((news) => news.user))) this.recheck(user);
+  }
+
   private remember(earlier: Earlier): Promise<void> {
     return this.database.setValue(EARLIER, earlier);
   }
@@ -207,7 +212,7 @@ export class Backup {
     const revision = revisions.of("account", "private_data");
     this.schedule(SOON_MS);
     revisions.ifChanged("link requests", revision, () => this.look()).catch(() => undefined);
-    for (const { user } of this.engine.keyNews) this.recheck(user);
+    this.recheckAll();
     // The check of the keys has merged the warnings and decisions of the user's other devices.
     this.engine.keys?.refresh();
     return this.resume(() => revisions.ifChanged("offer", revision, () => this.renewOffer()));

@@ -31,7 +31,8 @@ export class OwnKeys {
   }
 
   caughtUp(): void {
-    if (!this.#isDeferred) return;
+    // The backup may have fetched these devices before the connection received their changes.
+    if (!this.#isDeferred) return this.engine.backup?.recheckAll();
     const revision = this.engine.revisions.of("account");
     if (revision && revision === this.engine.checkedKeys) return this.#restoring.start();
     [this.engine.checkedKeys, this.#checking] = [undefined, revision];
