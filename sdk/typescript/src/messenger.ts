@@ -14,6 +14,7 @@ import type { DeviceNews, Encryption, EncryptionOptions, FullEncryption, GroupSt
 import { MessengerError } from "./errors.js";
 import { Events, type EventName, type Handler } from "./events.js";
 import { Kinds, mismatch, reportedKind, requirePlain } from "./messages/kinds.js";
+import { GapReader } from "./realtime/gap.js";
 import type { LiveFrame, LiveState } from "./realtime/live.js";
 import { MarkedContent, storedNotes } from "./messages/marked.js";
 import { RecentMessages } from "./messages/recent.js";
@@ -551,6 +552,7 @@ export class Messenger {
 
   /** Reads what a `gap` left out. */
   async #fill(gap: GapFrame): Promise<void> {
+    this.#core.gaps ??= new GapReader(this.api);
     for await (const messages of this.#core.gaps.pages(gap)) {
       await this.#show(await this.#content.takeMessages(messages), ({ id }) => gap.after_id === null || id > gap.after_id);
     }

@@ -1,6 +1,7 @@
 // Fetches the messages that a `gap` frame omitted. Loaded on demand.
 
 import type { GapFrame } from "../../index.js";
+import { GapReader } from "../../realtime/gap.js";
 import type { Engine } from "../engine.js";
 import { isOver } from "../failure.js";
 import { withDoubt } from "../threads/counts.js";
@@ -8,6 +9,7 @@ import { streamed } from "./holes.js";
 
 export async function readGap(engine: Engine, frame: GapFrame): Promise<void> {
   const id = frame.thread_id;
+  const gaps = (engine.core.gaps ??= new GapReader(engine.api));
   engine.cache.reset();
   try {
     if (!engine.threads.has(id)) await engine.meet(id);
@@ -18,7 +20,7 @@ export async function readGap(engine: Engine, frame: GapFrame): Promise<void> {
       engine.set({ ...engine.thread(id), holes: [...engine.thread(id).holes, { after: "", before: frame.before_id }] });
       engine.push({ t: "imported", thread: id });
     } else {
-      for await (const messages of engine.core.gaps.pages(frame)) {
+      for await (const messages of gaps.pages(frame)) {
         await engine.lost.found(messages);
         await engine.took(await engine.contents.takeMessages(messages));
       }
