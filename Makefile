@@ -98,8 +98,8 @@ test-stalls: build ## test real nodes while one is paused or partitioned, and on
 	@MESSENGER_BIN="$(MESSENGER)" $(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine \
 	  -- stalls:: --nocapture --test-threads=1
 
-test-large: build ## test relays, operations and deletions in a simulated cluster of 12 nodes, and an import of 100,000 users
-	@$(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine -- large::
+test-large: build ## test relays, operations and deletions in a simulated cluster of 12 nodes, wakes on 48 nodes, and an import of 100,000 users
+	@$(SLOW_TESTS) --package messenger-chaos --features messenger-chaos/idle-machine -- large:: on_48_nodes
 	@MESSENGER_BIN="$(MESSENGER)" $(subst '900','1500',$(SLOW_TESTS)) --features messenger-tests/large -- imports::large::
 
 test-cold: build ## test cold history while leaders die, shards split and an S3 server fails

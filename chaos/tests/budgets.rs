@@ -35,7 +35,7 @@ fn count(options: Options) -> Counts {
 }
 
 fn assert_within(load: Load, budgets: [f64; NAMES.len()]) {
-    let counts = count(Options { waking: false, load });
+    let counts = count(Options { waking: false, dormant: None, load });
     // Only an unoptimized build counts allocations. Any other count that is missing was zero, so its counter is broken.
     let budgets =
         NAMES.into_iter().zip(budgets).filter(|(name, _)| cfg!(debug_assertions) || !name.starts_with("alloc"));
@@ -61,7 +61,7 @@ fn a_message_under_light_load_is_within_its_budgets() {
 
 #[test]
 fn waking_with_unchanged_threads_is_within_its_budgets() {
-    let counts = count(Options { waking: true, load: BUSY });
+    let counts = count(Options { waking: true, dormant: None, load: BUSY });
     let mut exceeded = Vec::new();
     for (operation, budgets) in WAKING {
         // Other counts can be zero, and are then missing.
@@ -71,4 +71,30 @@ fn waking_with_unchanged_threads_is_within_its_budgets() {
         exceeded.extend(budgets.filter(|(name, budget)| counts.get(name).is_some_and(|count| count > budget)));
     }
     assert!(exceeded.is_empty(), "these budgets are exceeded: {exceeded:?}\nthe counts per operation are {counts:#?}");
+}
+
+/// The calls per operation of `messenger-chaos counts --waking --dormant`. They depend on neither the threads nor the cluster's size.
+const DORMANT: [(&str, f64); 3] = [("reconnect", 6.0), ("list", 3.0), ("unread", 3.0)];
+
+fn assert_dormant_wakes_within_budgets(nodes: u16) {
+    let counts = count(Options { waking: true, dormant: Some(nodes), load: Load { shards: 2 * u32::from(nodes), ..BUSY } });
+    assert!(counts.contains_key("list_100.peer_calls.shard_query"), "queries are not counted: {counts:#?}");
+    for (operation, budget) in DORMANT {
+        for threads in [10, 100] {
+            let of_kind = |kind| counts.get(&format!("{operation}_{threads}.peer_calls.{kind}")).copied();
+            let calls: f64 = ["shard_query", "shard_command", "stream_interest"].into_iter().filter_map(of_kind).sum();
+            assert!(calls <= budget, "{operation} with {threads} threads takes {calls} calls: {counts:#?}");
+        }
+    }
+}
+
+#[test]
+fn waking_with_dormant_threads_is_within_its_budgets_on_12_nodes() {
+    assert_dormant_wakes_within_budgets(12);
+}
+
+#[test]
+#[cfg(feature = "idle-machine")]
+fn waking_with_dormant_threads_is_within_the_same_budgets_on_48_nodes() {
+    assert_dormant_wakes_within_budgets(48);
 }

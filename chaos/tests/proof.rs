@@ -72,3 +72,9 @@ fn a_leader_that_was_replaced_answers_nothing_that_is_out_of_date() {
     let scene = proof::scene(Bug::StaleRead).expect("every mistake has a scene");
     scene.passes(&logs("sound-stale-read")).expect("sound nodes keep every promise");
 }
+
+#[test]
+fn a_lost_mark_is_detected() {
+    let _turn = crate::LIGHT.blocking_lock();
+    is_noticed(Bug::MarkLost);
+}

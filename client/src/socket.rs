@@ -171,15 +171,23 @@ impl Socket {
         resume_id: Option<&str>,
         position: Option<&str>,
     ) -> Result<Self, ClientError> {
-        let handshake = Self::handshake(config, resume_id, position);
-        timeout(config.limit, handshake).await.map_err(|_| ClientError::TimedOut(config.limit))?
+        Self::open(config, [("resume_id", resume_id), ("history", position)]).await
     }
 
-    async fn handshake(
-        config: &SocketConfig,
-        resume_id: Option<&str>,
-        position: Option<&str>,
-    ) -> Result<Self, ClientError> {
+    /// Connects like [`Socket::connect_resuming`], with `activity=watched`. The server then skips the threads that have not changed,
+    /// and guarantees typing and presence only for the threads of the last `watch` frame.
+    ///
+    /// # Errors
+    /// The same as [`Socket::connect`].
+    pub async fn connect_watching(config: &SocketConfig, resume_id: Option<&str>) -> Result<Self, ClientError> {
+        Self::open(config, [("resume_id", resume_id), ("activity", Some("watched"))]).await
+    }
+
+    async fn open(config: &SocketConfig, parameters: [(&str, Option<&str>); 2]) -> Result<Self, ClientError> {
+        timeout(config.limit, Self::handshake(config, parameters)).await.map_err(|_| ClientError::TimedOut(config.limit))?
+    }
+
+    async fn handshake(config: &SocketConfig, parameters: [(&str, Option<&str>); 2]) -> Result<Self, ClientError> {
         let unreachable = |reason| ClientError::Unreachable { server: config.server.to_string(), reason };
         let mut url = format!("ws://{}/v1/realtime?device_id=", config.server.authority());
         encode_query(config.device.as_str(), &mut url);
@@ -187,13 +195,11 @@ impl Socket {
             url.push_str("&last_seen_id=");
             url.push_str(&id.to_string());
         }
-        if let Some(id) = resume_id {
-            url.push_str("&resume_id=");
-            encode_query(id, &mut url);
-        }
-        if let Some(position) = position {
-            url.push_str("&history=");
-            encode_query(position, &mut url);
+        for (name, value) in parameters {
+            if let Some(value) = value {
+                url.extend(["&", name, "="]);
+                encode_query(value, &mut url);
+            }
         }
         let mut request = url.into_client_request().map_err(|e| ClientError::Protocol(e.to_string()))?;
         request.headers_mut().insert(AUTHORIZATION, bearer(&config.token)?);

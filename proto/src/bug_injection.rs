@@ -53,11 +53,13 @@ pub enum Bug {
     ResumeSkipsThread,
     /// A follower acknowledges entries that contradict its committed ones.
     FalseMatch,
+    /// A user's shard ignores the mark of a dormant thread that has changed.
+    MarkLost,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 21] = [
+    pub const ALL: [Self; 22] = [
         Self::AckBeforeFsync,
         Self::AckBeforeMajority,
         Self::StaleRead,
@@ -79,6 +81,7 @@ impl Bug {
         Self::CutOffKeepsDevices,
         Self::ResumeSkipsThread,
         Self::FalseMatch,
+        Self::MarkLost,
     ];
 
     /// Its name.
@@ -106,6 +109,7 @@ impl Bug {
             Self::CutOffKeepsDevices => "cut-off-keeps-devices",
             Self::ResumeSkipsThread => "resume-skips-thread",
             Self::FalseMatch => "false-match",
+            Self::MarkLost => "mark-lost",
         }
     }
 

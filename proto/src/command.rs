@@ -49,7 +49,7 @@ use crate::weight::{
 use crate::wire::{Field, read_key, skip};
 use bytes::Bytes;
 
-pub use crate::barrier::{AllBarrier, MemberSnapshotBarrier, OutboxBarrier, ThreadBarrier};
+pub use crate::barrier::{AllBarrier, MarksBarrier, MemberSnapshotBarrier, OutboxBarrier, ThreadBarrier};
 pub use crate::command_result::{CommandResult, Done, MessageReply, Reply, ReplyBody, ThreadReply};
 
 crate::wire_struct! {
@@ -385,6 +385,8 @@ crate::wire_struct! {
         30 => channel: bool,
         /// If set, the membership is unchanged: the thread reports its latest activity to a service account.
         50 => active_at: Option<Millis>,
+        /// If set, the membership is unchanged: the thread marks the user, which ends the dormancy that began at this time.
+        51 [Dormancy] => mark: Option<Millis>,
     }
 }
 

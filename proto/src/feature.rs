@@ -71,6 +71,7 @@ features! {
         DeviceSync: "A user's devices are notified when the user blocks someone or reads a message request.",
         ClearedPosition: "Every node reports up to which message hiding a thread has cleared it.",
         PartialCounts: "Unread counts that stopped at a limit are marked as partial on every node.",
+        Dormancy: "A user's shard stores the state of the user's idle threads, so a reconnect, the thread list and the unread counts skip their shards.",
     }
 }
 

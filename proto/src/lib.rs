@@ -74,7 +74,8 @@ pub use organization::{group_sync, user_groups};
 pub use search::message_search;
 use threads::encryption;
 pub use threads::{
-    inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy, thread_update,
+    dormancy, inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy,
+    thread_update,
 };
 pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, service_accounts, sidebar};
 

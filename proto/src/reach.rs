@@ -60,6 +60,7 @@ names_slots! {
     SummariesQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     ResumeQuery => |query| query.threads.iter().map(|from| Slot::of_thread(from.thread));
     crate::user_state::WakeQuery => |query| query.resume.slots();
+    crate::dormancy::DormantCopiesQuery => |query| query.requests.iter().map(|it| Slot::of_thread(it.idle.thread));
     crate::privacy::PresenceMembersQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     crate::replies::FollowedQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
     unread::UnreadQuery => |query| query.threads.iter().copied().map(Slot::of_thread);
@@ -84,6 +85,8 @@ names_slots! {
     crate::people::ClaimNames => |op| op.claims.iter().map(Routed::slot);
     crate::people::CreatePeople => |op| op.people.iter().map(Routed::slot);
     Acknowledge => |op| op.items.iter().map(|item| Slot::of_thread(item.thread));
+    crate::dormancy::MakeDormant => |op| op.requests.iter().map(|request| Slot::of_thread(request.idle.thread));
+    crate::dormancy::StoreDormant => |op| op.copies.iter().map(|copy| Slot::of_user(&copy.user));
     OutboxDelivered => |op| {
         op.rows.iter().map(|row| row.thread).chain(op.members.iter().map(|new| new.thread)).map(Slot::of_thread)
     };

@@ -243,6 +243,7 @@ mod tests {
                 readable: false,
                 channel: false,
                 active_at: None,
+                mark: None,
             }),
         })
     }

@@ -12,6 +12,7 @@ pub mod cluster;
 pub mod collector;
 pub mod described;
 pub mod device;
+pub mod dormancy;
 pub mod event_stream;
 pub mod files;
 pub mod http;

@@ -12,8 +12,8 @@ pub struct Wake {
     pub at: Tick,
     /// The number of messages that had been acknowledged to their sender by then.
     pub sent: usize,
-    /// The `seq` of those that the phone had never received when `caught_up` arrived. `None` if that frame did not arrive.
+    /// The numbers of those that the phone had never received when `caught_up` arrived. `None` if that frame did not arrive.
     pub missed: Option<Vec<u64>>,
-    /// The thread's unread count. `None` if the request failed.
+    /// The sum of the threads' unread counts. `None` if the request failed.
     pub unread: Option<u32>,
 }

@@ -82,3 +82,9 @@ pub(super) async fn phone_wakes(play: &mut Play<'_>) {
     stage.stop();
     play.record.wakes = phone.finish().await;
 }
+
+/// A message is sent to a thread that has become dormant.
+pub(super) async fn dormant_thread_changes(play: &mut Play<'_>) {
+    let stage = Stage::new(play.testbed.cluster.endpoints(), Seed(1), play.clock, Shape::default());
+    play.record.wakes = waking::after_dormancy(&stage).await;
+}

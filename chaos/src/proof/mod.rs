@@ -234,6 +234,14 @@ pub const SCENES: [Scene; Bug::ALL.len()] = [
         size: SMALL,
         play: |play| Box::pin(rollback::contradicted_follower_returns(play)),
     },
+    Scene {
+        bug: Bug::MarkLost,
+        mistake: "a user's shard loses the mark of a dormant thread that has changed",
+        promise: oracle::waking::PROMISE,
+        within: Duration::from_mins(2),
+        size: SMALL,
+        play: |play| Box::pin(clients::dormant_thread_changes(play)),
+    },
 ];
 
 /// The scene that shows a mistake.

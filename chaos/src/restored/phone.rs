@@ -10,6 +10,7 @@ use crate::history::{Record, Thread, Tick};
 use crate::oracle;
 use messenger_tests::cluster::Endpoints;
 use messenger_tests::device::{Device, number, text};
+use messenger_tests::dormancy::WATCHED;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -45,7 +46,7 @@ impl Phone {
         let presented = self.store().resume_id.clone().unwrap_or_else(|| "new".into());
         let receive =
             |message: &Value| self.store().received.extend([(text(message, "thread_id"), number(message, "seq"))]);
-        let caught_up = catch_up(client, Some(presented.as_str()), receive).await?;
+        let caught_up = catch_up(client, &format!("&resume_id={presented}{WATCHED}"), receive).await?;
         let id = caught_up["revisions"]["resume_id"].as_str()?.to_owned();
         let is_confirmed = id == presented;
         self.store().resume_id = Some(id);

@@ -48,7 +48,7 @@ pub struct Load {
     #[arg(long, value_name = "BYTES", default_value_t = 256)]
     pub payload: usize,
     /// Number of shards
-    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=64))]
+    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..=256))]
     pub shards: u32,
 }
 

@@ -11,7 +11,7 @@ mod outages;
 mod tables;
 mod windows;
 
-pub(super) use measure::settle;
+pub(super) use measure::{settle, start_large};
 
 use super::launch::Place;
 use super::machine::NODES_MAX;
@@ -157,9 +157,9 @@ pub struct Figures {
 }
 
 /// Raises the soft limit on open files, which simulations inherit.
-fn allow_files(nodes: u16, setup: Setup) -> Result<(), Box<dyn Error>> {
+pub(super) fn allow_files(nodes: u16, users: u64) -> Result<(), Box<dyn Error>> {
     // One process holds both ends of up to four connections per pair of nodes and two per user, and every node's files.
-    let needed = u64::from(nodes) * (4 * u64::from(nodes) + 4 * u64::from(setup.users) + 40);
+    let needed = u64::from(nodes) * (4 * u64::from(nodes) + 4 * users + 40);
     let allowed = rlimit::increase_nofile_limit(needed)?;
     if allowed < needed {
         return Err(format!("{nodes} nodes need up to {needed} open files, but `ulimit -Hn` is {allowed}").into());
@@ -172,7 +172,7 @@ fn allow_files(nodes: u16, setup: Setup) -> Result<(), Box<dyn Error>> {
 /// # Errors
 /// When there is no C compiler, too few open files are allowed, or the cluster does not start or deliver its load.
 pub fn run(program: &Path, nodes: u16, setup: Setup) -> Result<Figures, Box<dyn Error>> {
-    allow_files(nodes, setup)?;
+    allow_files(nodes, setup.users.into())?;
     let figures = Place::measure(program, "simulate-scale", &setup.arguments(nodes), Seed(setup.seed), FIGURES);
     Ok(serde_json::from_slice(&figures.map_err(|error| format!("{nodes} nodes: {error}"))?)?)
 }
@@ -188,7 +188,7 @@ pub fn report(options: &Options) -> Result<Verdict, Box<dyn Error>> {
         return Err("a limit on a ratio requires at least two sizes in --nodes".into());
     }
     // Fails before the smaller sizes have taken minutes.
-    allow_files(sizes.last().copied().unwrap_or_default(), setup)?;
+    allow_files(sizes.last().copied().unwrap_or_default(), setup.users.into())?;
     let mut clusters = Vec::new();
     for nodes in sizes {
         let started = Instant::now();

@@ -15,7 +15,7 @@ use tokio::time::sleep;
 /// The members of every group.
 const MEMBERS: u16 = 4;
 /// Long enough for the nodes to store the devices' positions, and to announce that the users are offline.
-const SETTLE: Duration = Duration::from_secs(15);
+pub(super) const SETTLE: Duration = Duration::from_secs(15);
 
 /// What a user does after waking.
 #[derive(Debug, Clone, Copy)]
@@ -29,14 +29,18 @@ pub(super) enum Operation {
 }
 
 /// Users who share all of their groups, and are spread over the nodes.
-pub(super) struct Users(Rc<[Device]>);
+pub(super) struct Users {
+    devices: Rc<[Device]>,
+    /// Further parameters of their connections.
+    parameters: &'static str,
+}
 
 impl Users {
     /// Creates the users and this many groups.
-    pub(super) fn create(world: &mut World, cluster: &Endpoints, threads: usize) -> Self {
+    pub(super) fn create(world: &mut World, cluster: &Endpoints, threads: usize, parameters: &'static str) -> Self {
         let device = |number: u16| cluster.device(number % NODES + 1, &format!("user-{threads}-{number}"), "phone");
         let devices: Rc<[Device]> = (0..MEMBERS).map(device).collect();
-        Self(world.live(async move {
+        let devices = world.live(async move {
             let mut groups = Vec::new();
             for _ in 0..threads {
                 groups.push(create_group(&devices).await);
@@ -46,16 +50,17 @@ impl Users {
             }
             sleep(SETTLE).await;
             devices
-        }))
+        });
+        Self { devices, parameters }
     }
 
     /// Runs an operation `repeats` times for each user, one at a time, and returns the number of operations.
     pub(super) fn run(&self, world: &mut World, operation: Operation, repeats: u64) -> u64 {
-        let devices = Rc::clone(&self.0);
+        let (devices, parameters) = (Rc::clone(&self.devices), self.parameters);
         world.live(async move {
             for device in (0..repeats).flat_map(|_| devices.iter()) {
                 match operation {
-                    Operation::Reconnect => assert_eq!(reconnect(device).await, 0, "messages were delivered again"),
+                    Operation::Reconnect => assert_eq!(reconnect(device, parameters).await, 0, "messages were delivered again"),
                     Operation::List => assert!(device.get("/v1/threads").await.expect(200)["threads"][0].is_object()),
                     Operation::Unread => assert_eq!(device.get("/v1/unread").await.expect(200)["unread_count"], 0),
                 }
@@ -75,15 +80,15 @@ async fn create_group(devices: &[Device]) -> (String, String) {
 }
 
 async fn read_all(device: &Device, groups: &[(String, String)]) {
-    reconnect(device).await;
+    reconnect(device, "").await;
     for (thread, message) in groups {
         device.read(thread, message).await;
     }
 }
 
 /// Returns the number of messages that were replayed.
-async fn reconnect(device: &Device) -> usize {
-    let mut socket = device.connect().await;
+async fn reconnect(device: &Device, parameters: &str) -> usize {
+    let mut socket = device.connect_with(parameters).await;
     let frames = socket.catch_up().await;
     socket.ack(frames.last().expect("`caught_up` is a frame")).await;
     socket.close().await;

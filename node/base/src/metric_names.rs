@@ -71,6 +71,8 @@ pub const EPHEMERAL_DROPPED: &str = "messenger_ephemeral_dropped_total";
 pub const ACKS_WRITTEN: &str = "messenger_acks_written_total";
 /// Acknowledgements that were not kept; devices send them again.
 pub const ACKS_DROPPED: &str = "messenger_acks_dropped_total";
+/// Threads that were made dormant for a device.
+pub const THREADS_MADE_DORMANT: &str = "messenger_threads_made_dormant_total";
 /// Sessions registered at the shards that are led here.
 pub const REGISTERED_SESSIONS: &str = "messenger_registered_sessions";
 /// Users whose presence is known at the shards that are led here.
@@ -269,6 +271,7 @@ pub fn describe() {
     describe_counter!(EPHEMERAL_DROPPED, Unit::Count, "Dropped typing and presence updates, by stage");
     describe_counter!(ACKS_WRITTEN, Unit::Count, "Acknowledgements written to shards");
     describe_counter!(ACKS_DROPPED, Unit::Count, "Acknowledgements dropped because the buffer was full");
+    describe_counter!(THREADS_MADE_DORMANT, Unit::Count, "Threads made dormant for a device");
     describe_gauge!(REGISTERED_SESSIONS, Unit::Count, "Sessions registered on the shards this node leads");
     describe_gauge!(CERTIFICATE_EXPIRES, Unit::Seconds, "Certificate expiry as a Unix timestamp, by listener");
     describe_counter!(SAML_RESPONSES, Unit::Count, "SAML responses received, by provider and result");

@@ -238,6 +238,7 @@ pub fn hello(
     now: Millis,
     ping_interval_s: u64,
     (history, reloads): (Option<HistoryToken>, bool),
+    is_watched: bool,
 ) -> Bytes {
     members(&HelloFrame {
         connection_id: Text(connection),
@@ -247,6 +248,7 @@ pub fn hello(
         ping_interval_s,
         history: history.map(|token| token.to_string()),
         reload: reloads.then_some(true),
+        watched: is_watched.then_some(true),
     })
 }
 

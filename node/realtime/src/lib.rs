@@ -10,6 +10,7 @@
 
 pub mod ack;
 mod dismissal;
+mod dormancy;
 pub mod encode;
 mod endpoint;
 pub mod ephemeral;
@@ -32,6 +33,7 @@ pub use self::signals::PRESENCE_LEASE;
 pub use self::socket::{Channel, ChannelEvent, Close, FeedItem, FrameMeter, PresenceFeed, ThreadFeed, Tuning};
 
 use self::ack::Acks;
+use self::dormancy::Dormancy;
 use self::ephemeral::{Relay, show::Show};
 use self::hub::Hub;
 use self::mailbox::CloseReason;
@@ -109,6 +111,7 @@ struct Inner {
     parts: RealtimeParts,
     hub: Hub,
     acks: Acks,
+    dormancy: Dormancy,
     relay: Relay,
     publisher: PresencePublisher,
     shown_users: Arc<Mutex<ShownUsers>>,
@@ -127,6 +130,7 @@ impl Realtime {
     #[must_use]
     pub fn start(parts: RealtimeParts) -> Self {
         let acks = Acks::start(parts.router.clone());
+        let dormancy = Dormancy::start(parts.router.clone(), parts.rates.clone(), parts.tuning.idle);
         let registrations = Registrations::start(parts.router.clone(), parts.gossip.clone());
         let (relay, heard) =
             Relay::new(parts.router.clone(), Arc::clone(&parts.caller), parts.node, parts.streams.clone());
@@ -146,6 +150,7 @@ impl Realtime {
             parts,
             hub,
             acks,
+            dormancy,
             relay,
             publisher,
             shown_users,
@@ -344,6 +349,10 @@ impl Realtime {
 
     fn acks(&self) -> &Acks {
         &self.0.acks
+    }
+
+    fn dormancy(&self) -> &Dormancy {
+        &self.0.dormancy
     }
 
     fn relay(&self) -> &Relay {

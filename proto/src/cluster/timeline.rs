@@ -177,4 +177,10 @@ impl ClusterState {
         let (run, timeline) = (self.history.as_ref()?.run, self.timeline().began_at);
         Some(HistoryStamp { run, timeline, confirmed: if self.is_unconfirmed() { Millis(0) } else { timeline } })
     }
+
+    /// A number that changes with each run and each timeline, which are the only moments at which history can go back.
+    #[must_use]
+    pub fn history_id(&self) -> u64 {
+        self.history_stamp().map_or(0, |stamp| stamp.run.0 ^ stamp.timeline.0.rotate_left(32))
+    }
 }

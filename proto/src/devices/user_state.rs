@@ -3,6 +3,7 @@
 //! Owns: those queries and their responses, and the command that sets a device's resume id.
 //! Must not know: sessions, or how a shard executes the parts.
 
+use crate::dormancy::{IdleThread, OmitDormant};
 use crate::ids::{DeviceId, Millis, UserId};
 use crate::keys::DeviceStatus;
 use crate::privacy::ThreadUsers;
@@ -19,6 +20,8 @@ crate::wire_struct! {
         /// As in [`crate::query::UserThreadsQuery`].
         3 => accepted: bool,
         4 => device: Option<DeviceId>,
+        /// Requires `device`.
+        5 [Dormancy] => dormant: Option<OmitDormant>,
     }
 }
 
@@ -33,6 +36,8 @@ crate::wire_struct! {
         4 => status: Option<DeviceStatus>,
         /// Present if the query named a device, and the shard counts changes.
         65 => revisions: Option<Revisions>,
+        /// Whether the shard has applied the query's `dormant`.
+        5 [Dormancy] => omits_dormant: bool,
     }
 }
 
@@ -68,7 +73,12 @@ impl Wire for Box<UserStateAnswer> {
 
 crate::wire_struct! {
     /// A resume that also returns up to `contacts_max` users who share presence through the resumed threads.
-    pub struct WakeQuery { 1 => resume: ResumeQuery, 2 => contacts_max: u32 }
+    pub struct WakeQuery {
+        1 => resume: ResumeQuery,
+        2 => contacts_max: u32,
+        /// Requests the idle threads. A thread that has left dormancy is not idle for this many milliseconds.
+        3 [Dormancy] => active_ms: Option<u64>,
+    }
 }
 
 crate::wire_struct! {
@@ -77,5 +87,6 @@ crate::wire_struct! {
         1 => resumed: ResumeAnswer,
         /// As in [`crate::privacy::PresenceMembers`], for the resumed threads that the user has accepted and not left.
         2 => contacts: Vec<ThreadUsers>,
+        3 [Dormancy] => idle: Vec<IdleThread>,
     }
 }

@@ -17,6 +17,8 @@ macro_rules! command_table {
             6 => Acknowledge(Acknowledge) -> Done, Core, for_shard, |op| op.items.len() * (ITEM + BASE);
             7 => OutboxDelivered(OutboxDelivered) -> Done, Core, for_shard, of_delivered;
             8 => IndexMembership(IndexMembership) -> Option<MemberSnapshot>, Core, user;
+            2500 => MakeDormant($crate::dormancy::MakeDormant) -> Done, Dormancy, for_shard, |op| op.requests.len() * BASE;
+            2501 => StoreDormant($crate::dormancy::StoreDormant) -> Done, Dormancy, for_shard, $crate::dormancy::StoreDormant::weight;
             9 => Meta(MetaCommand) -> Done, Core, for_shard;
             10 => ClaimKey(ClaimKey) -> Done, Core, for_shard;
             1210 => ReleaseKey($crate::command::ReleaseKey) -> Done, Core, for_shard;

@@ -107,6 +107,8 @@ macro_rules! query_table {
                 (query.threads.len() + query.public.as_ref().map_or(0, |public| public.blocked.len())) * ITEM + query.criteria.text.len()
             };
             238 => ReadableThreads($crate::message_search::ReadableThreadsQuery) -> ReadableThreads($crate::message_search::ReadableThreads), Core, user;
+            2500 => DormantCopies($crate::dormancy::DormantCopiesQuery) -> DormantCopies($crate::dormancy::DormantCopies), Dormancy, for_shard, |query| query.requests.len() * 4 * ITEM;
+            2501 => DormantUnread($crate::dormancy::DormantUnreadQuery) -> DormantUnread($crate::dormancy::DormantUnread), Dormancy, user;
             240 => Unread(UnreadQuery) -> Unread(UnreadAnswer), Core, for_shard, |query| query.threads.len() * ITEM;
             620 => ActivityItems($crate::activity::ActivityItemsQuery) -> ActivityItems($crate::activity::ActivityItems), Core, for_shard, |query| query.threads.len() * ITEM;
             621 => ReactionsSeen($crate::activity::ReactionsSeenQuery) -> ReactionsSeen($crate::activity::ReactionsSeen), Core, user;

@@ -3,6 +3,7 @@
 //! Owns: only the list of these modules, which the crate exports at its root.
 //! Must not know: how a shard executes them.
 
+pub mod dormancy;
 pub(crate) mod encryption;
 pub mod inbox;
 pub mod member_snapshot;

@@ -75,6 +75,7 @@ crate::wire_struct! {
         3 => after: Option<ThreadActivity>,
         /// Up to [`SORTED_THREADS_MAX`].
         4 => limit: u32,
+        5 [Dormancy] => dormant: Option<crate::dormancy::DormantPageRequest>,
     }
 }
 
@@ -85,5 +86,7 @@ crate::wire_enum! {
         1 => All(UserThreadsAnswer),
         /// The next threads of a large account's list, most recently active first.
         2 => Next(ActivityAnswer),
+        /// Replaces [`Self::All`] if the shard has applied the query's `dormant`.
+        3 [Dormancy] => Divided(crate::dormancy::DormantPage),
     }
 }

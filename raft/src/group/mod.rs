@@ -19,6 +19,7 @@ pub mod registry;
 pub mod rejoin_guard;
 pub mod replica;
 pub mod stall;
+mod steadiness;
 pub mod tail;
 pub mod timing;
 

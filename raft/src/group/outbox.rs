@@ -22,14 +22,19 @@ use block_updates::DueAccounts;
 use dispatcher::Dispatcher;
 use futures_util::future::{BoxFuture, join_all};
 use member_updates::MemberUpdates;
+use messenger_machine::tables::TableError;
 use messenger_proto::command::{IndexMembership, Op, OutboxBarrier};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::member_snapshot::MemberSnapshot;
 use messenger_proto::request::CommandHeader;
-use std::sync::Arc;
+use std::collections::HashSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
+
+/// The most users whose marks are skipped. Responses wait for those of further users until their deadline.
+const UNREACHABLE_MAX: usize = 100_000;
 
 /// Why it is not certain that something arrived at another shard. It is tried again, whatever this says.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -118,13 +123,28 @@ pub struct Outbox {
     wake: Arc<[Notify; 2]>,
     /// Advances whenever rows have left the outbox.
     progress: watch::Sender<u64>,
+    /// The users with an undelivered mark whose shards have been failing for a while. No response waits for their marks.
+    unreachable: Arc<Mutex<HashSet<UserId>>>,
 }
 
 impl Outbox {
     /// An outbox whose worker is yet to be started.
     #[must_use]
     pub fn new(reader: GroupReader) -> Self {
-        Self { reader, wake: Arc::default(), progress: watch::Sender::new(0) }
+        Self { reader, wake: Arc::default(), progress: watch::Sender::new(0), unreachable: Arc::default() }
+    }
+
+    fn unreachable(&self) -> MutexGuard<'_, HashSet<UserId>> {
+        self.unreachable.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Stops responses from waiting for a user's marks, which are still delivered later.
+    fn skip_marks_of(&self, user: &UserId) {
+        let mut users = self.unreachable();
+        if users.len() < UNREACHABLE_MAX && users.insert(user.clone()) {
+            drop(users);
+            self.removed();
+        }
     }
 
     fn dispatcher_wake(&self) -> &Notify {
@@ -155,12 +175,19 @@ impl Outbox {
         self.progress.subscribe()
     }
 
+    fn is_pending(&self, barrier: &OutboxBarrier) -> Result<bool, TableError> {
+        let view = self.reader.view();
+        let unmarked = messenger_machine::marks_pending(&view, barrier)?;
+        let awaits_mark = unmarked.iter().any(|user| !self.unreachable().contains(user));
+        Ok(awaits_mark || messenger_machine::outbox_pending(&view, barrier)?)
+    }
+
     /// Waits until no row behind `barrier` is left; the caller bounds the wait.
     pub async fn passed(&self, barrier: &OutboxBarrier) {
         let mut progress = self.progress.subscribe();
         loop {
             progress.mark_unchanged();
-            match messenger_machine::outbox_pending(&self.reader.view(), barrier) {
+            match self.is_pending(barrier) {
                 Ok(false) => return,
                 Ok(true) => self.wake(),
                 Err(error) => self.reader.fail("reading the outbox", &error.to_string()),

@@ -28,6 +28,7 @@ use super::reads::ReadGate;
 use super::rejoin_guard::RejoinGuard;
 use super::seen::{known, leadership, learners, mandate, members_of};
 use super::stall::Stall;
+use super::steadiness::Steadiness;
 use super::tail::Tail;
 use crate::clock::HybridClock;
 
@@ -69,6 +70,7 @@ struct Inner {
     liveness: LeaderLiveness,
     quiescence: Quiescence,
     stall: Stall,
+    steadiness: Steadiness,
     search: Search,
     record: watch::Receiver<Arc<ClusterState>>,
     looks: level::Looks,
@@ -155,6 +157,7 @@ impl Replica {
             stall,
             search,
             record: record.clone(),
+            steadiness: Steadiness::default(),
             looks: level::Looks::default(),
             readers: Readers::new(parts.readers),
             has_stopped: AtomicBool::new(false),
@@ -232,9 +235,12 @@ impl Replica {
     ) -> impl Future<Output = ()> + Send + use<> {
         let mut metrics = self.0.raft.server_metrics();
         let (raft, group, outbox) = (self.0.raft.clone(), self.0.group, self.0.outbox.clone());
+        let (steadiness, vote) = (self.0.steadiness.clone(), mandate(&self.0.raft));
         async move {
             let follow = async {
+                steadiness.leads_by(vote());
                 while metrics.changed().await.is_ok() {
+                    steadiness.leads_by(vote());
                     if metrics.borrow_watched().state == ServerState::Leader {
                         outbox.wake();
                     }

@@ -90,12 +90,12 @@ impl Machine for ShardRules {
         if messenger_machine::webhooks::changes_queues(tables.writes()) {
             self.news.deliveries.store(true, Ordering::Relaxed);
         }
-        // A response with a barrier implies outbox rows. Profile changes and activity reports add rows without one.
+        // A response with a barrier implies outbox rows. Profile changes, activity reports and some marks add rows without one.
         let waits = |result: &CommandResult| result.as_ref().is_ok_and(|reply| reply.barrier.is_some());
         let is_profile = |event: &Event| matches!(event, Event::Profile(profile) if profile.thread.is_none());
         if applied.results.iter().any(waits)
             || applied.events.iter().any(is_profile)
-            || messenger_machine::reports_activity(tables.writes())
+            || messenger_machine::adds_outbox_rows(tables.writes())
         {
             self.news.grows.store(true, Ordering::Relaxed);
         }

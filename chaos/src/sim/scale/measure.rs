@@ -83,13 +83,31 @@ fn per_message(idle: &Work, loaded: &Work, setup: Setup) -> BTreeMap<String, f64
     ["peer_socket_writes", "peer_socket_bytes_written", "cross_zone_bytes_written"].map(added).into()
 }
 
+/// Starts a cluster of any size without rate limits, and waits until it has settled.
+pub(in crate::sim) fn start_large(home: &Path, size: Size) -> io::Result<(World, Arc<Endpoints>)> {
+    let (mut world, cluster) = World::new(home, size, TURN);
+    for node in world.nodes.values_mut() {
+        node.load = unvalidated;
+    }
+    world.page.lay_ways(Topology { peers: PEER_PORT, nodes: size.nodes, proxied: 0 })?;
+    let endpoints = Arc::clone(&cluster);
+    world.live(async move { settle(&endpoints).await });
+    Ok((world, cluster))
+}
+
 /// Reads a node's file without validation, which allows only nine initial nodes. Joining the others would take far longer.
-fn configuration(file: &Path) -> Result<Config, ConfigError> {
+fn unvalidated(file: &Path) -> Result<Config, ConfigError> {
     let mut config = Config::read(file, &Overrides::default())?;
     for (peer, index) in config.cluster.nodes.iter_mut().zip(0..) {
         peer.zone = format!("zone-{}", index % ZONES + 1);
         peer.peer_addr = SocketAddr::from((Ipv4Addr::LOCALHOST, PEER_PORT + index)).into();
     }
+    Ok(config)
+}
+
+/// As [`unvalidated`], with the default rate limits.
+fn configuration(file: &Path) -> Result<Config, ConfigError> {
+    let mut config = unvalidated(file)?;
     let mut limits = RateLimitsConfig::default();
     // All simulated clients have the same address, so its usage would grow with the cluster.
     for class in [&mut limits.sends, &mut limits.writes, &mut limits.reads, &mut limits.threads] {

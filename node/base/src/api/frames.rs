@@ -96,6 +96,10 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "bool")]
         reload: Option<bool>,
+        /// True if you connected with `activity=watched`. An earlier release ignores that parameter, and rejects `watch` frames.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "bool")]
+        watched: Option<bool>,
     }
 }
 

@@ -9,9 +9,10 @@ use crate::fleet::FleetError;
 use crate::inbox::unexpected;
 use crate::send_socket::{Counted, kind};
 use messenger_client::{ClientError, CloseReason, Socket, SocketConfig};
+use messenger_proto::dormancy::WATCHED_THREADS_MAX;
 use messenger_proto::ids::{MessageId, ThreadId, UserId};
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
@@ -45,12 +46,14 @@ pub(super) struct Received {
     pub(super) revisions: Option<Revisions>,
     /// The users whose presence the current connection has reported.
     pub(super) announced: HashSet<String>,
+    /// The threads that the current connection watches. `None` if the server is of an earlier release, and sends all activity.
+    pub(super) watched: Option<Vec<String>>,
 }
 
 impl Received {
     pub(super) fn new(user: UserId) -> Self {
         let (newest, unread, own) = (HashMap::new(), HashMap::new(), HashMap::new());
-        Self { user, newest, unread, own, count: 0, revisions: None, announced: HashSet::new() }
+        Self { user, newest, unread, own, count: 0, revisions: None, announced: HashSet::new(), watched: None }
     }
 
     /// Removes the unread thread with the most recent message, and returns both.
@@ -106,7 +109,7 @@ impl Connection {
         received.borrow_mut().announced.clear();
         let known = received.borrow().revisions.as_ref().map(|revisions| revisions.resume_id.clone());
         let resume_id = Some(known.as_deref().unwrap_or("new"));
-        let socket = Counted::new(Socket::connect_resuming(config, resume_id).await?);
+        let socket = Counted::new(Socket::connect_watching(config, resume_id).await?);
         let ((frames, to_send), (confirm, confirmations)) = (mpsc::channel(1), mpsc::channel(1));
         let task = spawn_local(serve(socket, received, to_send, confirm));
         let mut connection = Self { frames, confirmations, task };
@@ -117,6 +120,17 @@ impl Connection {
     /// Writes a frame. If the connection has ended, the next wait returns its error.
     pub(super) async fn write(&self, frame: &Value) {
         let _ = self.frames.send(frame.to_string()).await;
+    }
+
+    /// Adds a thread to those that the connection watches, as the SDK does when it displays one.
+    pub(super) async fn watch(&self, received: &RefCell<Received>, thread: ThreadId) {
+        let frame = {
+            let (mut received, thread) = (received.borrow_mut(), thread.to_string());
+            let Some(watched) = received.watched.as_mut().filter(|watched| !watched.contains(&thread)) else { return };
+            watched.push(thread);
+            json!({"t": "watch", "thread_ids": watched[watched.len().saturating_sub(WATCHED_THREADS_MAX)..]})
+        };
+        self.write(&frame).await;
     }
 
     /// Acknowledges the remaining frames, and closes the socket.
@@ -152,6 +166,10 @@ async fn serve(
                 ack_due = ack_due.or(Some(Instant::now() + ACK_DELAY));
                 match kind(&text).as_ref() {
                     "msg" => received.borrow_mut().record(&text)?,
+                    "hello" => {
+                        let hello: Value = serde_json::from_str(&text).map_err(unexpected)?;
+                        received.borrow_mut().watched = (hello["watched"] == true).then(Vec::new);
+                    }
                     "presence" => received.borrow_mut().note(&text)?,
                     "caught_up" => {
                         received.borrow_mut().note(&text)?;

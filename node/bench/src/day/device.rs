@@ -296,6 +296,7 @@ impl<'a> Device<'a> {
     /// Sends the requests of a timeline. The device has opened the thread on an earlier day, and the thread has no pins.
     async fn open(&self, membership: &Membership) -> Result<(), FleetError> {
         let thread = membership.thread;
+        self.connection.as_ref().expect("a wake begins by connecting").watch(&self.received, thread).await;
         if !self.has_revisions() {
             self.get(&format!("/v1/threads/{thread}/pins")).await?;
         }
@@ -352,6 +353,7 @@ impl<'a> Device<'a> {
             frame["thread_id"] = json!(thread.to_string());
             frame["request_id"] = json!(self.client_seq);
             frame["idempotency_key"] = json!(fresh_key());
+            connection.watch(&self.received, thread).await;
             connection.write(&json!({"t": "typing", "thread_id": thread.to_string(), "stop": false})).await;
             connection.write(&frame).await;
             connection.confirmation().await?;

@@ -7,7 +7,7 @@
 use super::frames::{CLOSE_CODES, FROM_CLIENT, FROM_NODE, Frame};
 use super::served::ServedDocument;
 use super::{TOKEN, any_object, schemas};
-use crate::routes::connect::{HISTORY, LAST_SEEN, PATH, RESUME_ID};
+use crate::routes::connect::{ACTIVITY, HISTORY, LAST_SEEN, PATH, RESUME_ID};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use schemars::JsonSchema;
@@ -79,6 +79,7 @@ pub fn document() -> Value {
                     "last_seen_id": { "$ref": "#/components/schemas/MessageId", "description": LAST_SEEN },
                     "resume_id": { "type": "string", "description": RESUME_ID },
                     "history": { "type": "string", "description": HISTORY },
+                    "activity": { "type": "string", "enum": ["all", "watched"], "description": ACTIVITY },
                     "encoding": { "type": "string", "enum": ["text"] },
                 },
             } } },

@@ -8,7 +8,7 @@
 use super::schemas::{self, to};
 use crate::parse::said::{
     AppendFrame, AuthFrame, ClientAckFrame, DeliveredMarkFrame, PongFrame, PresenceStateFrame, ReadMarkFrame,
-    SendFrame, SubscribeFrame, TypingStateFrame,
+    SendFrame, SubscribeFrame, TypingStateFrame, WatchFrame,
 };
 use crate::routes::operation::Shape;
 use messenger_base::api::app_surfaces::{AppHomeFrame, AppPromptsFrame, AssistantFrame};
@@ -94,6 +94,7 @@ pub(super) const FROM_CLIENT: &[Frame] = &[
     frame::<TypingStateFrame>(),
     frame::<PresenceStateFrame>(),
     frame::<SubscribeFrame>(),
+    frame::<WatchFrame>(),
 ];
 
 /// Close codes and what they say.

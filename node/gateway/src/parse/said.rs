@@ -13,6 +13,7 @@ use super::send::NewMessage;
 use super::streams::NewChunk;
 use super::values::List;
 use messenger_base::api::frames::Kind;
+use messenger_proto::dormancy::WATCHED_THREADS_MAX;
 use messenger_proto::ids::{MessageId, ThreadId};
 use messenger_proto::limits::USER_THREADS_MAX_FOR_PAIRS;
 use messenger_service::actor::idempotency::IdempotencyKey;
@@ -99,6 +100,13 @@ said! {
     /// threads. To add threads, send a longer list; a thread that is added back resumes where the device stopped
     /// receiving it. A new connection receives all threads until it sends `subscribe`.
     "subscribe" => SubscribeFrame { pub thread_ids: List<ThreadId, 0, USER_THREADS_MAX_FOR_PAIRS> }
+}
+
+said! {
+    /// Names the threads that the client displays, replacing any earlier `watch`. A connection with `activity=watched` then
+    /// receives their typing indicators, and the presence of their members. Threads that you are not in are ignored. The frame has
+    /// no response, and no effect on other connections.
+    "watch" => WatchFrame { pub thread_ids: List<ThreadId, 0, WATCHED_THREADS_MAX> }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, JsonSchema)]

@@ -25,6 +25,11 @@ pub(crate) const RESUME_ID: &str = "Requests `revisions` in the `caught_up` fram
 pub(crate) const HISTORY: &str = "The `history` of your last `hello` or `reload` frame, optionally followed by a dot and \
     the greatest message id that you have seen. If the server has another history, a `reload` frame follows `hello`.";
 
+/// The description of `activity`.
+pub(crate) const ACTIVITY: &str = "With `watched`, the `typing`, `presence`, `user` and `device` frames are guaranteed only \
+    for the threads in your last `watch` frame. Connecting then skips the threads that have not changed. All other frames are \
+    unaffected. The default is `all`.";
+
 const CONNECT: Operation = Operation {
     path: "/v1/realtime",
     access: Access::Later,
@@ -38,6 +43,12 @@ const CONNECT: Operation = Operation {
         parameter::<MessageId>("last_seen_id", LAST_SEEN),
         parameter::<String>("resume_id", RESUME_ID),
         parameter::<String>("history", HISTORY),
+        Parameter {
+            name: "activity",
+            about: ACTIVITY,
+            shape: Shape::inline(|_| json_schema!({ "type": "string", "enum": ["all", "watched"] })),
+            is_required: false,
+        },
         Parameter {
             name: "encoding",
             about: "The frame encoding.",

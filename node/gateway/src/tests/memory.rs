@@ -87,6 +87,7 @@ impl Memory {
                 readable: false,
                 channel: false,
                 active_at: None,
+                mark: None,
             });
             self.apply(shard, plain(op)).unwrap();
         }

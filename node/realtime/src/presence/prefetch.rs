@@ -45,15 +45,15 @@ pub(crate) struct Prefetched {
 }
 
 impl Prefetch {
-    /// Starts collecting, unless that has started or ended before.
-    pub(crate) fn begin(&mut self, state: &UserStateAnswer) {
+    /// Starts collecting, unless that has started or ended before. `covers_all` is false if the lookup covers only watched threads.
+    pub(crate) fn begin(&mut self, state: &UserStateAnswer, covers_all: bool) {
         if matches!(self, Self::Awaited) {
             let hides = !state.privacy.hidden.is_empty();
             *self = Self::Collecting(Box::new(Prefetched {
                 read_at: Instant::now(),
                 blocks: state.blocks.clone(),
                 hides,
-                wants_contacts: !hides && state.index.threads.len() <= THREADS_MAX,
+                wants_contacts: covers_all && !hides && state.index.threads.len() <= THREADS_MAX,
                 threads: BTreeSet::new(),
                 contacts: BTreeSet::new(),
             }));
@@ -115,12 +115,13 @@ mod tests {
             privacy: PrivacyAnswer { hidden: Vec::new(), partly_hidden: Vec::new() },
             status: None,
             revisions: None,
+            omits_dormant: false,
         }
     }
 
     fn collected(threads: &[u8]) -> Prefetch {
         let mut prefetch = Prefetch::default();
-        prefetch.begin(&state());
+        prefetch.begin(&state(), true);
         for &id in threads {
             let users = vec![UserId::new(&format!("u{id}")).unwrap()];
             prefetch.add(vec![ThreadUsers { thread: ThreadId([id; 16]), users }]);
@@ -149,7 +150,7 @@ mod tests {
 
         let mut overtaken = Prefetch::default();
         overtaken.end();
-        overtaken.begin(&state());
+        overtaken.begin(&state(), true);
         assert!(overtaken.end().is_none());
     }
 }

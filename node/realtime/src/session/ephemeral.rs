@@ -49,7 +49,9 @@ impl Session {
         self.away.list()
     }
 
-    fn hears(&self, thread: ThreadId) -> bool {
+    /// Whether the device receives the thread's typing indicators and presence.
+    #[must_use]
+    pub fn hears(&self, thread: ThreadId) -> bool {
         let cursor =
             self.threads.get(&thread).filter(|cursor| cursor.stay != Stay::Over && !cursor.hidden && !cursor.requested);
         cursor.is_some_and(|cursor| !matches!(cursor.feed, Feed::Muted))

@@ -10,6 +10,7 @@ mod acks;
 mod behind;
 mod channels;
 mod cursor;
+mod dormant;
 mod ephemeral;
 mod former;
 mod frame;
@@ -47,6 +48,7 @@ const CONTRADICTIONS_MAX: u8 = 8;
 
 /// One connection of a device.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Session {
     user: UserId,
     device: DeviceId,
@@ -73,6 +75,7 @@ pub struct Session {
     /// `caught_up` also waits for a step outside the session.
     is_held: bool,
     is_replay_acked: bool,
+    omits_dormant: bool,
 }
 
 impl Session {
@@ -97,6 +100,7 @@ impl Session {
             began: false,
             is_held: false,
             is_replay_acked: false,
+            omits_dormant: false,
         }
     }
 
@@ -124,6 +128,9 @@ impl Session {
             for thread in missing {
                 self.lost(thread);
             }
+            for (thread, source_seq) in left {
+                self.left_unfollowed(*thread, *source_seq);
+            }
         }
         self.catch_up();
     }
@@ -135,7 +142,7 @@ impl Session {
             Some(cursor) if cursor.source_seq >= source_seq => {}
             Some(cursor) if matches!(cursor.feed, Feed::Muted) => self.remove(thread),
             Some(_) => self.lost(thread),
-            None => {}
+            None => self.left_unfollowed(thread, source_seq),
         }
         self.catch_up();
     }

@@ -12,6 +12,7 @@ mod recorded;
 mod renewal;
 mod requests;
 mod standing;
+mod watching;
 
 use super::hints::Hints;
 use super::inbound::RequestId;
@@ -23,6 +24,7 @@ use super::sends::Sends;
 use super::timers::{Due, Timers};
 use super::transport::Transport;
 use super::typists::Typists;
+use super::watched::Watched;
 use super::wire::{BURST, Close, Heard, WireEvent};
 use super::work::{Done, Work};
 use crate::mailbox::{CloseReason, Mail, Mailbox, Owner, Proof};
@@ -72,6 +74,8 @@ pub(super) struct Connection {
     appends: appends::Appends,
     timers: Timers,
     hints: Hints,
+    /// Set if the client has connected with `activity=watched`.
+    watched: Option<Box<Watched>>,
     typists: Typists,
     told: Told,
     pace: Pace,
@@ -129,6 +133,7 @@ impl Connection {
             appends: appends::Appends::default(),
             timers: Timers::new(now, expires, node.tuning()).aligned(node.tuning()),
             hints: Hints::default(),
+            watched: None,
             typists: Typists::default(),
             told: Told::default(),
             pace: Pace::new(now),
@@ -279,14 +284,16 @@ impl Connection {
         let now = Instant::now();
         self.replay.retry(&mut self.session, now);
         self.send_out();
+        self.check_watched();
         let idle = self.wire.is_clear() && self.session.pending() == 0;
         self.replay.start(&self.node, &mut self.session, &self.mailbox, &self.hints.prefetch, idle, &mut self.work);
         if self.session.is_caught_up()
             && self.wire.wants_presence()
             && let Some(greeting) = self.hints.begin_greeting()
         {
-            self.greet(greeting);
+            self.greet(greeting, self.presence_threads());
         }
+        self.greet_watched();
         if let Some(greeting) = self.hints.begin_completion() {
             self.complete_greeting(greeting);
         }
@@ -398,6 +405,7 @@ impl Connection {
             Done::Registered | Done::Noted { outcome: Ok(()), .. } => {}
             Done::Indexed(state) => self.indexed(state, now),
             Done::Listed => self.session.hold_caught_up(false),
+            Done::Checked(threads) => self.checked(threads),
             Done::Listening(threads) => self.replay.listening(&mut self.session, threads),
             Done::Turn(turn) => self.replay.admitted(Some(turn)),
             Done::Resumed(answered, contacts) => {

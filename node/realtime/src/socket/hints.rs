@@ -90,6 +90,18 @@ impl Hints {
         Some(self.greetings)
     }
 
+    /// Whether the device is shown presence, and no lookup is pending.
+    pub(super) fn is_open(&self) -> bool {
+        matches!(self.greeting, Greeting::Open)
+    }
+
+    /// Starts a further lookup, and returns its number. Call it only if [`Self::is_open`].
+    pub(super) fn greet_again(&mut self) -> u32 {
+        self.greeting = Greeting::UnderWay(Held::new());
+        self.greetings = self.greetings.wrapping_add(1);
+        self.greetings
+    }
+
     /// What came for the device: gives what it is to be shown now.
     pub(super) fn take(&mut self, frame: Arc<EphemeralFrame>) -> Option<Arc<EphemeralFrame>> {
         if matches!(frame.kind, EphemeralKind::Blocked | EphemeralKind::BlockedBy | EphemeralKind::Privacy) {

@@ -10,7 +10,7 @@ use messenger_gateway::parse::input::{Complaint, Object, text};
 use messenger_gateway::parse::read::Members;
 use messenger_gateway::parse::said::{
     AppendFrame, AuthFrame, ClientAckFrame, DeliveredMarkFrame, DeviceStatus, PongFrame, PresenceStateFrame,
-    ReadMarkFrame, SendFrame, SubscribeFrame, TypingStateFrame,
+    ReadMarkFrame, SendFrame, SubscribeFrame, TypingStateFrame, WatchFrame,
 };
 use messenger_gateway::parse::send::SendRequest;
 use messenger_gateway::parse::values::List;
@@ -36,6 +36,7 @@ pub(super) enum Inbound {
     Read { thread: ThreadId, up_to: MessageId },
     Delivered { thread: ThreadId, up_to: MessageId },
     Subscribe(BTreeSet<ThreadId>),
+    Watch(BTreeSet<ThreadId>),
     Typing { thread: ThreadId, stop: bool },
     Presence { away: bool },
     Auth(String),
@@ -52,6 +53,7 @@ impl Inbound {
             Self::Read { .. } => ReadMarkFrame::T,
             Self::Delivered { .. } => DeliveredMarkFrame::T,
             Self::Subscribe(_) => SubscribeFrame::T,
+            Self::Watch(_) => WatchFrame::T,
             Self::Typing { .. } => TypingStateFrame::T,
             Self::Presence { .. } => PresenceStateFrame::T,
             Self::Auth(_) => AuthFrame::T,
@@ -91,6 +93,9 @@ pub(super) fn parse(frame: &str) -> (RequestId, Result<Inbound, ApiError>) {
         Some(SubscribeFrame::T) => read(&mut object, |SubscribeFrame { thread_ids: List(threads) }| {
             Inbound::Subscribe(threads.into_iter().collect())
         }),
+        Some(WatchFrame::T) => {
+            read(&mut object, |WatchFrame { thread_ids: List(threads) }| Inbound::Watch(threads.into_iter().collect()))
+        }
         Some(_) => return (request_id, Err(ApiError::field("t", "is not a known frame type"))),
         None => None,
     };
@@ -134,8 +139,19 @@ mod tests {
     use std::time::{Duration, Instant};
 
     /// Every kind of frame that is read.
-    const KINDS: [&str; 10] =
-        ["auth", "client_ack", "pong", "send", "read", "delivered", "typing", "presence", "subscribe", "append"];
+    const KINDS: [&str; 11] = [
+        "auth",
+        "client_ack",
+        "pong",
+        "send",
+        "read",
+        "delivered",
+        "typing",
+        "presence",
+        "subscribe",
+        "append",
+        "watch",
+    ];
 
     /// Valid frames, cut, spliced and mistyped, for `FUZZ_SECONDS` (1 unless set) from `FUZZ_SEED` (random unless set).
     #[test]
@@ -203,6 +219,7 @@ mod tests {
             serde_json::json!({"t": "presence", "status": "away"}),
             serde_json::json!({"t": "subscribe", "thread_ids": [thread]}),
             serde_json::json!({"t": "append", "thread_id": thread, "id": id, "offset": 3, "text": "more"}),
+            serde_json::json!({"t": "watch", "thread_ids": [thread]}),
         ]
     }
 

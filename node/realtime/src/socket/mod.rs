@@ -23,6 +23,7 @@ mod timers;
 mod transport;
 mod typists;
 mod upgrade;
+mod watched;
 mod wire;
 mod work;
 
@@ -52,6 +53,10 @@ pub struct Tuning {
     pub close: Duration,
     /// How long what a client asks for may take.
     pub request: Duration,
+    /// How long a thread must stay unchanged after a replay to become dormant. It covers the storing of the device's position.
+    pub idle: Duration,
+    /// How long a thread stays active after a change has ended its dormancy. It bounds the writes for a thread that is in use.
+    pub active: Duration,
 }
 
 impl Default for Tuning {
@@ -63,6 +68,8 @@ impl Default for Tuning {
             stall: Duration::from_secs(30),
             close: Duration::from_secs(2),
             request: Duration::from_secs(5),
+            idle: Duration::from_secs(5),
+            active: Duration::from_hours(4),
         }
     }
 }

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use messenger_base::auth::Identity;
 use messenger_proto::changed::Collection;
 use messenger_proto::command::Bearer;
+use messenger_proto::dormancy::OmitDormant;
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_router::Topic;
 use messenger_service::devices::sessions;
@@ -23,9 +24,15 @@ use std::sync::Arc;
 const TOLD_MAX: usize = 16;
 
 /// Reads the user's threads, blocks and device status, once the subscription to their changes is active.
-pub(super) async fn ask(node: Realtime, user: UserId, device: DeviceId, mailbox: Arc<Mailbox>) -> Done {
+pub(super) async fn ask(
+    node: Realtime,
+    user: UserId,
+    device: DeviceId,
+    dormant: Option<OmitDormant>,
+    mailbox: Arc<Mailbox>,
+) -> Done {
     node.hub().listen(vec![Topic::User(user.clone())], &mailbox).await;
-    let state = sessions::user_state(node.router(), user.clone(), device, node.now(), deadline()).await;
+    let state = sessions::user_state(node.router(), user.clone(), device, dormant, node.now(), deadline()).await;
     node.unavailable().note(node.shard_of_user(&user), state.as_ref().err());
     Done::Indexed(state)
 }

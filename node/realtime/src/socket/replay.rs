@@ -19,6 +19,7 @@ use crate::presence::prefetch::Prefetch;
 use crate::session::{Resumed, Session};
 use crate::{Realtime, encode, turns};
 use messenger_admission::overload::Turn;
+use messenger_proto::dormancy::{DormancyRequest, OmitDormant};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
@@ -26,7 +27,8 @@ use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThrea
 use messenger_proto::rpc::Backoff;
 use messenger_proto::slot::Slot;
 use messenger_router::Topic;
-use messenger_service::devices::sessions;
+use messenger_service::devices::sessions::{self, Extras};
+use messenger_service::threads::dormancy;
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -79,6 +81,7 @@ pub(super) struct Replay {
     device: DeviceId,
     last_seen: Option<MessageId>,
     index: Asking,
+    dormant: DormantThreads,
     queue_state: QueueState,
     preparation: Preparation,
     /// The time of the last call to [`Replay::start`].
@@ -90,6 +93,17 @@ pub(super) struct Replay {
     retry: Option<Instant>,
     failures: u32,
     pub(super) gaps: Gaps,
+}
+
+/// What a replay does about dormant threads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum DormantThreads {
+    /// It follows them like any other thread.
+    Followed,
+    /// It requests an index without them.
+    Omitted,
+    /// It has received such an index, so the idle threads of the first replay are not dormant yet.
+    Created,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -116,6 +130,7 @@ impl Replay {
             device,
             last_seen,
             index: Asking::Queued,
+            dormant: DormantThreads::Followed,
             queue_state: QueueState::Idle,
             preparation: Preparation::default(),
             started_at: None,
@@ -125,6 +140,18 @@ impl Replay {
             retry: None,
             failures: 0,
             gaps: Gaps::default(),
+        }
+    }
+
+    /// Skips the dormant threads.
+    pub(super) fn omit_dormant(&mut self) {
+        self.dormant = DormantThreads::Omitted;
+    }
+
+    /// Records whether the user's shard has omitted the dormant threads. If it has not, any idle thread may be dormant already.
+    pub(super) fn expect_idle(&mut self, is_omitted: bool) {
+        if self.dormant != DormantThreads::Followed {
+            self.dormant = if is_omitted { DormantThreads::Created } else { DormantThreads::Omitted };
         }
     }
 
@@ -198,15 +225,20 @@ impl Replay {
         }
         if matches!(self.queue_state, QueueState::Admitted { is_spent: false, .. }) {
             if idle && self.wants_batch(session, now) {
+                let finds_idle = self.dormant == DormantThreads::Created && !session.is_caught_up();
+                let active_ms = finds_idle.then(|| node.tuning().active.as_millis() as u64);
+                let extras = Extras { contacts_max: prefetch.contacts_wanted(), active_ms };
                 for (shard, query) in self.queries(&shard_of, session, now) {
-                    work.push(Box::pin(resume(node.clone(), shard, query, prefetch.contacts_wanted())));
+                    work.push(Box::pin(resume(node.clone(), shard, query, extras)));
                 }
             }
             if self.wants_index() {
                 self.index = Asking::UnderWay;
                 self.preparation.start(!self.unavailable.contains(node.shard_of_user(&self.user)), now);
                 let (user, device) = (self.user.clone(), self.device.clone());
-                work.push(Box::pin(notices::ask(node.clone(), user, device, Arc::clone(mailbox))));
+                let history = dormancy::history(node.router()).filter(|_| self.dormant != DormantThreads::Followed);
+                let dormant = history.map(|history| OmitDormant { history, last_seen: self.last_seen });
+                work.push(Box::pin(notices::ask(node.clone(), user, device, dormant, Arc::clone(mailbox))));
             }
         }
         self.release_turn(now);
@@ -399,10 +431,15 @@ async fn listen(node: Realtime, threads: Vec<ThreadId>, mailbox: Arc<Mailbox>) -
     Done::Listening(threads)
 }
 
-async fn resume(node: Realtime, shard: ShardId, query: ResumeQuery, contacts_max: u32) -> Done {
+async fn resume(node: Realtime, shard: ShardId, query: ResumeQuery, extras: Extras) -> Done {
     let threads = query.threads.iter().map(|from| from.thread).collect();
-    let (outcome, contacts) = match sessions::resume(node.router(), query, contacts_max, deadline()).await {
-        Ok(answer) => (Ok(answer.resumed), answer.contacts),
+    let (user, device, last_seen) = (query.user.clone(), query.device.clone(), query.last_seen);
+    let (outcome, contacts) = match sessions::resume(node.router(), query, extras, deadline()).await {
+        Ok(answer) => {
+            let request = |idle| DormancyRequest { idle, user: user.clone(), device: device.clone(), last_seen };
+            node.dormancy().request(answer.idle.into_iter().map(request));
+            (Ok(answer.resumed), answer.contacts)
+        }
         Err(refusal) => (Err(refusal), Vec::new()),
     };
     Done::Resumed(Answered { shard, threads, outcome }, contacts)

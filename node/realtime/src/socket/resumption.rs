@@ -100,9 +100,7 @@ impl Resumption {
 
 /// Converts between a stored id and the one that the client sees.
 fn history_mask(node: &Realtime) -> u64 {
-    node.router()
-        .with_record(ClusterState::history_stamp)
-        .map_or(0, |stamp| stamp.run.0 ^ stamp.timeline.0.rotate_left(32))
+    node.router().with_record(ClusterState::history_id)
 }
 
 fn view(resume_id: String, stored: Revisions) -> RevisionsView {

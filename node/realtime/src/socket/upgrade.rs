@@ -59,6 +59,8 @@ pub(super) struct Ask {
     last_seen: Option<MessageId>,
     resumption: Resumption,
     history: Option<HistoryPosition>,
+    /// The client passed `activity=watched`.
+    is_watched: bool,
     /// Whether the subprotocol is to be named in the answer.
     protocol: bool,
     /// Where it comes from.
@@ -263,6 +265,7 @@ fn params(uri: &Uri) -> Result<Ask, ApiError> {
                 history = value.parse().ok();
                 history.is_none().then_some("must be a history token, optionally followed by a dot and a message id")
             }
+            "activity" if value != "all" && value != "watched" => Some("must be all or watched"),
             "encoding" if value != "text" => Some("must be text"),
             _ => None,
         };
@@ -270,7 +273,9 @@ fn params(uri: &Uri) -> Result<Ask, ApiError> {
     }
     let resume_id = pairs.iter().find(|(name, _)| name == "resume_id");
     let resumption = resume_id.map(|(_, id)| Resumption::Requested(id.parse().ok())).unwrap_or_default();
-    let ask = Ask { identity: None, device, last_seen, resumption, history, protocol: false, address: None };
+    let is_watched = pairs.iter().any(|(name, value)| name == "activity" && value == "watched");
+    let ask =
+        Ask { identity: None, device, last_seen, resumption, history, is_watched, protocol: false, address: None };
     if errors.is_empty() { Ok(ask) } else { Err(ApiError::fields(errors)) }
 }
 
@@ -292,7 +297,7 @@ async fn open(
 ) -> Option<(Box<Connection>, Option<Reload>)> {
     let upgraded = tokio::time::timeout(UPGRADE_TIME, on_upgrade).await.ok()?.ok()?;
     let mut wire = Wire::new(upgraded);
-    let Ask { identity, device, last_seen, resumption, history, address, .. } = ask;
+    let Ask { identity, device, last_seen, resumption, history, is_watched, address, .. } = ask;
     let identity = match identity {
         Some(identity) => identity,
         None => first_frame(&node, &mut wire, device.as_ref(), address).await?,
@@ -316,6 +321,9 @@ async fn open(
     }
     let mut connection = Box::new(Connection::new(node, identity, address, last_seen, Transport::Socket(wire)));
     connection.resumption = resumption;
+    if is_watched {
+        connection.limit_activity();
+    }
     Some((connection, reload))
 }
 

@@ -39,6 +39,8 @@ pub(super) enum Done {
     Indexed(Result<Box<UserStateAnswer>, Refusal>),
     /// The attempt to add a new device to its user's list has ended.
     Listed,
+    /// The user is in these threads, among those that the client has named.
+    Checked(Vec<ThreadId>),
     /// The streams carry these threads.
     Listening(Vec<ThreadId>),
     /// A shard has responded to a resume, with the contacts that were requested.

@@ -10,6 +10,7 @@ pub(crate) mod described_frames;
 mod device;
 mod devices;
 mod dismissal;
+mod dormancy;
 mod envelopes;
 mod ephemeral;
 mod faults;

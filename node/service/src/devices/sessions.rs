@@ -6,12 +6,14 @@
 use crate::actor::idempotency::Origin;
 use futures_util::future::join_all;
 use messenger_proto::command::{Acknowledge, Acknowledgement, Bearer};
+use messenger_proto::dormancy::OmitDormant;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::ids::{DeviceId, Millis, ThreadId, UserId};
 use messenger_proto::keys::{DeviceStatusQuery, ListDevice};
 use messenger_proto::limits::DEPARTURE_RETENTION;
 use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery};
 use messenger_proto::request::{CommandHeader, ShardQuery};
+use messenger_proto::service_accounts::SharedThreadsQuery;
 use messenger_proto::slot::Slot;
 use messenger_proto::user_state::{SetResumeId, UserStateAnswer, UserStateQuery, WakeAnswer, WakeQuery};
 use messenger_router::{Group, Router};
@@ -26,12 +28,26 @@ pub async fn user_state(
     router: &Router,
     user: UserId,
     device: DeviceId,
+    dormant: Option<OmitDormant>,
     now: Millis,
     deadline: Instant,
 ) -> Result<Box<UserStateAnswer>, Refusal> {
     let retention = u64::try_from(DEPARTURE_RETENTION.as_millis()).unwrap_or(u64::MAX);
     let left_since = Some(Millis(now.0.saturating_sub(retention)));
-    router.ask(UserStateQuery { user, left_since, accepted: false, device: Some(device) }, deadline).await
+    router.ask(UserStateQuery { user, left_since, accepted: false, device: Some(device), dormant }, deadline).await
+}
+
+/// Returns those of some threads that a user is in.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn own_threads(
+    router: &Router,
+    user: UserId,
+    threads: Vec<ThreadId>,
+    deadline: Instant,
+) -> Result<Vec<ThreadId>, Refusal> {
+    Ok(router.ask(SharedThreadsQuery { user, threads, accepted: false }, deadline).await?.threads)
 }
 
 /// Returns whether a device is listed, deleted or suspended.
@@ -79,7 +95,16 @@ pub async fn set_resume_id(
 /// # Errors
 /// The shard's refusal.
 pub async fn missed(router: &Router, query: ResumeQuery, deadline: Instant) -> Result<ResumeAnswer, Refusal> {
-    Ok(read_missed(router, query, 0, deadline).await?.resumed)
+    Ok(read_missed(router, query, Extras::default(), deadline).await?.resumed)
+}
+
+/// What a resume returns in addition to the events. The fields are those of [`WakeQuery`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Extras {
+    /// The most contacts per shard.
+    pub contacts_max: u32,
+    /// Requests the idle threads.
+    pub active_ms: Option<u64>,
 }
 
 fn slot_of(from: &ResumeFrom) -> Slot {
@@ -89,7 +114,7 @@ fn slot_of(from: &ResumeFrom) -> Slot {
 async fn read_missed(
     router: &Router,
     query: ResumeQuery,
-    contacts_max: u32,
+    extras: Extras,
     deadline: Instant,
 ) -> Result<WakeAnswer, Refusal> {
     let ResumeQuery { user, device, threads, last_seen, max_bytes } = query;
@@ -98,13 +123,16 @@ async fn read_missed(
         let max_bytes = (u64::from(max_bytes) * threads.len() as u64).div_ceil(all as u64) as u32;
         ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes }
     };
-    let answers = if contacts_max > 0 {
-        let wake = |threads: Vec<ResumeFrom>| WakeQuery { resume: part(threads), contacts_max };
-        router.ask_grouped(threads, slot_of, wake, deadline).await
-    } else {
+    let answers = if extras == Extras::default() {
+        let plain = |resumed| WakeAnswer { resumed, contacts: Vec::new(), idle: Vec::new() };
         let answers = router.ask_grouped(threads, slot_of, part, deadline).await;
-        answers.into_iter().map(|answer| answer.map(|resumed| WakeAnswer { resumed, contacts: Vec::new() })).collect()
+        answers.into_iter().map(|answer| answer.map(plain)).collect()
+    } else {
+        let Extras { contacts_max, active_ms } = extras;
+        let wake = |threads: Vec<ResumeFrom>| WakeQuery { resume: part(threads), contacts_max, active_ms };
+        router.ask_grouped(threads, slot_of, wake, deadline).await
     };
+    let mut idle = Vec::new();
     let (mut resumed, mut gaps, mut contacts, mut failure) = (Vec::new(), Vec::new(), Vec::new(), None);
     for answer in answers {
         match answer {
@@ -112,28 +140,28 @@ async fn read_missed(
                 resumed.extend(answer.resumed.threads);
                 gaps.extend(answer.resumed.gaps);
                 contacts.extend(answer.contacts);
+                idle.extend(answer.idle);
             }
             Err(refusal) => failure = Some(refusal),
         }
     }
     match failure {
         Some(refusal) if resumed.is_empty() => Err(refusal),
-        _ => Ok(WakeAnswer { resumed: ResumeAnswer { threads: resumed, gaps }, contacts }),
+        _ => Ok(WakeAnswer { resumed: ResumeAnswer { threads: resumed, gaps }, contacts, idle }),
     }
 }
 
-/// As [`missed`], and records the device's gaps in cold history. The response omits a thread whose gap could not be recorded. It has
-/// up to `contacts_max` contacts per shard.
+/// As [`missed`], and records the device's gaps in cold history. The response omits a thread whose gap could not be recorded.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn resume(
     router: &Router,
     query: ResumeQuery,
-    contacts_max: u32,
+    extras: Extras,
     deadline: Instant,
 ) -> Result<WakeAnswer, Refusal> {
-    let WakeAnswer { resumed, contacts } = read_missed(router, query, contacts_max, deadline).await?;
+    let WakeAnswer { resumed, contacts, idle } = read_missed(router, query, extras, deadline).await?;
     let ResumeAnswer { mut threads, gaps } = resumed;
     let changes: Vec<_> = gaps.iter().filter(|gap| gap.rewinds || gap.opens.is_some()).cloned().collect();
     let updates: Vec<_> =
@@ -146,7 +174,7 @@ pub async fn resume(
             return Err(refusal);
         }
     }
-    Ok(WakeAnswer { resumed: ResumeAnswer { threads, gaps }, contacts })
+    Ok(WakeAnswer { resumed: ResumeAnswer { threads, gaps }, contacts, idle })
 }
 
 /// Records acknowledgements as one log entry in each of their shards. Repeating them changes nothing.

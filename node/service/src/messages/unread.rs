@@ -6,7 +6,8 @@
 //! them, the summary is marked as partial; if no shard responds, the request fails.
 
 use crate::actor::Actor;
-use crate::threads;
+use crate::threads::{self, WorkingSet};
+use messenger_proto::dormancy::{DormantUnread, DormantUnreadQuery};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::ThreadId;
 use messenger_proto::inbox::ThreadState;
@@ -46,10 +47,17 @@ pub struct UnreadSummary {
 /// The refusal of the actor's shard, or of a thread's shard if none of them responds.
 pub async fn summary(actor: Actor<'_>) -> Result<UnreadSummary, Refusal> {
     let viewer = &actor.identity.user;
-    let own = threads::working_set(actor).await?;
+    let (own, dormant) = if let history @ Some(_) = threads::dormancy::history(actor.router) {
+        let DormantUnread { active, unread } = actor.ask(DormantUnreadQuery { user: viewer.clone(), history }).await?;
+        (WorkingSet::of(active), unread)
+    } else {
+        (threads::working_set(actor).await?, Vec::new())
+    };
     let actor = Actor { deadline: actor.deadline.min(Instant::now() + SHARD_TIME), ..actor };
     let query = |threads| UnreadQuery { viewer: viewer.clone(), threads };
-    let summary = combine(threads::ask_shards(actor, &own.threads, query).await)?;
+    let mut answers = threads::ask_shards(actor, &own.threads, query).await;
+    answers.extend((!dormant.is_empty()).then_some(Ok(UnreadAnswer { threads: dormant, partial: false })));
+    let summary = combine(answers)?;
     Ok(UnreadSummary { partial: summary.partial || own.is_partial, ..summary })
 }
 

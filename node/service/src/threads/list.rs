@@ -3,10 +3,11 @@
 //! Owns: reading a user's thread index within the bounds that service accounts need, and querying the shards of its threads.
 //! Must not know: cursors, or how an ordinary user's list is sorted.
 
-use super::groups;
+use super::{dormancy, groups};
 use crate::actor::Actor;
 use messenger_erased::boxed;
 use messenger_proto::compliance::{JOINED_THREADS_MAX, JoinedThreadsQuery};
+use messenger_proto::dormancy::{DormantPage, DormantPageRequest};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
@@ -28,6 +29,12 @@ pub(crate) struct WorkingSet {
     pub(crate) threads: Vec<ThreadId>,
     /// The user is a service account with too many threads, and these are the most recently active.
     pub(crate) is_partial: bool,
+}
+
+impl WorkingSet {
+    pub(crate) fn of(answer: UserThreadsAnswer) -> Self {
+        Self { is_partial: answer.is_partial, threads: ids(answer) }
+    }
 }
 
 /// The actor's threads, for a result that reports whether it is partial.
@@ -53,7 +60,7 @@ pub async fn accepted_by(actor: Actor<'_>, user: &UserId) -> Result<Vec<ThreadId
 
 async fn read(actor: Actor<'_>, user: &UserId, accepted: bool) -> Result<WorkingSet, Refusal> {
     let answer = actor.ask(UserThreadsQuery { user: user.clone(), left_since: None, accepted }).await?;
-    Ok(WorkingSet { is_partial: answer.is_partial, threads: ids(answer) })
+    Ok(WorkingSet::of(answer))
 }
 
 fn ids(answer: UserThreadsAnswer) -> Vec<ThreadId> {
@@ -117,8 +124,8 @@ pub async fn shared(actor: Actor<'_>, other: &UserId, accepted: bool) -> Result<
 /// The threads from which a page of the actor's list is made.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Listed {
-    /// All of the actor's threads, in order of id. The caller filters and sorts them.
-    All(Vec<ThreadId>),
+    /// All active threads and the next dormant ones. The caller filters the active ones, and sorts both.
+    All(DormantPage),
     /// The page of a large service account. It can be short or empty without being the last.
     Page {
         /// Most recently active first.
@@ -128,21 +135,36 @@ pub enum Listed {
     },
 }
 
-/// Returns the threads for a page of up to `limit` rows. `after` is the end of the previous page.
+/// Where a page of the list starts.
+#[derive(Debug, Clone)]
+pub struct PageStart {
+    /// The end of the previous page.
+    pub after: Option<ThreadActivity>,
+    /// The position of a thread with later activity may differ from its position when the first page was read.
+    pub settled_until: Millis,
+}
+
+/// Returns the threads for a page of up to `limit` rows.
 ///
 /// # Errors
 /// A shard's refusal.
 pub async fn listed(
     actor: Actor<'_>,
     selection: (ThreadList, Option<&ThreadFilter>),
-    after: Option<ThreadActivity>,
+    PageStart { after, settled_until }: PageStart,
     limit: usize,
 ) -> Result<Listed, Refusal> {
     let user = &actor.identity.user;
     let examined = if selection.1.is_some() { SORTED_THREADS_MAX } else { SORTED_THREADS_MAX.min(limit + 1) };
-    let query = ListedThreadsQuery { user: user.clone(), list: selection.0, after, limit: examined as u32 };
+    let dormant = dormancy::history(actor.router).filter(|_| selection.1.is_none()).map(|history| DormantPageRequest {
+        history,
+        device: actor.identity.device.clone(),
+        active_until: settled_until,
+    });
+    let query = ListedThreadsQuery { user: user.clone(), list: selection.0, after, limit: examined as u32, dormant };
     let mut next = match actor.ask(query).await? {
-        ListedThreads::All(all) => return Ok(Listed::All(ids(all))),
+        ListedThreads::All(all) => return Ok(Listed::All(DormantPage { active: ids(all), ..DormantPage::default() })),
+        ListedThreads::Divided(page) => return Ok(Listed::All(page)),
         ListedThreads::Next(next) => next.threads,
     };
     let mut end = next.last().filter(|_| next.len() == examined).cloned();
@@ -184,8 +206,25 @@ pub async fn summaries(actor: Actor<'_>, threads: &[ThreadId]) -> Result<Vec<Thr
     Ok(in_order(answers, threads))
 }
 
+/// As [`summaries`], but reads only the rows that are not in `known`.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn complete_rows(
+    actor: Actor<'_>,
+    threads: &[ThreadId],
+    mut known: Vec<ThreadSummary>,
+) -> Result<Vec<ThreadSummary>, Refusal> {
+    let have: HashSet<ThreadId> = known.iter().map(|row| row.thread.id).collect();
+    let missing: Vec<ThreadId> = threads.iter().copied().filter(|thread| !have.contains(thread)).collect();
+    if !missing.is_empty() {
+        known.extend(summaries(actor, &missing).await?);
+    }
+    Ok(in_order(known, threads))
+}
+
 /// Selects the rows of `threads`, in that order.
-pub fn in_order(rows: impl IntoIterator<Item = ThreadSummary>, threads: &[ThreadId]) -> Vec<ThreadSummary> {
+fn in_order(rows: impl IntoIterator<Item = ThreadSummary>, threads: &[ThreadId]) -> Vec<ThreadSummary> {
     let mut found: HashMap<_, _> = rows.into_iter().map(|row| (row.thread.id, row)).collect();
     threads.iter().filter_map(|thread| found.remove(thread)).collect()
 }

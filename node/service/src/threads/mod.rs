@@ -4,6 +4,7 @@
 //! Must not know: how a thread is shown.
 
 mod creation;
+pub mod dormancy;
 pub mod groups;
 pub mod inbox;
 mod list;
@@ -12,8 +13,8 @@ pub mod thread_exports;
 pub mod thread_invites;
 pub mod thread_limits;
 
-pub use list::{Listed, accepted_by, active, all_of, in_order, listed, of_user, shared, summaries};
-pub(crate) use list::{ask_shards, index, working_set};
+pub use list::{Listed, PageStart, accepted_by, active, all_of, complete_rows, listed, of_user, shared, summaries};
+pub(crate) use list::{WorkingSet, ask_shards, index, working_set};
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};

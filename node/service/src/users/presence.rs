@@ -34,7 +34,7 @@ pub struct Audience {
 /// # Errors
 /// The shard's refusal.
 pub async fn audience(router: &Router, user: &UserId, deadline: Instant) -> Result<Audience, Refusal> {
-    let query = UserStateQuery { user: user.clone(), left_since: None, accepted: true, device: None };
+    let query = UserStateQuery { user: user.clone(), left_since: None, accepted: true, device: None, dormant: None };
     let UserStateAnswer { index, privacy, blocks: away, .. } = *router.ask(query, deadline).await?;
     let threads = index.threads.into_iter().map(|row| row.thread).collect();
     let hidden_part = privacy.partly_hidden.first().map(|hidden| hidden.part);

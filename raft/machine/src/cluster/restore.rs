@@ -155,6 +155,8 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | MemberSnapshotDueKey::TAG
             | UserThreadKey::TAG
             | RecentThreadKey::TAG
+            | rows::dormant_member::DormantMemberKey::TAG
+            | rows::dormant_summary::DormantSummaryKey::TAG
             | FormerThreadKey::TAG
             | DepartureKey::TAG
             | BegunThreadKey::TAG
@@ -172,7 +174,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             go_on(&mut step.shard, was);
         }
         Some(HeadKey::TAG) => {
-            let mut head = HeadRow { tracked: Vec::new(), ..rows::decode::<HeadKey>(value)? };
+            let mut head = HeadRow { tracked: Vec::new(), dormancy: None, ..rows::decode::<HeadKey>(value)? };
             head.skip_to(Seq(advanced(step, head.seq.0, skip)));
             step.put(&HeadKey::decode(&key)?, &head);
         }

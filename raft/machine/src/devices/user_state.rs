@@ -6,6 +6,7 @@
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
+use crate::threads::{dormancy, dormant_index, list};
 use crate::users::revisions;
 use messenger_proto::ids::Millis;
 use messenger_proto::keys::DeviceStatusQuery;
@@ -20,9 +21,13 @@ impl Lookup for UserStateQuery {
         let status = self.device.clone().map(|device| DeviceStatusQuery { user: user(), device, holder: None });
         let blocks = BlocksQuery { user: user() }.look_up(tables, now)?;
         let revisions = self.device.as_ref().map(|device| revisions::of(tables, &self.user, device, blocks.version));
+        let omitted = self.device.as_ref().zip(self.dormant);
         Ok(Box::new(UserStateAnswer {
             revisions: revisions.transpose()?.flatten(),
-            index: index.look_up(tables, now)?,
+            index: list::user_threads(tables, &index, |entry| {
+                !omitted.is_some_and(|(device, omit)| dormant_index::is_caught_up(entry, device, omit))
+            })?,
+            omits_dormant: omitted.is_some(),
             blocks,
             privacy: PrivacyQuery { users: vec![user()], viewer: None }.look_up(tables, now)?,
             status: status.map(|query| query.look_up(tables, now)).transpose()?,
@@ -33,10 +38,24 @@ impl Lookup for UserStateQuery {
 impl Lookup for WakeQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<WakeAnswer, Stop> {
         let resumed = self.resume.look_up(tables, now)?;
-        let shared = resumed.threads.iter().filter(|thread| !(thread.requested || thread.hidden || thread.left));
-        let threads = shared.map(|thread| thread.thread).collect();
-        let members = PresenceMembersQuery { viewer: self.resume.user.clone(), threads, limit: self.contacts_max };
-        Ok(WakeAnswer { contacts: members.look_up(tables, now)?.threads, resumed })
+        let (mut contacts, mut idle) = (Vec::new(), Vec::new());
+        if self.contacts_max > 0 {
+            let shared = resumed.threads.iter().filter(|thread| !(thread.requested || thread.hidden || thread.left));
+            let threads = shared.map(|thread| thread.thread).collect();
+            let members = PresenceMembersQuery { viewer: self.resume.user.clone(), threads, limit: self.contacts_max };
+            contacts = members.look_up(tables, now)?.threads;
+        }
+        if let Some(active_ms) = self.active_ms {
+            for thread in &resumed.threads {
+                idle.extend(dormancy::idle(
+                    tables,
+                    &self.resume.user,
+                    thread,
+                    Millis(now.0.saturating_sub(active_ms)),
+                )?);
+            }
+        }
+        Ok(WakeAnswer { resumed, contacts, idle })
     }
 
     fn conceal(&self, answer: &mut WakeAnswer, now: Millis) {
@@ -44,8 +63,8 @@ impl Lookup for WakeQuery {
     }
 
     fn answerable(self, tables: &dyn Tables) -> Result<Option<Self>, TableError> {
-        let Self { resume, contacts_max } = self;
-        Ok(resume.answerable(tables)?.map(|resume| Self { resume, contacts_max }))
+        let Self { resume, contacts_max, active_ms } = self;
+        Ok(resume.answerable(tables)?.map(|resume| Self { resume, contacts_max, active_ms }))
     }
 }
 
@@ -70,7 +89,8 @@ mod tests {
             let resume =
                 ResumeQuery { user: user(name), device: device("phone"), threads, last_seen: None, max_bytes: 100_000 };
             let alone = shard.ask(&resume.clone().into());
-            let Ok(Answer::Wake(woken)) = shard.ask(&WakeQuery { resume, contacts_max: 10 }.into()) else {
+            let Ok(Answer::Wake(woken)) = shard.ask(&WakeQuery { resume, contacts_max: 10, active_ms: None }.into())
+            else {
                 unreachable!()
             };
             assert_eq!(Ok(Answer::Resume(woken.resumed)), alone, "{name}");

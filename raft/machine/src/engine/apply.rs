@@ -16,6 +16,7 @@ use crate::cluster::{restore, split};
 use crate::devices::access;
 use crate::integrations::webhooks;
 use crate::messages::disappear;
+use crate::threads::dormancy;
 use messenger_proto::command::{
     ClaimKey, Command, CommandBatch, CommandResult, Done, Op, OutboxBarrier, Reply, ReplyBody, Retention,
 };
@@ -148,6 +149,7 @@ fn run(step: &mut Step<'_>, command: &Command, outputs: Outputs) -> Result<Reply
     // A command that contains sends needs their replies.
     step.outputs = Outputs { replies: outputs.replies || !matches!(command.op, Op::SendMessage(_)), ..outputs };
     let mut reply = answer(step, command)?;
+    dormancy::after_command(step, &command.op, &mut reply)?;
     disappear::conceal_in_reply(&mut reply, step.now);
     Ok(reply)
 }

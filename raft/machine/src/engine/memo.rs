@@ -54,11 +54,15 @@ impl<'a> ThreadReads<'a> {
         Self { base, thread, is_confined: Cell::new(true) }
     }
 
+    /// Whether the results of these reads stay valid until a row of the thread is written.
+    pub(crate) fn is_reusable(&self) -> bool {
+        self.is_confined.get() && !self.base.awaits_blocks()
+    }
+
     /// Lets `update` add a result of these reads to the thread's memo, unless it could become outdated unnoticed.
     pub(crate) fn remember(&self, mut update: impl FnMut(&mut ThreadMemo)) {
         if let Some(memos) = self.base.memos()
-            && self.is_confined.get()
-            && !self.base.awaits_blocks()
+            && self.is_reusable()
         {
             memos.update(self.thread, &mut update);
         }

@@ -5,17 +5,17 @@
 //! Invariants: a row stays until its receiver is known to have applied it; rows of a thread are in order of the event.
 
 use super::apply::Outcome;
-use super::rows::key::KeyWriter;
+use super::rows::key::{Key, KeyWriter};
 use super::rows::outbox::{OutboxRow, OutboxRowKey};
 use super::rows::{self};
 use super::rule::Rule;
 use super::step::{Step, Stop};
-use super::tables::{Direction, TableError, Tables};
+use super::tables::{Direction, TableError, Tables, Writes};
 use crate::devices::access;
 use crate::moderation::user_holds;
 use crate::threads::rows::member::{MemberKey, MemberRow};
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
-use crate::threads::{activity_reports, member_snapshot, succession};
+use crate::threads::{activity_reports, dormancy, member_snapshot, succession};
 use bytes::Bytes;
 use messenger_proto::command::{Command, IndexMembership, OutboxBarrier, OutboxDelivered, OutboxKey, ThreadBarrier};
 use messenger_proto::ids::{CommandId, Seq, ThreadId, UserId};
@@ -91,6 +91,7 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
         member_snapshot::enter(step, new, command)?;
     }
     let mut joined: BTreeSet<ThreadId> = op.members.iter().map(|new| new.thread).collect();
+    let mut marked = BTreeSet::new();
     for OutboxKey { thread, seq, user } in &op.rows {
         let key = OutboxRowKey { thread: *thread, seq: *seq, user: user.clone() };
         let Some(row) = step.get(&key)? else { continue };
@@ -99,7 +100,12 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
             access::arrived(step, *thread, user)?;
             activity_reports::report_join(step, *thread, user)?;
             joined.insert(*thread);
+        } else if dormancy::period_of_mark(*seq).is_some() {
+            marked.insert(*thread);
         }
+    }
+    for thread in marked {
+        dormancy::marks_delivered(step, thread)?;
     }
     for thread in joined {
         succession::ensure(step, thread)?;
@@ -108,28 +114,51 @@ fn delivered(step: &mut Step<'_>, op: &OutboxDelivered, command: CommandId) -> R
     Ok(Outcome::done(None))
 }
 
-/// Whether anything that an answer waits for is still on its way.
+/// The users whose marks a barrier still waits for.
+///
+/// # Errors
+/// [`TableError`] when storage fails or a row is corrupt.
+pub fn marks_pending(tables: &dyn Tables, barrier: &OutboxBarrier) -> Result<Vec<UserId>, TableError> {
+    let mut users = Vec::new();
+    for &thread in barrier.parts().0 {
+        users.extend(dormancy::unmarked(tables, thread)?);
+    }
+    Ok(users)
+}
+
+/// Whether a barrier still waits for any row other than a mark.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn outbox_pending(tables: &dyn Tables, barrier: &OutboxBarrier) -> Result<bool, TableError> {
-    match barrier {
-        OutboxBarrier::Thread(ThreadBarrier { thread, seq, users }) => {
-            let mut prefix = KeyWriter::of::<OutboxRowKey>();
-            let (range, mut waits) = (prefix.thread(*thread).numbers(Seq(0), *seq), false);
-            rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, value| {
-                if users.is_empty() || users.contains(&key.user) {
-                    let row = rows::decode::<OutboxRowKey>(Bytes::copy_from_slice(value))?;
-                    waits = !activity_reports::is_of_message(&key, &row);
-                }
-                Ok(if waits { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
-            })?;
-            Ok(waits)
-        }
-        OutboxBarrier::MemberSnapshot(barrier) => member_snapshot::pending(tables, barrier),
-        OutboxBarrier::All(_) => Ok(rows::any(tables, &KeyWriter::of::<OutboxRowKey>().range())?
-            || rows::any(tables, &KeyWriter::of::<MemberSnapshotDueKey>().range())?),
+    if let OutboxBarrier::All(_) = barrier {
+        return Ok(rows::any(tables, &KeyWriter::of::<OutboxRowKey>().range())?
+            || rows::any(tables, &KeyWriter::of::<MemberSnapshotDueKey>().range())?);
     }
+    match barrier.parts() {
+        (_, Some(barrier), _) => changes_pending(tables, barrier),
+        (_, None, Some(barrier)) => member_snapshot::pending(tables, barrier),
+        (_, None, None) => Ok(false),
+    }
+}
+
+fn changes_pending(tables: &dyn Tables, barrier: &ThreadBarrier) -> Result<bool, TableError> {
+    let ThreadBarrier { thread, seq, users } = barrier;
+    let (range, mut waits) = (KeyWriter::of::<OutboxRowKey>().thread(*thread).numbers(Seq(0), *seq), false);
+    rows::scan::<OutboxRowKey>(tables, &range, Direction::Forward, |key, value| {
+        if users.is_empty() || users.contains(&key.user) {
+            let row = rows::decode::<OutboxRowKey>(Bytes::copy_from_slice(value))?;
+            waits = !activity_reports::is_of_message(&key, &row);
+        }
+        Ok(if waits { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    })?;
+    Ok(waits)
+}
+
+/// Whether `writes` add a row to the outbox.
+#[must_use]
+pub fn adds_outbox_rows(writes: &Writes) -> bool {
+    writes.range([OutboxRowKey::TAG]..[OutboxRowKey::TAG + 1]).any(|(_, row)| row.is_some())
 }
 
 /// Up to `limit` rows after a key, in order, each with what to tell the user's shard.
@@ -158,6 +187,7 @@ pub fn outbox_scan(
             readable: head.readable,
             channel: head.channel,
             active_at: active_at.transpose()?,
+            mark: dormancy::period_of_mark(seq),
         };
         Ok((OutboxKey { thread, seq, user }, change))
     };

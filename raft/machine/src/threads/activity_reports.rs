@@ -12,10 +12,9 @@ use super::membership;
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow};
 use crate::engine::rows;
-use crate::engine::rows::key::Key;
 use crate::engine::rows::outbox::{OutboxRow, OutboxRowKey};
 use crate::engine::step::Step;
-use crate::engine::tables::{TableError, Tables, Writes};
+use crate::engine::tables::{TableError, Tables};
 use crate::users::blocks;
 use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 
@@ -90,11 +89,4 @@ pub(crate) fn active_at(
     let member = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
     let joined = member.as_ref().and_then(MemberRow::current).map_or(Millis(0), |stay| stay.joined_at);
     Ok(head.last.as_ref().map_or(joined, |last| last.id.created_at().max(joined)))
-}
-
-/// Whether `writes` add a report to the outbox.
-#[must_use]
-pub fn reports_activity(writes: &Writes) -> bool {
-    let mut posted = writes.range([OutboxRowKey::TAG]..[OutboxRowKey::TAG + 1]).filter_map(|(_, row)| row.clone());
-    posted.any(|row| rows::decode::<OutboxRowKey>(row).is_ok_and(|row| row.is_activity))
 }

@@ -12,6 +12,7 @@
 //! [`DEPARTURES_MAX`] at most; those beyond it, and those that are too old, go as new ones come, a few per command.
 
 use super::begun;
+use super::dormant_index;
 use super::member_snapshot;
 use super::recent;
 use super::rows::departure::{DepartureKey, DepartureRow};
@@ -57,6 +58,10 @@ impl Known {
 
 impl Rule for IndexMembership {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
+        if let Some(since) = self.mark {
+            dormant_index::mark(step, UserThreadKey { user: self.user.clone(), thread: self.thread }, since)?;
+            return Ok(Outcome::done(None));
+        }
         if let Some(at) = self.active_at {
             recent::record(step, self, at)?;
             return Ok(Outcome::done(None));
@@ -95,7 +100,10 @@ fn index_membership(step: &mut Step<'_>, op: &IndexMembership, command: CommandI
         readable: op.readable,
         channel: op.channel,
         active_at: old.as_ref().and_then(|old| old.active_at).or(is_tracked.then_some(Millis(0))),
+        marked: old.as_ref().and_then(|old| old.marked),
+        dormant: None,
     });
+    dormant_index::drop_summaries(step, &there, old.as_ref().and_then(|old| old.dormant.as_deref()));
     recent::reorder(step, &there, old.as_ref(), new.as_ref())?;
     if let Some(new) = &new {
         step.put(&there, new);

@@ -55,13 +55,18 @@ const REMEMBERED_SUMMARY_BYTES: usize = 4_096;
 
 impl Lookup for UserThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<UserThreadsAnswer, Stop> {
-        user_threads(tables, self)
+        user_threads(tables, self, |_| true)
     }
 }
 
-/// The user's threads, up to the limit of [`recent::working_set`], and those that the user has recently left.
-pub(crate) fn user_threads(tables: &dyn Tables, query: &UserThreadsQuery) -> Result<UserThreadsAnswer, Stop> {
-    let (entries, is_partial) = recent::working_set(tables, &query.user, query.accepted)?;
+/// The user's threads that `is_wanted` selects, up to the limit of [`recent::working_set`], and those that the user has recently left.
+pub(crate) fn user_threads(
+    tables: &dyn Tables,
+    query: &UserThreadsQuery,
+    is_wanted: impl FnMut(&recent::Entry) -> bool,
+) -> Result<UserThreadsAnswer, Stop> {
+    let (mut entries, is_partial) = recent::working_set(tables, &query.user, query.accepted)?;
+    entries.retain(is_wanted);
     let threads = entries.into_iter().map(|(thread, row)| UserThread { thread, source_seq: row.source_seq });
     let threads = threads.collect();
     let left = query.left_since.map_or_else(|| Ok(Vec::new()), |since| departures(tables, &query.user, since))?;
@@ -160,7 +165,11 @@ pub(crate) fn activity(tables: &dyn Tables, query: &ActivityQuery) -> Result<Act
 }
 
 /// Returns `None` if the viewer cannot see the thread, or it does not match the query's filter.
-fn listing(tables: &dyn Tables, query: &ActivityQuery, thread: ThreadId) -> Result<Option<Listing>, TableError> {
+pub(super) fn listing(
+    tables: &dyn Tables,
+    query: &ActivityQuery,
+    thread: ThreadId,
+) -> Result<Option<Listing>, TableError> {
     if query.filter.is_none()
         && let Some(listing) = memo::recall(tables, thread, |memo| memo.viewer(&query.viewer)?.listing)
         && listing.active_at <= query.as_of
@@ -197,8 +206,7 @@ impl Lookup for SummariesQuery {
     }
 
     fn conceal(&self, page: &mut SummariesAnswer, now: Millis) {
-        let last = page.summaries.iter_mut().filter_map(|summary| summary.last_message.as_mut());
-        last.for_each(|message| disappear::conceal(message, now));
+        conceal(&mut page.summaries, now);
     }
 
     /// The list of a user's threads does without.
@@ -206,6 +214,12 @@ impl Lookup for SummariesQuery {
         let threads = arrival::shown(tables, self.threads, &self.viewer, |thread| *thread)?;
         Ok(Some(Self { threads, ..self }))
     }
+}
+
+/// Removes the content of last messages that have expired.
+pub(super) fn conceal(summaries: &mut [ThreadSummary], now: Millis) {
+    let last = summaries.iter_mut().filter_map(|summary| summary.last_message.as_mut());
+    last.for_each(|message| disappear::conceal(message, now));
 }
 
 /// The rows of a page.
@@ -217,7 +231,11 @@ pub(crate) fn summaries(tables: &dyn Tables, query: &SummariesQuery) -> Result<S
     Ok(SummariesAnswer { summaries })
 }
 
-fn summary(tables: &dyn Tables, query: &SummariesQuery, thread: ThreadId) -> Result<Option<ThreadSummary>, TableError> {
+pub(super) fn summary(
+    tables: &dyn Tables,
+    query: &SummariesQuery,
+    thread: ThreadId,
+) -> Result<Option<ThreadSummary>, TableError> {
     let SummariesQuery { viewer, device, .. } = query;
     if let Some(encoded) = memo::recall(tables, thread, |memo| memo.device(viewer, device)?.summary.clone())
         && let Ok(summary) = ThreadSummary::decode_from(encoded)

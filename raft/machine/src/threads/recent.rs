@@ -9,6 +9,7 @@
 //! Invariants: an entry has a copy exactly if it has `active_at`, which only increases during a membership. No query here reads a
 //! number of rows that depends on the size of a large account, and an ordinary user's thread list reads no additional row.
 
+use super::dormant_index;
 use super::list;
 use super::rows::recent_thread::RecentThreadKey;
 use super::rows::user_thread::{UserThreadKey, UserThreadRow};
@@ -78,7 +79,7 @@ pub(super) fn record(step: &mut Step<'_>, report: &IndexMembership, at: Millis) 
     let key = UserThreadKey { user: report.user.clone(), thread: report.thread };
     let Some(old) = step.get(&key)? else { return Ok(()) };
     if old.active_at < Some(at) {
-        let new = UserThreadRow { active_at: Some(at), ..old };
+        let new = UserThreadRow { active_at: Some(at), ..old.clone() };
         step.put(&key, &new);
         reorder(step, &key, Some(&old), Some(&new))?;
     }
@@ -140,6 +141,9 @@ fn most_recent(tables: &dyn Tables, user: &UserId, limit: usize) -> Result<Vec<E
 impl Lookup for ListedThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ListedThreads, Stop> {
         if let Some(entries) = index_unless(tables, &self.user, is_large)? {
+            if let Some(request) = &self.dormant {
+                return Ok(ListedThreads::Divided(dormant_index::page(tables, &entries, (self, request))?));
+            }
             let threads = entries.into_iter().map(|(thread, row)| UserThread { thread, source_seq: row.source_seq });
             let all = UserThreadsAnswer { threads: threads.collect(), left: Vec::new(), is_partial: false };
             return Ok(ListedThreads::All(all));
@@ -153,6 +157,12 @@ impl Lookup for ListedThreadsQuery {
         let next = rows::collect::<RecentThreadKey>(tables, &range, Direction::Forward, limit)?;
         let threads = next.iter().map(|(key, _)| ThreadActivity { thread: key.thread, at: key.active_at() }).collect();
         Ok(ListedThreads::Next(ActivityAnswer { threads }))
+    }
+
+    fn conceal(&self, listed: &mut ListedThreads, now: Millis) {
+        if let ListedThreads::Divided(page) = listed {
+            list::conceal(&mut page.summaries, now);
+        }
     }
 }
 

@@ -194,6 +194,8 @@ pub(crate) fn index_membership(step: &mut Step<'_>, op: &IndexMembership, comman
             readable: op.readable,
             channel: op.channel,
             active_at: None,
+            marked: None,
+            dormant: None,
         },
     );
     count(step, &op.user, |threads| threads.saturating_add(1))?;

@@ -106,7 +106,13 @@ mod tests {
     }
 
     fn revisions(shard: &Shard, name: &str) -> Option<Revisions> {
-        let query = UserStateQuery { user: user("ann"), left_since: None, accepted: false, device: Some(device(name)) };
+        let query = UserStateQuery {
+            user: user("ann"),
+            left_since: None,
+            accepted: false,
+            device: Some(device(name)),
+            dormant: None,
+        };
         ask(shard, query).unwrap().revisions
     }
 

@@ -7,6 +7,7 @@
 use crate::store::{Erased, Note};
 use messenger_machine::rows::account::AccountKey;
 use messenger_machine::rows::delivery_response::DeliveryResponseKey;
+use messenger_machine::rows::dormant_summary::DormantSummaryKey;
 use messenger_machine::rows::earlier_text::EarlierTextKey;
 use messenger_machine::rows::envelopes::EnvelopesKey;
 use messenger_machine::rows::key::{Key, KeyWriter};
@@ -36,12 +37,14 @@ const USERS_MAX: usize = 100;
 
 messenger_proto::wire_struct! {
     /// The stored form of [`Obsolete`].
+    #[allow(clippy::struct_excessive_bools, reason = "the flags are independent")]
     struct ObsoleteRows {
         1 => spans: Vec<ObsoleteSpan>,
         2 => users: Vec<UserId>,
         3 => accounts: bool,
         4 => scheduled: bool,
         5 => all: bool,
+        6 [Dormancy] => summaries: bool,
     }
 }
 
@@ -52,6 +55,7 @@ messenger_proto::wire_struct! {
 
 /// The rows that one group must erase.
 #[derive(Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(in crate::group) struct Obsolete {
     /// The first and the last message of each thread.
     spans: BTreeMap<ThreadId, (Seq, Seq)>,
@@ -61,6 +65,8 @@ pub(in crate::group) struct Obsolete {
     accounts: bool,
     /// Scheduled messages were changed, sent or cancelled.
     scheduled: bool,
+    /// Copies of dormant threads, which contain their last messages, were stored or dropped.
+    summaries: bool,
     all: bool,
 }
 
@@ -90,19 +96,22 @@ impl Obsolete {
                     found.add_span(*thread, Seq(0), Seq(u64::MAX));
                 }
                 Op::EncryptTotp(_) => found.accounts = true,
+                // The log has the copies even if the shard has rejected them.
+                Op::StoreDormant(_) => is_in_log = true,
                 op => is_in_log |= says_again(op, result),
             }
         }
         // A scheduled message has a copy of its text in its owner's shard. A write does not show whether it replaces a row.
-        found.scheduled = writes.range([ScheduledMessageKey::TAG]..[ScheduledMessageKey::TAG + 1]).next().is_some();
+        let is_written = |tag: u8| writes.range([tag]..[tag + 1]).next().is_some();
+        (found.scheduled, found.summaries) = (is_written(ScheduledMessageKey::TAG), is_written(DormantSummaryKey::TAG));
         (is_in_log || found != Self::default()).then_some(found)
     }
 
     /// The stored form.
     pub(in crate::group) fn encode(self) -> Vec<u8> {
-        let Self { spans, users, accounts, scheduled, all } = self;
+        let Self { spans, users, accounts, scheduled, summaries, all } = self;
         let spans = spans.into_iter().map(|(thread, (first, last))| ObsoleteSpan { thread, first, last }).collect();
-        ObsoleteRows { spans, users: users.into_iter().collect(), accounts, scheduled, all }.to_wire()
+        ObsoleteRows { spans, users: users.into_iter().collect(), accounts, scheduled, summaries, all }.to_wire()
     }
 
     /// Adds the rows of a stored note. A note that cannot be decoded covers all rows.
@@ -112,7 +121,7 @@ impl Obsolete {
             Note::All => None,
             Note::Rows(rows) => ObsoleteRows::from_wire(rows).ok(),
         };
-        let Some(ObsoleteRows { spans, users, accounts, scheduled, all: false }) = rows else {
+        let Some(ObsoleteRows { spans, users, accounts, scheduled, summaries, all: false }) = rows else {
             self.all = true;
             return;
         };
@@ -124,6 +133,7 @@ impl Obsolete {
         }
         self.accounts |= accounts;
         self.scheduled |= scheduled;
+        self.summaries |= summaries;
     }
 
     fn add_span(&mut self, thread: ThreadId, first: Seq, last: Seq) {
@@ -165,6 +175,7 @@ impl Obsolete {
         let families = [
             self.accounts.then(|| KeyWriter::of::<AccountKey>().range()),
             self.scheduled.then(|| KeyWriter::of::<ScheduledMessageKey>().range()),
+            self.summaries.then(|| KeyWriter::of::<DormantSummaryKey>().range()),
         ];
         let others = self.users.iter().flat_map(places_of_user).chain(families.into_iter().flatten());
         Erased::Ranges(self.spans.iter().flat_map(rows).chain(others.map(|range| range.from..range.to)).collect())
@@ -210,10 +221,21 @@ mod tests {
         assert_eq!(unreadable.rows(), Erased::All);
     }
 
+    #[test]
+    fn dropping_the_summary_of_a_dormant_thread_erases_it_from_the_disk() {
+        let rows = messenger_machine::tables::MemoryTables::default();
+        let mut overlay = messenger_machine::tables::Overlay::new(&rows);
+        let (user, device) = ("ann".parse().unwrap(), "phone".parse().unwrap());
+        let key = DormantSummaryKey { user, thread: thread(1), device }.encode();
+        overlay.delete(&key);
+        let erased = Obsolete::of(&[], &Applied::default(), overlay.writes()).unwrap().rows();
+        assert!(matches!(erased, Erased::Ranges(ranges) if ranges.iter().any(|range| range.contains(&key))));
+    }
+
     proptest! {
         #[test]
-        fn a_description_survives_storage(spans: Vec<(u8, u64)>, accounts: bool, scheduled: bool) {
-            let mut written = Obsolete { accounts, scheduled, ..Obsolete::default() };
+        fn a_description_survives_storage(spans: Vec<(u8, u64)>, accounts: bool, scheduled: bool, summaries: bool) {
+            let mut written = Obsolete { accounts, scheduled, summaries, ..Obsolete::default() };
             for (n, seq) in spans {
                 written.add_span(thread(n.into()), Seq(seq), Seq(seq));
             }

@@ -15,6 +15,9 @@ use tokio::time::{Instant, sleep_until};
 /// The delays between failed attempts.
 pub(super) const PAUSES: Backoff = Backoff { min: Duration::from_millis(20), max: Duration::from_secs(1) };
 
+/// See [`Backoffs::is_unreachable`].
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(2);
+
 /// Where a row is to go; `None` while nobody knows.
 pub(super) type Target = Option<ShardId>;
 
@@ -31,6 +34,7 @@ pub(super) enum Turn {
 
 #[derive(Debug)]
 struct Failing {
+    since: Instant,
     until: Instant,
     failed_probes: u32,
     probing: bool,
@@ -63,6 +67,11 @@ impl Backoffs {
         }
     }
 
+    /// Whether a target has failed without interruption for longer than a brief error lasts.
+    pub(super) fn is_unreachable(&self, target: Target, now: Instant) -> bool {
+        self.0.get(&target).is_some_and(|failing| now >= failing.since + UNREACHABLE_AFTER)
+    }
+
     /// A row goes to a target whose pause is over.
     pub(super) fn probing(&mut self, target: Target) {
         if let Some(backoff) = self.0.get_mut(&target) {
@@ -72,12 +81,19 @@ impl Backoffs {
 
     /// A row did not arrive; `probe` tells whether it was the only one under way.
     pub(super) fn failed(&mut self, target: Target, probe: bool, now: Instant) {
-        let first = Failing { until: now + PAUSES.min, failed_probes: 0, probing: false };
+        let first = Failing { since: now, until: now + PAUSES.min, failed_probes: 0, probing: false };
         let backoff = self.0.entry(target).or_insert(first);
         if probe {
             backoff.failed_probes = backoff.failed_probes.saturating_add(1);
             backoff.until = now + PAUSES.step(backoff.failed_probes);
             backoff.probing = false;
+        }
+    }
+
+    /// Dates a failing target's failures back to the start of a call that has failed.
+    pub(super) fn has_failed_since(&mut self, target: Target, began: Instant) {
+        if let Some(failing) = self.0.get_mut(&target) {
+            failing.since = failing.since.min(began);
         }
     }
 

@@ -52,6 +52,8 @@ struct Delivery {
     key: OutboxKey,
     target: Target,
     probe: bool,
+    is_mark: bool,
+    began: Instant,
     result: Delivered,
 }
 
@@ -126,6 +128,7 @@ impl<'a> Dispatcher<'a> {
             if !leading {
                 self.pass = None;
                 self.again = true;
+                self.outbox.unreachable().clear();
                 if bug_injection::is(Bug::OutboxDropped) {
                     self.take_for_delivered();
                 }
@@ -214,6 +217,9 @@ impl<'a> Dispatcher<'a> {
             if turn != Turn::Go {
                 pass.backing_off.insert(target);
             }
+            if change.mark.is_some() && self.backoffs.is_unreachable(target, now) {
+                self.outbox.skip_marks_of(&change.user);
+            }
             if turn == Turn::Wait {
                 pass.passed_over += 1;
                 continue;
@@ -279,12 +285,17 @@ impl<'a> Dispatcher<'a> {
     }
 
     fn note(&mut self, delivery: Delivery) {
-        let Delivery { key, target, probe, result } = delivery;
+        let Delivery { key, target, probe, is_mark, began, result } = delivery;
         self.plain -= usize::from(!probe);
         match result {
             Ok(snapshot) => {
                 // The rows that were passed over may go, and those that failed.
-                self.again |= self.backoffs.arrived(target) || probe;
+                let has_recovered = self.backoffs.arrived(target);
+                self.again |= has_recovered || probe;
+                if has_recovered {
+                    // The next pass adds the users of other failing shards again.
+                    self.outbox.unreachable().clear();
+                }
                 if self.arrived.is_empty() {
                     self.remove_at = Instant::now() + self.linger;
                 }
@@ -299,6 +310,10 @@ impl<'a> Dispatcher<'a> {
                 }
                 self.under_way.remove(&name(&key));
                 self.backoffs.failed(target, probe, Instant::now());
+                self.backoffs.has_failed_since(target, began);
+                if is_mark && self.backoffs.is_unreachable(target, Instant::now()) {
+                    self.outbox.skip_marks_of(&key.user);
+                }
                 // Read already: the pass does not come by it again.
                 if let Some(pass) = &mut self.pass {
                     pass.backing_off.insert(target);
@@ -323,10 +338,18 @@ impl<'a> Dispatcher<'a> {
 /// Sends rows to their shard.
 async fn deliver(cross: &dyn CrossShard, rows: Vec<ReadyRow>) -> Vec<Delivery> {
     let changes = rows.iter().map(|row| row.change.clone()).collect();
+    let began = Instant::now();
     let results = cross.deliver_all(changes).await;
     debug_assert_eq!(results.len(), rows.len(), "a row without a result would stay in flight");
-    let ended = rows.into_iter().zip(results);
-    ended.map(|(ReadyRow { key, target, probe, .. }, result)| Delivery { key, target, probe, result }).collect()
+    let delivery = |(ReadyRow { key, change, target, probe }, result)| Delivery {
+        key,
+        target,
+        probe,
+        is_mark: change.mark.is_some(),
+        began,
+        result,
+    };
+    rows.into_iter().zip(results).map(delivery).collect()
 }
 
 /// Takes delivered rows out of the group's rows, and what was answered into them.

@@ -41,7 +41,9 @@ impl Replica {
         let mut proposed = self.propose_all(requests, parts);
         let mut settling: Option<Settling<'_>> = None;
         let mut stuck = pin!(self.0.stall.stuck());
+        let mut timed = Some(self.0.steadiness.timed());
         loop {
+            drop(timed.take_if(|_| proposed.is_empty()));
             parts.flush().await;
             if proposed.is_empty() && settling.as_ref().is_none_or(FuturesUnordered::is_empty) {
                 return;
@@ -85,6 +87,7 @@ impl Replica {
         let is_stuck = self.0.stall.is_stuck();
         for (position, Received { commands, encoded }) in requests.iter().enumerate() {
             if is_stuck {
+                self.0.steadiness.failed();
                 respond(parts, requests, position, NO_LEADER);
                 continue;
             }

@@ -9,10 +9,9 @@ use crate::group::outcome::{Lost, Proposed};
 use futures_util::future::BoxFuture;
 use messenger_erased::boxed;
 use messenger_proto::cold::ColdBlock;
-use messenger_proto::command::{Command, CommandResult, OutboxBarrier, Reply};
+use messenger_proto::command::{Command, CommandResult, Reply};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::rpc::{Redirect, RunOutcome, ShardOutcome};
-use messenger_proto::slot::Slot;
 use tokio::time::{Instant, timeout_at};
 
 /// The outcome at a node that cannot tell which node leads.
@@ -61,9 +60,11 @@ impl Replica {
         deadline: Instant,
     ) -> Result<Result<T, ShardOutcome>, Lost> {
         if self.0.stall.is_stuck() {
+            self.0.steadiness.failed();
             // Its core may wait for the disk, and not know yet who leads instead.
             return Ok(Err(NO_LEADER));
         }
+        let _timed = self.0.steadiness.timed();
         let proposed = tokio::select! {
             proposed = timeout_at(deadline, proposing) => proposed,
             () = self.0.stall.stuck() => return Err(Lost(STALLED.into())),
@@ -75,6 +76,9 @@ impl Replica {
     /// The result of a proposal, or the outcome if nothing was done.
     #[allow(clippy::result_large_err, reason = "the caller responds with it at once")]
     pub(super) fn applied<T>(&self, proposed: Proposed<T>) -> Result<T, ShardOutcome> {
+        if !matches!(proposed, Proposed::Applied(_)) {
+            self.0.steadiness.failed();
+        }
         Err(match proposed {
             Proposed::Applied(result) => return Ok(result),
             Proposed::NotLeader(leader) => ShardOutcome::Redirect(Redirect { leader }),
@@ -111,8 +115,10 @@ impl Replica {
             return Err(Refusal::new(ErrorCode::OutcomeUnknown, detail));
         }
         // The rows that it waited for may have left with a split instead of being delivered. The retry waits in the child.
-        let slot = reply.barrier.as_ref().and_then(slot_of);
-        if slot.is_some_and(|slot| self.extent().is_some_and(|extent| !extent.contains(slot))) {
+        if let Some(barrier) = &reply.barrier
+            && let Some(extent) = self.extent()
+            && !barrier.slots().into_iter().all(|slot| extent.contains(slot))
+        {
             return Err(Refusal::new(ErrorCode::OutcomeUnknown, "the change is stored, but the shard has just split"));
         }
         Ok(reply)
@@ -122,14 +128,4 @@ impl Replica {
 fn short_of_disk() -> Refusal {
     let detail = "writes are rejected: the disk of the shard's leader is almost full, and no other node can take over";
     Refusal::new(ErrorCode::Overloaded, detail)
-}
-
-/// The slot of the rows that a barrier waits for.
-fn slot_of(barrier: &OutboxBarrier) -> Option<Slot> {
-    match barrier {
-        OutboxBarrier::Thread(barrier) => Some(Slot::of_thread(barrier.thread)),
-        OutboxBarrier::MemberSnapshot(barrier) => Some(Slot::of_user(&barrier.user)),
-        // Used only by a restore, during which no shard splits.
-        OutboxBarrier::All(_) => None,
-    }
 }

@@ -6,11 +6,13 @@
 use super::{ANSWER_TAKES, Replica, overloaded};
 use crate::cold::{FailedBlocks, NextStep, QueryFetches};
 use crate::group::reads::Readable;
+use crate::group::seen::mandate;
 use crate::search::{IndexReader, Waiting};
 use messenger_machine::cold::ColdReads;
 use messenger_machine::tables::TableError;
 use messenger_proto::cold::ColdBlock;
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::ids::NodeId;
 use messenger_proto::query::{Answer, Query, QueryResult};
 use messenger_proto::rpc::{Redirect, ShardOutcome, Witness};
 use std::sync::atomic::Ordering;
@@ -41,8 +43,8 @@ impl Replica {
         // With a stalled disk, the replica can still serve reads unless consensus waits for the disk.
         let patience = if self.0.stall.is_stuck() { deadline.min(Instant::now() + STUCK_READ) } else { deadline };
         match timeout_at(patience, self.0.gate.pass_with(witness)).await {
-            Err(_) => return ShardOutcome::Redirect(Redirect { leader: None }),
-            Ok(Readable::NotLeader(leader)) => return ShardOutcome::Redirect(Redirect { leader }),
+            Err(_) => return self.unconfirmed(None),
+            Ok(Readable::NotLeader(leader)) => return self.unconfirmed(leader),
             Ok(Readable::Overloaded) => return ShardOutcome::Refused(overloaded()),
             Ok(Readable::Yes) => {}
         }
@@ -51,7 +53,8 @@ impl Replica {
         let (mut waiting, mut fetches) = (None, None::<Box<QueryFetches>>);
         loop {
             progress.mark_unchanged();
-            let (replica, copy, earlier) = (self.clone(), query.clone(), waiting.take());
+            let (replica, mut copy, earlier) = (self.clone(), query.clone(), waiting.take());
+            copy.ignore_dormant_if(|| !self.0.steadiness.is_steady(mandate(&self.0.raft)()));
             let failed = fetches.as_ref().map(|fetches| fetches.failed.clone()).unwrap_or_default();
             // Rows that are not in memory take the disk's time, and a page of them many times that.
             let attempt = match self.0.readers.run(move || replica.attempt(copy, earlier, &failed, limit)).await {
@@ -85,6 +88,12 @@ impl Replica {
                 return ShardOutcome::Refused(refusal);
             }
         }
+    }
+
+    /// The outcome if the replica could not confirm that it leads. It may then have missed commands too.
+    fn unconfirmed(&self, leader: Option<NodeId>) -> ShardOutcome {
+        self.0.steadiness.failed();
+        ShardOutcome::Redirect(Redirect { leader })
     }
 
     /// Executes a query once, on a reader thread.

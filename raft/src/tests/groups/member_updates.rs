@@ -95,6 +95,7 @@ async fn join(node: &Node, threads: &[ThreadId]) {
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     };
     for some in threads.chunks(100) {
         let joins: Vec<_> = some.iter().map(|thread| run(node, membership(*thread).into())).collect();

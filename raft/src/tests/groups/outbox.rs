@@ -10,9 +10,10 @@ use crate::types::GroupId;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, join_all};
 use messenger_proto::command::{Command, CreateThread, IndexMembership, Op, Retention, SendMessage};
+use messenger_proto::dormancy::{DormancyRequest, IdleThread, MakeDormant};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{CommandId, DeviceId, KeyId, Millis, RegistrationId, Seq, ShardId, ThreadId, UserId};
+use messenger_proto::ids::{CommandId, DeviceId, KeyId, Millis, RegistrationId, Rev, Seq, ShardId, ThreadId, UserId};
 use messenger_proto::keys::{Prekey, PublishKeys, PublishedKeys};
 use messenger_proto::member_snapshot::{MemberSnapshot, UpdateMemberSnapshot};
 use messenger_proto::model::ThreadKind;
@@ -259,6 +260,7 @@ async fn threads_are_told_of_a_users_devices_before_the_answer_and_as_often_as_i
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     };
     run(node, 1, Op::IndexMembership(member)).await;
     for (version, name) in [(1, "phone"), (2, "tablet")] {
@@ -289,6 +291,7 @@ async fn threads_that_do_not_answer_keep_only_those_waiting_who_are_in_them() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         })
     };
     let stuck: Vec<UserId> = (0..40).map(|number| user(&format!("u{number}"))).collect();
@@ -500,6 +503,7 @@ async fn every_thread_is_told_whenever_the_slot_table_changes() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         };
         run(node, id, Op::IndexMembership(member)).await;
     }
@@ -529,4 +533,34 @@ async fn rows_that_wait_during_a_split_are_delivered_by_the_half_that_has_them()
         }
     };
     timeout(WITHIN, empty).await.expect("all rows arrive");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_send_waits_for_its_marks_only_until_their_shard_is_found_unreachable() {
+    let (directory, cross) = (tempfile::tempdir().unwrap(), Arc::new(TwoShards::default()));
+    cross.revived.store(true, Ordering::Relaxed);
+    let nodes = [alone(directory.path(), &cross).await];
+    let node = leader(&nodes).await;
+    assert!(matches!(create(node, 0, vec![user("dead")]).await, ShardOutcome::Reply(_)));
+    let (thread, phone) = (ThreadId([0; 16]), DeviceId::new("phone").unwrap());
+    let idle = IdleThread { thread, rev: Rev(1) };
+    let requests = vec![DormancyRequest { idle, user: user("dead"), device: phone, last_seen: None }];
+    assert!(matches!(run(node, 1, MakeDormant { requests }.into()).await, ShardOutcome::Reply(_)));
+
+    cross.revived.store(false, Ordering::Relaxed);
+    let Op::SendMessage(message) = send(1).op else { unreachable!() };
+    let sent = timeout(WITHIN, run(node, 2, SendMessage { thread, sender: user("alice"), ..message }.into())).await;
+    assert!(matches!(sent, Ok(ShardOutcome::Reply(_))), "{sent:?}");
+    assert!(cross.tries_of_dead.load(Ordering::Relaxed) > 3, "the response did not wait through a brief failure");
+
+    let replica = node.host.shard(SHARD).unwrap();
+    let posted = || messenger_machine::outbox_scan(&replica.reader().view(), None, 9).unwrap();
+    assert!(matches!(&posted()[..], [(_, change)] if change.mark.is_some()));
+    cross.revived.store(true, Ordering::Relaxed);
+    let delivered = async {
+        while !posted().is_empty() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    timeout(WITHIN, delivered).await.expect("the mark arrives once its shard responds");
 }

@@ -313,6 +313,7 @@ pub fn command(id: u8) -> Command {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         }),
     }
 }

@@ -127,7 +127,7 @@ const REFUSED_FIELDS: &[&str] = &["channels", "joinChannel"];
 
 /// The client frames that a guest may send. A connection follows only the threads of its user.
 const SCOPED_FRAMES: &[&str] =
-    &["auth", "client_ack", "pong", "send", "append", "read", "delivered", "typing", "presence", "subscribe"];
+    &["auth", "client_ack", "pong", "send", "append", "read", "delivered", "typing", "presence", "subscribe", "watch"];
 
 const OPERATIONS: [(&[&str], GuestAccess); 4] = [
     (PUBLIC, GuestAccess::Public),

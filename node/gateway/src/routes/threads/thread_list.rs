@@ -20,12 +20,13 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::view::SummaryView;
 use messenger_base::auth::Identity;
 use messenger_erased::boxed;
+use messenger_proto::dormancy::DormantPage;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::inbox::ThreadList;
 use messenger_proto::metadata::ThreadFilter;
 use messenger_proto::model::ThreadSummary;
-use messenger_service::threads::{self, Listed, groups};
+use messenger_service::threads::{self, Listed, PageStart, groups};
 use order::Place;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -114,20 +115,24 @@ pub(crate) async fn filtered_page(
         None => None,
     };
     let actor = state.actor(viewer);
-    let threads = match threads::listed(actor, selection, place.as_ref().map(Place::last), limit).await? {
+    let after = place.as_ref().map(Place::last);
+    let start = PageStart { after, settled_until: place.as_ref().map_or(NOW, |place| place.recent_from) };
+    let DormantPage { active, dormant, mut summaries } = match threads::listed(actor, selection, start, limit).await? {
         Listed::All(threads) => threads,
         Listed::Page { threads, end } => {
             let rows = boxed(threads::summaries(actor, &threads)).await?;
             return Ok((rows, end.map(|end| seal.seal(&Place::after(&end, NOW).bytes()))));
         }
     };
-    // If the page can hold every thread, its rows are read together with their order.
-    let shows_all = place.is_none() && threads.len() <= limit && matches!(selection, (ThreadList::Accepted, None));
+    // If the page can hold every active thread, their rows are read together with their order.
+    let shows_all = place.is_none() && active.len() <= limit && matches!(selection, (ThreadList::Accepted, None));
     let as_of = place.as_ref().map_or(NOW, |place| place.as_of);
-    let (activity, all_rows) = tokio::try_join!(
-        boxed(groups::active_matching(actor, selection, &threads, as_of)),
-        boxed(threads::summaries(actor, if shows_all { threads.as_slice() } else { &[] })),
+    let (mut activity, active_rows) = tokio::try_join!(
+        boxed(groups::active_matching(actor, selection, &active, as_of)),
+        boxed(threads::summaries(actor, if shows_all { active.as_slice() } else { &[] })),
     )?;
+    activity.extend(dormant);
+    summaries.extend(active_rows);
     let chosen = match place {
         None => order::first_page(&activity, limit),
         Some(place) => {
@@ -136,10 +141,6 @@ pub(crate) async fn filtered_page(
             order::next_page(&activity, &earlier, &place, limit)
         }
     };
-    let rows = if shows_all {
-        threads::in_order(all_rows, &chosen.threads)
-    } else {
-        threads::summaries(actor, &chosen.threads).await?
-    };
+    let rows = threads::complete_rows(actor, &chosen.threads, summaries).await?;
     Ok((rows, chosen.next.map(|place| seal.seal(&place.bytes()))))
 }

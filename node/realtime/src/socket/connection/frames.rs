@@ -70,7 +70,11 @@ impl Connection {
         let (request_id, inbound) = inbound::parse(&text);
         let may_be_long = matches!(
             inbound,
-            Ok(Inbound::Send { .. } | Inbound::Append { .. } | Inbound::Subscribe(_) | Inbound::Auth(_))
+            Ok(Inbound::Send { .. }
+                | Inbound::Append { .. }
+                | Inbound::Subscribe(_)
+                | Inbound::Watch(_)
+                | Inbound::Auth(_))
         );
         if let Some(class) = inbound.as_ref().ok().and_then(class_of) {
             self.node.rates().pace(class, Some(&self.identity), self.address).await;
@@ -95,6 +99,7 @@ impl Connection {
             Ok(Inbound::Append { at, offset, text }) => self.append(request_id, at, offset, text),
             Ok(Inbound::Delivered { thread, up_to }) => self.deliver(request_id, thread, up_to),
             Ok(Inbound::Subscribe(threads)) => self.subscribe(&request_id, threads),
+            Ok(Inbound::Watch(threads)) => self.watch(&request_id, &threads),
             Ok(Inbound::Typing { thread, stop }) => self.types(&request_id, thread, stop),
             Ok(Inbound::Presence { away }) => self.node.registrations().set_away(self.id, away),
             Ok(Inbound::Auth(token)) => self.renew(request_id, &token),
@@ -133,7 +138,7 @@ fn class_of(frame: &Inbound) -> Option<Class> {
         Inbound::Send { .. } => Some(Class::Sends),
         Inbound::Append { .. } => Some(Class::Appends),
         Inbound::Read { .. } | Inbound::Delivered { .. } | Inbound::Typing { .. } => Some(Class::Writes),
-        Inbound::Subscribe(_) | Inbound::Auth(_) => Some(Class::Reads),
+        Inbound::Subscribe(_) | Inbound::Watch(_) | Inbound::Auth(_) => Some(Class::Reads),
         Inbound::Pong | Inbound::Ack(_) | Inbound::Presence { .. } => None,
     }
 }

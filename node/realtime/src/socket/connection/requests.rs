@@ -183,11 +183,11 @@ impl Connection {
     }
 
     /// Finds out who is there, behind what the device missed.
-    pub(super) fn greet(&mut self, greeting: u32) {
+    pub(super) fn greet(&mut self, greeting: u32, threads: Vec<ThreadId>) {
         // Later lookups follow a change of blocks or privacy settings on a live connection.
         let priority = crate::turns::priority(greeting > 1);
         let (user, prefetched) = (self.identity.user.clone(), self.hints.prefetch.end());
-        let lookup = greeting::greet(self.node.clone(), user, self.presence_threads(), prefetched, priority);
+        let lookup = greeting::greet(self.node.clone(), user, threads, prefetched, priority);
         self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
     }
 
@@ -197,15 +197,23 @@ impl Connection {
         self.work.push(Box::pin(async move { Done::Completed(greeting, lookup.await) }));
     }
 
-    fn presence_threads(&self) -> Vec<ThreadId> {
+    /// The threads whose members a complete lookup covers. A watched thread that still awaits its own lookup is left to that.
+    pub(super) fn presence_threads(&self) -> Vec<ThreadId> {
         let mut threads = self.session.heard_threads();
-        threads.retain(|thread| !self.session.is_channel(*thread));
+        let is_greeted = |thread| self.watched.as_ref().is_none_or(|watched| watched.is_greeted(thread));
+        threads.retain(|thread| !self.session.is_channel(*thread) && is_greeted(*thread));
         threads
     }
 
     pub(super) fn types(&mut self, request_id: &RequestId, thread: ThreadId, stop: bool) {
         if self.may_write(request_id, Class::Writes).is_err() {
             return;
+        }
+        // The thread may be dormant. The client repeats the indicator, and by then the session knows.
+        if let Some(watched) = &mut self.watched
+            && (!self.session.follows(thread) || self.session.is_catching_up(thread))
+        {
+            return watched.follow(thread);
         }
         match self.session.is_in(thread) {
             // Whoever has not accepted the thread gives no sign of itself there.

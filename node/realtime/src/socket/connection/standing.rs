@@ -61,9 +61,10 @@ impl Connection {
             return;
         }
         if self.wire.wants_presence() {
-            self.hints.prefetch.begin(&state);
+            self.hints.prefetch.begin(&state, self.watched.is_none());
         }
-        let UserStateAnswer { index, status, blocks, revisions, .. } = *state;
+        let UserStateAnswer { index, status, blocks, revisions, omits_dormant, .. } = *state;
+        self.replay.expect_idle(omits_dormant);
         self.session.keep_away(blocks.users, blocks.version);
         let is_unlisted = status.as_ref().is_some_and(|status| status.unlisted);
         let listing = is_unlisted.then(|| notices::list(self.node.clone(), Arc::clone(&self.identity)));

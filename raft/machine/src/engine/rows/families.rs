@@ -29,6 +29,13 @@ macro_rules! families {
             [$(crate::engine::tests::keys::tag_if_of_user::<modules::$module::$key>()),*].into_iter().flatten().collect()
         }
 
+        /// For each tag, its family's [`Key::IS_OF_THREAD`].
+        pub(crate) static IS_OF_THREAD: [bool; 256] = {
+            let mut tags = [false; 256];
+            $(tags[<modules::$module::$key as Key>::TAG as usize] = <modules::$module::$key as Key>::IS_OF_THREAD;)*
+            tags
+        };
+
         /// How the family of a key is divided when its shard splits.
         ///
         /// # Errors
@@ -95,6 +102,7 @@ families! {
     engine::subject_jobs::SubjectJobsKey => Prefix, // one per subject with jobs of a kind that wait or run
     engine::dead_jobs::DeadJobsKey => Corrected, // one per kind with dead jobs
     devices::version_envelopes::VersionEnvelopesKey => Prefix, // one per such version and user with envelopes in it
+    threads::dormant_member::DormantMemberKey => Prefix, // one per member whom a dormant thread must mark, up to 250 per thread
     threads::user_thread::UserThreadKey => Prefix, // one per thread a user is in
     users::user::UserKey => Prefix, // one per user in a thread
     threads::departure::DepartureKey => Prefix, // one per thread a user left of late, 1,000 at most
@@ -160,6 +168,7 @@ families! {
     users::deleted_user::DeletedUserKey => Prefix, // one per user that was deleted
     users::export::ExportKey => Prefix, // one per user that asked for an export
     threads::recent_thread::RecentThreadKey => Prefix, // one per thread of a user who is or was a service account
+    threads::dormant_summary::DormantSummaryKey => Prefix, // one per dormant thread and device of a member, up to 8 devices
     devices::private_data::PrivateDataKey => Prefix, // one per entry that a user's devices keep for each other, 256 MiB of a user at most
     devices::private_data_size::PrivateDataSizeKey => Prefix, // one per user with such entries
     notifications::push_target::PushTargetKey => Prefix, // one per device that is reached without a connection, 64 of a user at most

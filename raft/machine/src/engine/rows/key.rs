@@ -36,6 +36,7 @@ macro_rules! row_key {
     (impl $name:ident[$tag:literal $(, $prefix:ident($($of:ident)?))?] => $row:ty { $($field:ident: $part:ty),* }) => {
         impl $crate::engine::rows::key::Key for $name {
             const TAG: u8 = $tag;
+            const IS_OF_THREAD: bool = matches!(stringify!($($($of)?)?).as_bytes(), b"thread");
             type Row = $row;
 
             fn write(&self, _key: &mut $crate::engine::rows::key::KeyWriter) {
@@ -70,6 +71,8 @@ pub(crate) use row_key;
 pub trait Key: Sized {
     /// The family's first byte.
     const TAG: u8;
+    /// Whether the tag is followed by a thread's slot and id.
+    const IS_OF_THREAD: bool = false;
     /// What the family's rows hold.
     type Row: Wire + Clone + PartialEq + Send + Sync + 'static;
 

@@ -56,6 +56,7 @@ families! {
     departure: DepartureKey,
     begun_thread: BegunThreadKey,
     recent_thread: RecentThreadKey,
+    dormant_summary: DormantSummaryKey,
     reactions_seen: ReactionsSeenKey,
     sidebar: SidebarKey,
     revisions: RevisionsKey,

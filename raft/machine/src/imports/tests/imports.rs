@@ -234,6 +234,7 @@ fn a_recorded_author_can_still_join() {
         readable: true,
         channel: false,
         active_at: None,
+        mark: None,
     };
     shard.run(join.into()).unwrap();
     shard.run(record()).unwrap();

@@ -8,20 +8,38 @@ use crate::cold::gaps;
 use crate::engine::memo::{self, ThreadReads};
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::memo::CaughtUp;
-use messenger_proto::ids::{MessageId, Millis};
+use messenger_proto::ids::{MessageId, Millis, ThreadId};
 use messenger_proto::query::{ResumeFrom, ResumeQuery, ResumedThread};
 use messenger_proto::slot::Slot;
 
-/// The time from which `last_seen` places the device in the thread. `None` if the query names an exact position, or may do so.
-fn seen_at(query: &ResumeQuery, from: &ResumeFrom) -> Option<Millis> {
-    let is_exact =
-        from.position.is_some() || query.last_seen.is_some_and(|id| id.slot() == Slot::of_thread(from.thread));
-    (!is_exact).then(|| query.last_seen.map_or(Millis(u64::MAX), MessageId::created_at))
+/// Stands for a device that presents no `last_seen`, and is later than any time.
+pub(crate) const NO_LAST_SEEN: Millis = Millis(u64::MAX);
+
+/// The time from which `last_seen` places the device in the thread. `None` if it may name an exact position.
+pub(crate) fn seen_at(last_seen: Option<MessageId>, thread: ThreadId) -> Option<Millis> {
+    let is_exact = last_seen.is_some_and(|id| id.slot() == Slot::of_thread(thread));
+    (!is_exact).then(|| last_seen.map_or(NO_LAST_SEEN, MessageId::created_at))
+}
+
+fn seen_at_of(query: &ResumeQuery, from: &ResumeFrom) -> Option<Millis> {
+    seen_at(query.last_seen, from.thread).filter(|_| from.position.is_none())
+}
+
+/// Whether a resume was empty and complete, and stays so until a row of the thread is written.
+pub(crate) fn has_nothing_to_replay(
+    tables: &dyn Tables,
+    query: &ResumeQuery,
+    resumed: &ResumedThread,
+) -> Result<bool, TableError> {
+    let ResumedThread { thread, events, more, gap, left, .. } = resumed;
+    let is_empty = events.is_empty() && gap.is_none() && !(*more || *left);
+    // A gap in cold history closes when file storage recovers, which writes no row.
+    Ok(is_empty && gaps::find(tables, *thread, &query.user, &query.device)?.is_none())
 }
 
 /// Returns the result of the resume, if the thread is known to have nothing for the device.
 pub(super) fn recall(tables: &dyn Tables, query: &ResumeQuery, from: &ResumeFrom) -> Option<ResumedThread> {
-    let seen_at = seen_at(query, from)?;
+    let seen_at = seen_at_of(query, from)?;
     memo::recall(tables, from.thread, |memo| {
         let known = memo.device(&query.user, &query.device)?.caught_up.as_ref()?;
         (known.seen_at <= seen_at).then(|| ResumedThread {
@@ -45,11 +63,9 @@ pub(super) fn remember(
     from: &ResumeFrom,
     resumed: &ResumedThread,
 ) -> Result<(), TableError> {
-    let ResumedThread { thread, events, position, more, gap, left, hidden, requested, channel } = resumed;
-    let is_empty = events.is_empty() && gap.is_none() && !(*more || *left || *hidden);
-    let Some(seen_at) = seen_at(query, from).filter(|_| is_empty) else { return Ok(()) };
-    // A gap in cold history closes when file storage recovers, which writes no row.
-    if gaps::find(reads, *thread, &query.user, &query.device)?.is_none() {
+    let ResumedThread { position, hidden, requested, channel, .. } = resumed;
+    let Some(seen_at) = seen_at_of(query, from).filter(|_| !hidden) else { return Ok(()) };
+    if has_nothing_to_replay(reads, query, resumed)? {
         reads.remember(|memo| {
             let channel = channel.clone().map(Box::new);
             let caught_up = CaughtUp { seen_at, position: *position, requested: *requested, channel };

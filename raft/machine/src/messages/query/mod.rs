@@ -4,7 +4,7 @@
 //! Must not know: how a query reaches the shard.
 
 pub(crate) mod activity;
-mod caught_up;
+pub(crate) mod caught_up;
 pub(crate) mod changed;
 pub(crate) mod history;
 pub(crate) mod locate;

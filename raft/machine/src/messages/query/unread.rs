@@ -54,7 +54,7 @@ pub(crate) fn count(
 }
 
 /// Counts a thread from its rows, and remembers the result. Returns `None` if it needs counting and the budget is spent.
-fn count_thread(
+pub(crate) fn count_thread(
     tables: &dyn Tables,
     thread: ThreadId,
     viewer: &UserId,

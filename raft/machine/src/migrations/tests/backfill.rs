@@ -65,6 +65,7 @@ fn a_large_shard_has_them_told_in_pieces_and_each_once() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         };
         shard.run(Op::IndexMembership(member)).unwrap();
         shard.run(if name.ends_with('7') { suspend(name, None, true) } else { forget(name, "phone") }).unwrap();
@@ -122,6 +123,7 @@ fn what_a_user_s_shard_says_names_the_version_it_goes_by() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         };
         let ReplyBody::MemberSnapshot(snapshot) = shard.run(Op::IndexMembership(member)).unwrap().body else {
             panic!("a new member's shard says what is to be known");

@@ -77,6 +77,23 @@ messenger_proto::wire_struct! {
         62 => passive: u32,
         /// The current members whose shards receive [`crate::threads::activity_reports`].
         53 => tracked: Vec<UserId>,
+        /// Set once the thread has been [dormant](crate::threads::dormancy).
+        54 [Dormancy] => dormancy: Option<Arc<Dormancy>>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// A thread's latest period of dormancy.
+    #[derive(Copy)]
+    pub struct Dormancy {
+        /// When it began. It is later for each period.
+        1 => since: Millis,
+        /// The thread's revision during the period.
+        2 => rev: Rev,
+        /// `None` while the thread is dormant.
+        3 => ended_at: Option<Millis>,
+        /// The outbox still has marks of this period.
+        4 => has_marks: bool,
     }
 }
 
@@ -160,6 +177,7 @@ mod tests {
             let inline = Some(Arc::new(InlineWatermark { user: "ann".parse().unwrap(), marks: WatermarkRow::default() }));
             row_round_trips(&HeadRow {
                 activity: None,
+                dormancy: resent.then(|| Arc::new(Dormancy { since: Millis(seq), rev: Rev(rev), ended_at: None, has_marks: is_hidden })),
                 first_watermark: inline.clone().filter(|_| resent),
                 second_watermark: inline.filter(|_| is_hidden),
                 readable: true,

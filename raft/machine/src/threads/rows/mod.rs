@@ -8,6 +8,8 @@ pub mod ban_count;
 pub mod begun_thread;
 pub mod cluster_limits;
 pub mod departure;
+pub mod dormant_member;
+pub mod dormant_summary;
 pub mod former_thread;
 pub mod head;
 pub mod last_post;

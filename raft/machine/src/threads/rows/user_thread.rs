@@ -6,6 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
+use messenger_proto::dormancy::{CaughtUpDevice, ThreadOverview};
 use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 
 row_key! {
@@ -26,6 +27,20 @@ messenger_proto::wire_struct! {
         /// The latest activity that the thread has reported, or 0 before its first report. Set exactly if the thread has a row
         /// in [`super::recent_thread`].
         50 => active_at: Option<Millis>,
+        /// The start of the latest period of dormancy that a mark has ended.
+        51 [Dormancy] => marked: Option<Millis>,
+        52 [Dormancy] => dormant: Option<Box<DormantState>>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// What a user's shard knows of a dormant thread.
+    pub struct DormantState {
+        /// The state is valid only in this history.
+        1 => history: u64,
+        2 => overview: ThreadOverview,
+        /// Oldest first. Each can have a row in [`super::dormant_summary`].
+        3 => devices: Vec<CaughtUpDevice>,
     }
 }
 
@@ -33,6 +48,12 @@ impl UserThreadRow {
     /// Whether the members see each other's presence, which they do not in a request or a channel.
     pub(crate) fn shares_presence(&self) -> bool {
         !(self.requested || self.channel)
+    }
+
+    /// The thread's state, if it is dormant in this history. The entries of a service account are also read from copies that no
+    /// mark updates, so its threads are never dormant.
+    pub(crate) fn dormant_in(&self, history: u64) -> Option<&DormantState> {
+        self.dormant.as_deref().filter(|state| state.history == history && self.active_at.is_none())
     }
 }
 
@@ -47,7 +68,7 @@ mod tests {
         #[test]
         fn rows_round_trip(seq: u64, requested: bool) {
             let active_at = requested.then_some(Millis(seq % 2));
-            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested, channel: false, active_at });
+            row_round_trips(&UserThreadRow { source_seq: Seq(seq), requested, readable: !requested, channel: false, active_at, marked: active_at, dormant: None });
         }
     }
 

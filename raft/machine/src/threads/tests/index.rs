@@ -22,6 +22,7 @@ fn change(thread: u8, source_seq: u64, present: bool) -> Op {
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     })
 }
 
@@ -91,6 +92,7 @@ fn a_full_index_says_so_and_takes_what_comes_all_the_same() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         })
     };
     let room = |shard: &Shard, number, creates, pair| {
@@ -148,6 +150,7 @@ fn departures_are_told_of_for_a_while_and_the_newest_only() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         }),
     };
     shard.batch((0..5).map(leave).collect());

@@ -43,6 +43,7 @@ fn member_of(thread: ThreadId, source_seq: u64, present: bool) -> Op {
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     })
 }
 

@@ -285,8 +285,15 @@ fn large_account(size: u32) -> Shard {
     let (support, mut overlay) = (user(SUPPORT), Overlay::new(&shard.tables));
     for number in u32::from(CUSTOMERS)..size {
         let ThreadActivity { thread, at } = older(number);
-        let entry =
-            UserThreadRow { source_seq: Seq(1), requested: false, readable: true, channel: false, active_at: Some(at) };
+        let entry = UserThreadRow {
+            source_seq: Seq(1),
+            requested: false,
+            readable: true,
+            channel: false,
+            active_at: Some(at),
+            marked: None,
+            dormant: None,
+        };
         rows::put(&mut overlay, &UserThreadKey { user: support.clone(), thread }, &entry);
         rows::put(&mut overlay, &RecentThreadKey::new(&support, false, at, thread), &entry);
     }
@@ -301,7 +308,7 @@ fn older(number: u32) -> ThreadActivity {
 }
 
 fn page_after(after: Option<ThreadActivity>) -> ListedThreadsQuery {
-    ListedThreadsQuery { user: user(SUPPORT), list: ThreadList::Accepted, after, limit: 10 }
+    ListedThreadsQuery { user: user(SUPPORT), list: ThreadList::Accepted, after, limit: 10, dormant: None }
 }
 
 fn page(shard: &Shard, after: Option<ThreadActivity>) -> Vec<ThreadId> {

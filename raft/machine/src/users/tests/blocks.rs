@@ -127,6 +127,7 @@ fn the_answer_waits_until_threads_were_told_and_so_does_a_repeat() {
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     };
     shard.run(Op::IndexMembership(op)).unwrap();
     let expected = Some(OutboxBarrier::MemberSnapshot(MemberSnapshotBarrier { user: user("bob"), version: 1 }));

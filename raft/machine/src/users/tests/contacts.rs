@@ -21,6 +21,7 @@ fn index(name: &str, thread: u8, source_seq: u64, requested: bool) -> Op {
         readable: false,
         channel: false,
         active_at: None,
+        mark: None,
     })
 }
 

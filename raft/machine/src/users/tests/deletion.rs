@@ -263,6 +263,7 @@ fn a_thread_that_comes_late_is_left_as_well() {
             readable: false,
             channel: false,
             active_at: None,
+            mark: None,
         })
     };
     let jobs = |shard: &Shard| first_jobs(&shard.tables, &ERASE_USER, 9).unwrap().len();

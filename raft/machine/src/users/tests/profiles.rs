@@ -137,6 +137,7 @@ fn whom_a_user_blocks_sees_no_status_and_no_presence() {
             requested: false,
             channel: false,
             active_at: None,
+            mark: None,
         };
         shard.run(Op::IndexMembership(joined)).unwrap();
         shard.run(says(name, "here")).unwrap();
