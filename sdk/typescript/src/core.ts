@@ -11,7 +11,7 @@ import { Contents, type ContentsOptions } from "./messages/contents.js";
 import { SendFields } from "./messages/fields.js";
 import type { MarkedContent, Notes } from "./messages/marked.js";
 import { Outbox, type OutboxOptions } from "./messages/outbox.js";
-import { GapReader } from "./realtime/gap.js";
+import type { GapReader } from "./realtime/gap.js";
 import { Live, type LiveFrame, type LiveOptions, type LiveState } from "./realtime/live.js";
 import { HistoryPosition, type Reload } from "./realtime/position.js";
 import { PositionedApi } from "./realtime/positioned-api.js";
@@ -95,6 +95,7 @@ export interface CoreOptions
   /** Observes each frame as it arrives, even while the handler of an earlier one is running. */
   readonly onArrival?: LiveOptions["onArrival"];
   readonly resumeId?: LiveOptions["resumeId"];
+  readonly activity?: LiveOptions["activity"];
   /** Returns whether the owner calls `Upkeep.connected` for a new connection itself, if that is needed. */
   readonly defersKeyCheck?: () => boolean;
   readonly onState: (state: LiveState) => void;
@@ -109,7 +110,8 @@ export class Core {
   readonly contents: Contents;
   readonly outbox: Outbox;
   readonly upkeep: Upkeep | undefined;
-  readonly gaps: GapReader;
+  /** Created for the first `gap` frame, so that its code can be loaded on demand. */
+  gaps: GapReader | undefined;
   readonly typing = new Typing((threadId, stop) => this.live?.typing(threadId, stop));
   live: Live | undefined;
 
@@ -119,10 +121,9 @@ export class Core {
   #unlisten: (() => void) | undefined;
 
   constructor(access: Access, options: CoreOptions) {
-    const { api, sending, sends, encryption, position } = access;
+    const { sending, sends, encryption, position } = access;
     this.#access = access;
     this.#options = options;
-    this.gaps = new GapReader(api);
     let encrypted: MarkedContent | undefined;
     if (encryption) {
       const { classes, notes } = options;
@@ -148,7 +149,7 @@ export class Core {
       reconnect: () => this.live?.reconnect(),
       reset: (reload) => {
         this.live?.reset();
-        this.gaps.reset();
+        this.gaps?.reset();
         options.cache.reset();
         return options.onReset(reload);
       },
@@ -170,6 +171,7 @@ export class Core {
       tokens,
       position,
       resumeId: this.#options.resumeId,
+      activity: this.#options.activity,
       onArrival: (frame, link) => {
         if (this.#options.sendOverSocket !== false) sending.receive(frame, link);
         this.#options.onArrival?.(frame, link);
@@ -194,6 +196,7 @@ export class Core {
       // The next frame reports a failure.
       this.#greeted.catch(() => undefined);
       if (!this.#options.defersKeyCheck?.()) this.upkeep?.connected();
+      for (const { retries } of [this.#access.api, this.#access.sending]) retries.wake();
       this.outbox.wake();
       this.#options.onWake();
     }

@@ -80,6 +80,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     database,
     isInMemory,
     isProtected,
+    activity: "watched",
     lock,
     push(changes) {
       if (changes.some((it) => it.t === "connection" && it.state === "online") && engine.encryption?.isPersistent) prepareIfChanged();

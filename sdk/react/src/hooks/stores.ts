@@ -28,9 +28,11 @@ export function useThread(id: string): Thread | undefined {
   return useStore(useChat().threads, (threads) => threads.get(id));
 }
 
-/** Returns the ids of the other users who are typing. */
+/** Returns the ids of the other users who are typing. It also watches the thread, so that its members' presence is received. */
 export function useTyping(id: string): readonly string[] {
   const chat = useChat();
+  const isOnline = useConnection() === "online";
+  useEffect(() => void (isOnline && chat.call("watch", { thread: id }).catch(() => undefined)), [chat, id, isOnline]);
   const users = useStore(chat.typing, (typing) => typing.get(id));
   return useMemo(() => [...(users?.keys() ?? [])].filter((user) => user !== chat.me.peek()?.id), [chat, users]);
 }

@@ -3,6 +3,7 @@
 import { sleep } from "../backoff.js";
 import type { Identity } from "../core.js";
 import type { EncryptionOptions, FullEncryption } from "../encryption/types.js";
+import type { Activity } from "../realtime/live.js";
 import { Servers } from "../servers.js";
 import type { Session } from "../session.js";
 import { indexedDatabases } from "../storage/indexeddb.js";
@@ -39,6 +40,11 @@ export interface ChatOptions {
   encryption?: (() => Promise<EncryptionModule>) | undefined;
   /** Holds messages to a verified contact whose keys have changed until the user accepts them. Default: `true`. */
   holdForVerified?: boolean | undefined;
+  /**
+   * With `watched`, the chat receives typing and presence only for the threads that it displays, and connects much faster if the user has
+   * many threads. Call `watch` for those threads, as the React components do. Default: `all`.
+   */
+  activity?: Activity | undefined;
   /** Holds the cache and unsent messages, for one chat at a time. Default: IndexedDB, which tabs share, or memory if there is none. */
   storage?: Storage | undefined;
   /** Separates the stored data of different clusters that one application uses. Default: `chat`. */
@@ -69,7 +75,8 @@ async function reserve(storage: Storage): Promise<void> {
 }
 
 /** Creates a chat. It has no effects until it is opened, so it can be created during server rendering. */
-export function createChat({ server, token, session, user, encryption, holdForVerified, storage, name = "chat" }: ChatOptions): Chat {
+export function createChat(options: ChatOptions): Chat {
+  const { server, token, session, user, encryption, holdForVerified, activity, storage, name = "chat" } = options;
   if (!server) throw new TypeError("the server option is required");
   if (session ? token !== undefined : typeof token !== "function") throw new TypeError("give either a token function or a session");
   const servers = new Servers(server);
@@ -103,12 +110,13 @@ export function createChat({ server, token, session, user, encryption, holdForVe
           identity: own,
           database: new Database(databases, accountOf(own)),
           isInMemory,
-          openEncryption: encryption && (async (options) => (await encryption()).openEncryption(options)),
+          openEncryption: encryption && (async (given) => (await encryption()).openEncryption(given)),
           // The classes open the key store, so its module is fetched at the same time.
           loadEncryptionClasses:
             encryption && (async () => (await Promise.all([import("./encryption-classes.js"), encryption()]))[0].encryptionClasses),
           forgetEncryption,
           holdForVerified,
+          activity,
           // Only encrypted history, which cannot be fetched again, justifies a prompt.
           isProtected: Promise.resolve(
             storage !== undefined ||

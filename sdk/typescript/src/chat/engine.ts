@@ -9,6 +9,7 @@
 
 import { Core, type Access } from "../core.js";
 import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type KeptMessage, type LiveFrame, type LiveState, type Taken } from "../index.js";
+import type { Activity } from "../realtime/live.js";
 import { NOTHING, type ChangeFrame } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
 import { storageIn } from "../storage/tables.js";
@@ -126,6 +127,7 @@ export class Engine {
     readonly database: Database,
     publish: (changes: Change[]) => void,
     onState?: (state: LiveState) => void,
+    readonly activity?: Activity,
   ) {
     const { userId, api, encryption } = access;
     const { push, flush } = (this.#changes = new ChangeQueue(publish));
@@ -153,6 +155,7 @@ export class Engine {
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
       resumeId: () => this.revisions.resumeId ?? "new",
+      activity,
       defersKeyCheck: () => this.ownKeys?.defersCheck() ?? false,
       onWake: () => {
         this.#runFiles();
@@ -341,7 +344,8 @@ export class Engine {
     this.connection = state;
     this.push({ t: "connection", state });
     if (state === "online") {
-      this.people.connected();
+      // A profile can change without a frame while its threads are not watched.
+      if (this.activity !== "watched") this.people.connected();
       return this.pending.run();
     }
     this.people.disconnected();

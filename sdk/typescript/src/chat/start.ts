@@ -2,6 +2,7 @@
 
 import { openAccess, type Identity } from "../core.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption, type LiveState, type Servers } from "../index.js";
+import type { Activity } from "../realtime/live.js";
 import { storageIn } from "../storage/tables.js";
 import type { EngineEncryptionClasses } from "./encryption-classes.js";
 import { Engine } from "./engine.js";
@@ -21,6 +22,7 @@ export interface StartOptions {
   /** Required with `openEncryption`. */
   loadEncryptionClasses: (() => EngineEncryptionClasses | Promise<EngineEncryptionClasses>) | undefined;
   holdForVerified?: boolean | undefined;
+  activity?: Activity | undefined;
   forgetEncryption?(userId: string, deviceId: string): Promise<void>;
   /** Resolves with whether the platform has agreed not to evict the data. */
   isProtected: Promise<boolean>;
@@ -78,7 +80,7 @@ async function load(options: StartOptions): Promise<Engine> {
       return known;
     });
     const [known, classes] = await Promise.all([listing, loading]);
-    engine = new Engine(await opening, classes, database, push, options.onState);
+    engine = new Engine(await opening, classes, database, push, options.onState, options.activity);
     await engine.load(known);
     void durabilityOf(engine, options).then((durability) => engine?.setDurability(durability));
     return engine;

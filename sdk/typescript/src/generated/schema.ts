@@ -6075,7 +6075,7 @@ export interface components {
             t: "client_ack";
         };
         /** @description A frame sent by a client. */
-        ClientFrame: components["schemas"]["AuthFrame"] | components["schemas"]["ClientAckFrame"] | components["schemas"]["PongFrame"] | components["schemas"]["SendFrame"] | components["schemas"]["AppendFrame"] | components["schemas"]["ReadMarkFrame"] | components["schemas"]["DeliveredMarkFrame"] | components["schemas"]["TypingStateFrame"] | components["schemas"]["PresenceStateFrame"] | components["schemas"]["SubscribeFrame"];
+        ClientFrame: components["schemas"]["AuthFrame"] | components["schemas"]["ClientAckFrame"] | components["schemas"]["PongFrame"] | components["schemas"]["SendFrame"] | components["schemas"]["AppendFrame"] | components["schemas"]["ReadMarkFrame"] | components["schemas"]["DeliveredMarkFrame"] | components["schemas"]["TypingStateFrame"] | components["schemas"]["PresenceStateFrame"] | components["schemas"]["SubscribeFrame"] | components["schemas"]["WatchFrame"];
         /**
          * Format: int64
          * @description The device's own sequence number for the message in its thread. Gaps are allowed. A number cannot be reused, even after the device is deleted and restored with the same id: continue from the last number, or use a new device id.
@@ -6820,6 +6820,8 @@ export interface components {
             /** @enum {string} */
             t: "hello";
             user_id: components["schemas"]["UserId"];
+            /** @description True if you connected with `activity=watched`. An earlier release ignores that parameter, and rejects `watch` frames. */
+            watched?: boolean;
         };
         /** @description A range of a message's `content`, in UTF-16 code units. */
         Highlight: {
@@ -10423,6 +10425,14 @@ export interface components {
             bytes: number;
             user_id: components["schemas"]["UserId"];
         };
+        /** @description Names the threads that the client displays, replacing any earlier `watch`. A connection with `activity=watched` then receives their typing indicators, and the presence of their members. Threads that you are not in are ignored. The frame has no response, and no effect on other connections. */
+        WatchFrame: {
+            /** @description A client-chosen id for the frame: a string or a number, up to 128 bytes of JSON. */
+            request_id?: unknown;
+            /** @enum {string} */
+            t: "watch";
+            thread_ids: components["schemas"]["ThreadId"][];
+        };
         /** @description An endpoint that receives events. */
         Webhook: {
             /** @description Whether the webhook receives all threads and users, or only the threads that its owner is in. */
@@ -11077,6 +11087,7 @@ export type UserResult = components['schemas']['UserResult'];
 export type UserResults = components['schemas']['UserResults'];
 export type Users = components['schemas']['Users'];
 export type UserStorageUse = components['schemas']['UserStorageUse'];
+export type WatchFrame = components['schemas']['WatchFrame'];
 export type Webhook = components['schemas']['Webhook'];
 export type WebhookAttempt = components['schemas']['WebhookAttempt'];
 export type WebhookChanges = components['schemas']['WebhookChanges'];
@@ -15800,6 +15811,8 @@ export interface operations {
     connect: {
         parameters: {
             query?: {
+                /** @description With `watched`, the `typing`, `presence`, `user` and `device` frames are guaranteed only for the threads in your last `watch` frame. Connecting then skips the threads that have not changed. All other frames are unaffected. The default is `all`. */
+                activity?: "all" | "watched";
                 /** @description The device id. Must match the token. */
                 device_id?: components["schemas"]["DeviceId"];
                 /** @description The frame encoding. */

@@ -33,6 +33,9 @@ const CLOSED = { reason: "closed", detail: "" } as const;
 /** A frame passed to the handler. Later server releases may add frame types. */
 export type LiveFrame = Exclude<ServerFrame, HelloFrame | PingFrame | AuthenticatedFrame>;
 
+/** The threads whose typing and presence a connection receives: all of them, or those that it watches. */
+export type Activity = "all" | "watched";
+
 /** Why a connection ended and will not reconnect automatically. */
 export type EndReason =
   /** The same device connected from elsewhere, such as another tab. */
@@ -68,6 +71,8 @@ export interface LiveOptions {
   readonly lastSeenId?: string | undefined;
   /** @internal Returns the `resume_id` of the next connection. */
   readonly resumeId?: (() => string) | undefined;
+  /** @internal With `watched`, typing and presence are guaranteed only for the threads of the last `watch` frame. */
+  readonly activity?: Activity | undefined;
   /** @internal The position to present, which is updated from the frames. */
   readonly position?: HistoryPosition | undefined;
   /** Timeout for the server's `hello` frame, in milliseconds. Default: 5,000. */
@@ -77,6 +82,8 @@ export interface LiveOptions {
 
 /** A realtime connection that opens on construction and reconnects automatically until {@link close} is called. */
 export class Live {
+  /** @internal The latest connection, if it accepts `watch` frames. */
+  watching: Pick<Connection, "send"> | undefined;
   readonly #options: LiveOptions;
   readonly #servers: Servers;
   readonly #backoff: Backoff;
@@ -185,7 +192,7 @@ export class Live {
   async #connect(at: number): Promise<Over> {
     const server = this.#servers.at(at);
     this.#tell({ state: "connecting", server });
-    const { lastSeenId, resumeId, position, handshake = 5_000 } = this.#options;
+    const { lastSeenId, resumeId, position, activity, handshake = 5_000 } = this.#options;
     let token: string;
     try {
       token = await this.#options.tokens.token(this.#refused);
@@ -198,7 +205,7 @@ export class Live {
       return { code: UNAUTHENTICATED, reason: error instanceof Error ? error.message : String(error) };
     }
     if (this.#isClosed) return { code: BROKEN, reason: "closed" };
-    const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.(), history: position?.value })
+    const query = Object.entries({ last_seen_id: lastSeenId, resume_id: resumeId?.(), history: position?.value, activity })
       .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))
       .join("&");
     const connection = new Connection({
@@ -245,7 +252,8 @@ export class Live {
     this.#options.onState?.(state);
   }
 
-  #greet(connection: Connection, server: string, { user_id, device_id, history, reload }: HelloFrame): void {
+  #greet(connection: Connection, server: string, { user_id, device_id, history, reload, watched }: HelloFrame): void {
+    this.watching = watched ? connection : undefined;
     if (reload) this.reset();
     else this.#options.position?.accept(history);
     this.#refusals = 0;

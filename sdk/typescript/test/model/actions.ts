@@ -148,6 +148,7 @@ export const CALLS: { [N in CallName]: Use<N> | string } = {
   syncVote: [RARE, ofPoll],
   pollVotes: [RARE, (turn) => ({ ...ofPoll(turn), cursor: null })],
   typing: [RARE, (turn) => ({ ...inThread(turn), stop: false })],
+  watch: [1, inThread],
   active: [RARE, (turn) => ({ on: turn.chance() })],
   draft: [RARE, (turn) => ({ ...inThread(turn), text: turn.word() })],
   savePosition: [RARE, (turn) => (({ thread, id }) => ({ thread, position: { id, above: 0 } }))(turn.message())],

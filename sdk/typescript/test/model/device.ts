@@ -97,6 +97,7 @@ export class Device {
       server: this.line.url,
       token: () => signToken(this.node.folder, this.user, this.name),
       storage: storageOf(this.#stored, () => Promise.resolve()),
+      activity: this.name.endsWith("-2") ? "watched" : "all",
       encryption: encryption && (() => Promise.resolve(encryption)),
     });
     this.chat.onMessages((messages) => {

@@ -16,6 +16,7 @@ import type { Intake } from "./intake.js";
 import type { NewMessage } from "../files/uploads.js";
 import { withSettings } from "../threads/threads.js";
 import type { HistoryFilter } from "../../messages/cleartext.js";
+import { watchThread } from "../../realtime/watching.js";
 import { takeFetched } from "./fetched.js";
 
 const PAGE = 100;
@@ -80,6 +81,10 @@ export function messagingHandlers(engine: Engine): Pick<Handlers, MessagingCall>
   }
 
   return {
+    watch({ thread }) {
+      if (engine.core.live) watchThread(engine.core.live, thread);
+      return null;
+    },
     async sendNow({ thread, id }) {
       await (await engine.files()).sendNow(thread, id);
       return null;

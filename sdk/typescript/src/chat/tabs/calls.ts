@@ -217,6 +217,8 @@ export interface Calls {
   read(args: { thread: string; upTo: string }): null;
   /** Safe to call on every keystroke. */
   typing(args: { thread: string; stop: boolean }): null;
+  /** Receives a thread's typing and presence until the connection ends. It is needed only with the option `activity: "watched"`. */
+  watch(args: { thread: string }): null;
   /** Whether a window of this device is looked at. */
   active(args: { on: boolean }): null;
   /** Opens or closes the socket. See `Chat.suspend`. */
