@@ -10,7 +10,7 @@
 import { Core, type Access } from "../core.js";
 import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type KeptMessage, type LiveFrame, type LiveState, type Taken } from "../index.js";
 import type { Activity } from "../realtime/live.js";
-import { NOTHING, type ChangeFrame } from "../messages/cleartext.js";
+import { NOTHING } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
 import { storageIn } from "../storage/tables.js";
 import type { Bots } from "./bots/index.js";
@@ -44,7 +44,6 @@ import { ListSync } from "./threads/list-sync.js";
 import { reconciled } from "./threads/members.js";
 import type { Pinning } from "./threads/pinning.js";
 import { Reading } from "./threads/reading.js";
-import { withDeletion } from "./threads/threads.js";
 import { OwnGroups } from "./users/own-groups.js";
 import { People, unnamed } from "./users/people.js";
 import type { Pictures } from "./users/pictures.js";
@@ -236,13 +235,6 @@ export class Engine {
     await this.took({ ...NOTHING, messages: [kept] });
     this.#retell(kept.threadId);
     if (kept.files !== undefined) this.files().then((files) => files.sent(kept)).catch(() => undefined);
-  }
-
-  /** Applies a change that the server has accepted, ahead of its frame. */
-  async apply(change: Partial<ChangeFrame>): Promise<void> {
-    const { t, thread_id: thread = "", id = "" } = change;
-    if (t === "del") this.lists.update(thread, (known) => withDeletion(known, id));
-    await this.took(await this.contents.take({ seq: 0, ...change } as LiveFrame));
   }
 
   /** Sets each thread's last message from the stores. A thread with encrypted messages stops being readable. */

@@ -1,6 +1,7 @@
 /** A chat engine with a scripted server and a scripted encrypted store. */
 import { onTestFinished } from "vitest";
 import type { Api } from "../../src/api.js";
+import { Pauses } from "../../src/backoff.js";
 import { encryptionClasses } from "../../src/chat/encryption-classes.js";
 import { Engine } from "../../src/chat/engine.js";
 import type { Change } from "../../src/chat/model.js";
@@ -32,7 +33,7 @@ export function engineOf({ api = {}, answer, encryption, databases = inMemory(),
     userId: "me",
     deviceId: "phone",
     tokens: { token: () => Promise.resolve("") },
-    api: api as Api,
+    api: Object.assign(api, { retries: new Pauses() }) as Api,
     sending: Object.assign(new SendingApi({ servers: "http://127.0.0.1" }), { answer }),
     position: position ?? new HistoryPosition(storageIn(database.tables)),
     sends: new SendFields(),

@@ -4,6 +4,7 @@
 // Must not know: how a store erases a message.
 // Invariant: a message is recorded as erased only after its copy is erased, so a crash repeats the work.
 
+import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
 import type { Millis } from "../model.js";
 import { ERASED } from "./lost.js";
@@ -29,5 +30,5 @@ export async function eraseExpired(engine: Engine): Promise<Millis> {
 }
 
 export function erase(engine: Engine, thread: string, id: string): Promise<void> {
-  return engine.apply({ t: "del", thread_id: thread, id, reason: "expired" });
+  return applyAccepted(engine, { t: "del", thread_id: thread, id, reason: "expired" });
 }

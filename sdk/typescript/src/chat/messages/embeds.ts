@@ -5,6 +5,7 @@
 // Invariants: a poll is never queued in an encrypted thread; a response never replaces the counts of a newer frame.
 
 import type { Poll } from "../../index.js";
+import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
 import type { NewMessage } from "../files/uploads.js";
 import { CallError, type Args, type Handlers } from "../tabs/calls.js";
@@ -29,7 +30,7 @@ export function embedHandlers(engine: Engine): Pick<Handlers, EmbedCall> {
     if (poll === undefined) return null;
     const { own_votes = [], closed } = poll;
     const changed = engine.connection === "online" ? { own_votes, ...(closed && { closed }) } : poll;
-    await engine.apply({ t: "poll", thread_id, id, poll: changed });
+    await applyAccepted(engine, { t: "poll", thread_id, id, poll: changed });
     // The component displays the store again when the call returns.
     engine.flush();
     return null;
@@ -58,7 +59,7 @@ export function embedHandlers(engine: Engine): Pick<Handlers, EmbedCall> {
     async removeLinkPreview({ thread, id, preview }) {
       await api.delete("/v1/messages/{message_id}/link-previews/{preview_id}", { path: { message_id: id, preview_id: preview } });
       const others = (await contents.message(thread, id))?.linkPreviews?.filter((other) => other.id !== preview);
-      if (others) await engine.apply({ t: "link_previews", thread_id: thread, id, link_previews: others });
+      if (others) await applyAccepted(engine, { t: "link_previews", thread_id: thread, id, link_previews: others });
       return null;
     },
   };

@@ -5,6 +5,7 @@
 import type { LiveFrame } from "../../index.js";
 import { isGone, NOTHING } from "../../messages/cleartext.js";
 import { deletedSince } from "../../messages/deletions.js";
+import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
 import { setFollowed } from "../threads/followed.js";
 
@@ -29,7 +30,7 @@ export async function eraseMessages(engine: Engine, thread: string, ids: readonl
   for (const id of ids) {
     // The server omits the reply thread of a root that the user cannot see.
     setFollowed(engine, thread, id, undefined);
-    await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+    await applyAccepted(engine, { t: "del", thread_id: thread, id, reason: "sender" });
     // The key store reports no change of a message that was deleted already.
     const kept = await engine.contents.message(thread, id);
     if (kept) await engine.took({ ...NOTHING, messages: [kept] });

@@ -8,6 +8,7 @@
 import type { OwnThreadSettings, SettingsChange } from "../../generated/schema.js";
 import { isSaid, type Message } from "../model.js";
 import { CallError, type Args, type FileToSend, type Handlers } from "../tabs/calls.js";
+import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
 import { syncReplyThread } from "../threads/followed.js";
 import type { MessagingCall } from "../tabs/handlers.js";
@@ -103,7 +104,7 @@ export function messagingHandlers(engine: Engine): Pick<Handlers, MessagingCall>
     },
     async remove({ thread, id }) {
       await api.delete("/v1/messages/{message_id}", { path: { message_id: id } });
-      await engine.apply({ t: "del", thread_id: thread, id, reason: "sender" });
+      await applyAccepted(engine, { t: "del", thread_id: thread, id, reason: "sender" });
       return null;
     },
     async pin({ thread, id, on }) {

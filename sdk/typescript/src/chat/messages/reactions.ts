@@ -9,6 +9,7 @@ import { closedError } from "../../core.js";
 import { isRetryable } from "../../errors.js";
 import { Outbox } from "../../messages/outbox.js";
 import { isShownReaction } from "../../text/reactions.js";
+import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
@@ -132,7 +133,7 @@ export class Reactions {
       return failure;
     }
     if (!this.#overtaken.has(change))
-      await this.engine.apply({ t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
+      await applyAccepted(this.engine, { t: "reaction", thread_id: threadId, id, emoji, by: user, op: on ? "added" : "removed" });
     return undefined;
   }
 

@@ -6,7 +6,7 @@ import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
 import { CallError, type Handlers } from "./calls.js";
 
-export type ListCall = "snapshot" | "request" | "wantPeople" | "active" | "connect" | "presence" | "picture";
+export type ListCall = "snapshot" | "request" | "wantPeople" | "active" | "connect" | "picture";
 
 export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
   const { api, core, people } = engine;
@@ -41,7 +41,6 @@ export function listHandlers(engine: Engine): Pick<Handlers, ListCall> {
         else if (!engine.isClosed) core.connect();
         return null;
       }),
-    presence: ({ user, ifChanged }) => (ifChanged && people.announced.has(user) ? (people.presence.get(user) ?? null) : people.look(user)),
     picture: async ({ id }) => (await engine.pictures()).picture(id),
   };
 }

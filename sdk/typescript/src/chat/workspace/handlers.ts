@@ -51,6 +51,9 @@ export function workspaceHandlers(engine: Engine): Pick<Handlers, WorkspaceCall>
   };
 
   return {
+    presence({ user, ifChanged }) {
+      return ifChanged && people.announced.has(user) ? (people.presence.get(user) ?? null) : people.look(user);
+    },
     loadSections: () => turns.take(async () => keep(await api.get("/v1/users/me/sidebar"))),
     editSections: ({ edits }) =>
       turns.take(async () => {
