@@ -74,10 +74,11 @@ fn waking_with_unchanged_threads_is_within_its_budgets() {
 }
 
 /// The calls per operation of `messenger-chaos counts --waking --dormant`. They depend on neither the threads nor the cluster's size.
-const DORMANT: [(&str, f64); 3] = [("reconnect", 6.0), ("list", 3.0), ("unread", 3.0)];
+const DORMANT: [(&str, f64); 3] = [("reconnect", 3.0), ("list", 2.0), ("unread", 1.0)];
 
 fn assert_dormant_wakes_within_budgets(nodes: u16) {
-    let counts = count(Options { waking: true, dormant: Some(nodes), load: Load { shards: 2 * u32::from(nodes), ..BUSY } });
+    let counts =
+        count(Options { waking: true, dormant: Some(nodes), load: Load { shards: 2 * u32::from(nodes), ..BUSY } });
     assert!(counts.contains_key("list_100.peer_calls.shard_query"), "queries are not counted: {counts:#?}");
     for (operation, budget) in DORMANT {
         for threads in [10, 100] {

@@ -184,7 +184,9 @@ impl Socket {
     }
 
     async fn open(config: &SocketConfig, parameters: [(&str, Option<&str>); 2]) -> Result<Self, ClientError> {
-        timeout(config.limit, Self::handshake(config, parameters)).await.map_err(|_| ClientError::TimedOut(config.limit))?
+        timeout(config.limit, Self::handshake(config, parameters))
+            .await
+            .map_err(|_| ClientError::TimedOut(config.limit))?
     }
 
     async fn handshake(config: &SocketConfig, parameters: [(&str, Option<&str>); 2]) -> Result<Self, ClientError> {

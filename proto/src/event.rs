@@ -6,6 +6,7 @@
 //! receipt, recoverable as a watermark. So a follower that holds `rev` n takes n + 1 next and anything else is a gap.
 
 use crate::asset::KeptAsset;
+use crate::channel::MemberCount;
 use crate::emoji::Emoji;
 use crate::envelope::{Envelope, EnvelopeKind};
 use crate::ids::{DeviceId, MessageId, Millis, Rev, Seq, ThreadId, UserId};
@@ -95,12 +96,18 @@ crate::wire_struct! {
         2 => participant: Participant,
         /// For the member itself: the thread as it is when the event is read. `None` in storage and in streams.
         3 => thread: Option<Box<Thread>>,
+        4 [LargeChannels] => count: Option<MemberCount>,
     }
 }
 
 crate::wire_struct! {
     /// A member left or was removed; `promoted` became admin because of it.
-    pub struct ParticipantRemoved { 1 => by: UserId, 2 => user: UserId, 3 => promoted: Option<UserId> }
+    pub struct ParticipantRemoved {
+        1 => by: UserId,
+        2 => user: UserId,
+        3 => promoted: Option<UserId>,
+        4 [LargeChannels] => count: Option<MemberCount>,
+    }
 }
 
 crate::wire_struct! {
@@ -182,6 +189,17 @@ crate::wire_struct! {
 }
 
 impl ThreadEventBody {
+    /// The number of members, if the event is a join or a departure that is announced only by that number.
+    #[must_use]
+    pub fn quiet_count(&self) -> Option<u32> {
+        let (Self::ParticipantAdded(ParticipantAdded { count, .. })
+        | Self::ParticipantRemoved(ParticipantRemoved { count, .. })) = self
+        else {
+            return None;
+        };
+        count.filter(|count| count.is_quiet).map(|count| count.members)
+    }
+
     /// The older message that it is about, if it is about one.
     #[must_use]
     pub fn subject(&self) -> Option<&Subject> {

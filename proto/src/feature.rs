@@ -72,6 +72,8 @@ features! {
         ClearedPosition: "Every node reports up to which message hiding a thread has cleared it.",
         PartialCounts: "Unread counts that stopped at a limit are marked as partial on every node.",
         Dormancy: "A user's shard stores the state of the user's idle threads, so a reconnect, the thread list and the unread counts skip their shards.",
+        LargeChannels: "A channel can have 1,000,000 members and can hide them, and a large one announces only their number.",
+        ReplyRuns: "Unread counts skip long runs of replies that mention no one.",
     }
 }
 

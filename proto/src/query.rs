@@ -365,6 +365,8 @@ crate::wire_struct! {
         8 => requested: bool,
         /// Present in every response about a channel.
         34 => channel: Option<crate::channel_reads::ResumedChannel>,
+        /// The reply threads that the user has read, followed or unfollowed since the thread was last dormant, if that was recently.
+        35 [Dormancy] => reply_threads: Vec<crate::replies::ReplyThread>,
     }
 }
 

@@ -144,7 +144,8 @@ impl Phone {
 
     /// Sends a message to the next of the phone's threads.
     async fn send_to(&mut self, client_seq: u64, random: &mut StdRng) {
-        let (thread, key) = (self.threads[client_seq as usize % self.threads.len()], format!("{}-{client_seq}", self.role.user));
+        let (thread, key) =
+            (self.threads[client_seq as usize % self.threads.len()], format!("{}-{client_seq}", self.role.user));
         let draft = &Draft { key, ..Draft::new(ClientSeq(client_seq), "wake up") };
         match self.sender.insist(random, 0.0, |rest: Rest| async move { rest.send(thread, draft).await }).await.end {
             End::Done(_) => drop(self.sent.insert(client_seq)),
@@ -158,7 +159,8 @@ impl Phone {
         stage.pause(random, SLEEP).await;
         let (at, client) = (stage.clock.now(), &self.clients[random.random_range(0..self.clients.len())]);
         let receive = |message: &Value| self.received.extend([number(message, "client_seq")]);
-        let has_caught_up = matches!(timeout(WAKE_WITHIN, catch_up(client, self.role.parameters, receive)).await, Ok(Some(_)));
+        let has_caught_up =
+            matches!(timeout(WAKE_WITHIN, catch_up(client, self.role.parameters, receive)).await, Ok(Some(_)));
         let missed = has_caught_up.then(|| self.sent.difference(&self.received).copied().collect());
         let page = self.lister.ask(random, |rest: Rest| async move { rest.threads(None, None).await }).await;
         let unread = page.map(|(_, page, _)| page.threads.iter().map(|thread| thread.unread_count).sum());
@@ -168,11 +170,7 @@ impl Phone {
 }
 
 /// Connects, passes the replayed messages to `receive`, acknowledges them and closes. Returns the `caught_up` frame if it arrived.
-pub(crate) async fn catch_up(
-    phone: &Device,
-    parameters: &str,
-    mut receive: impl FnMut(&Value),
-) -> Option<Value> {
+pub(crate) async fn catch_up(phone: &Device, parameters: &str, mut receive: impl FnMut(&Value)) -> Option<Value> {
     let request = handshake(phone.http.addr(), &format!("device_id={}{parameters}", phone.device), Some(&phone.token));
     let mut socket = Socket::try_open(phone.http.addr(), request).await.ok()?;
     while let Next::Frame(frame) = socket.next_within(WAKE_WITHIN).await {

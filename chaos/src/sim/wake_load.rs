@@ -60,7 +60,9 @@ impl Users {
         world.live(async move {
             for device in (0..repeats).flat_map(|_| devices.iter()) {
                 match operation {
-                    Operation::Reconnect => assert_eq!(reconnect(device, parameters).await, 0, "messages were delivered again"),
+                    Operation::Reconnect => {
+                        assert_eq!(reconnect(device, parameters).await, 0, "messages were delivered again")
+                    }
                     Operation::List => assert!(device.get("/v1/threads").await.expect(200)["threads"][0].is_object()),
                     Operation::Unread => assert_eq!(device.get("/v1/unread").await.expect(200)["unread_count"], 0),
                 }

@@ -115,6 +115,9 @@ pub struct ChannelChange {
     /// Whether new accounts join it. Only server admins may change this.
     #[serde(rename = "default", skip_serializing_if = "Option::is_none")]
     pub is_default: Option<bool>,
+    /// Whether only its admins can list its members.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hide_members: Option<bool>,
 }
 
 /// A page of the members of a channel or a group.

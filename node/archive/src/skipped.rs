@@ -159,8 +159,8 @@ impl Reason {
             Self::ReplyUnlinked => "These replies were imported without a link, because their parent was not.",
             Self::ReactionLimit => "These reactions exceed the limits of a message, or belong to deleted users.",
             Self::MemberLimit => {
-                "These users were not added, because a channel has up to 10,000 members, a group up to 250, and a user \
-                 up to 10,000 threads. Their messages were imported."
+                "These users were not added, because their channel or group is full, or because they are in 10,000 \
+                 threads. Their messages were imported."
             }
             Self::SeparateThread => {
                 "These conversations already had newer messages, so the rest was imported into a separate thread."

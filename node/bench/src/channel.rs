@@ -170,7 +170,7 @@ async fn run(load: &ChannelLoad, progress: &impl Fn(String)) -> Result<ChannelRe
         let new = NewChannel::new(format!("bench-{name}-{label}"), Visibility::Public);
         let channel = owner.create_channel(&new, &fresh_key()).await?.id;
         channels.push(channel);
-        // The online members join last. Otherwise their devices would replay the joins of all the others.
+        // The online members join last, because earlier releases replay every later join to their devices.
         let others: Vec<UserId> = users[1..size].iter().rev().cloned().collect();
         for (number, batch) in others.chunks(ADD_BATCH).enumerate() {
             progress(format!("adding members: {} of {size}", number * ADD_BATCH));

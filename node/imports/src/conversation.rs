@@ -146,7 +146,7 @@ fn settings(source: &Conversation, first: &ImportStatus) -> Option<ChannelSettin
         !first.awaits_members && first.channel.is_some_and(|now| now.visibility == ChannelVisibility::Private);
     let visibility =
         if source.is_public && !is_closed { ChannelVisibility::Public } else { ChannelVisibility::Private };
-    Some(ChannelSettings { visibility, is_default: false, archived: source.is_archived })
+    Some(ChannelSettings { visibility, is_default: false, archived: source.is_archived, hides_members: false })
 }
 
 impl Target<'_> {

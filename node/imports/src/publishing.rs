@@ -9,9 +9,10 @@ use super::conversation::Target;
 use super::naming;
 use super::report::Notes;
 use messenger_archive::{ConversationKind, Reason};
-use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelChange, ChannelSettings, ChannelVisibility};
+use messenger_proto::channel::{ChannelChange, ChannelSettings, ChannelVisibility, members_max};
 use messenger_proto::channel_names::NamePermit;
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::import::{
     AddImportedMembers, AnnounceImport, ImportStatus, ImportStatusQuery, PublishImportedThread,
@@ -35,9 +36,13 @@ impl Target<'_> {
         Ok(notes)
     }
 
+    fn channel_members_max(&self) -> usize {
+        members_max(self.import.router.has(Feature::LargeChannels))
+    }
+
     async fn merge_members(&self, thread: ThreadId, notes: &mut Notes) -> Result<(), Refusal> {
         notes.skip(Reason::ChannelMerged, 1, &self.name);
-        let members = self.cast.admitted(self.import, thread, CHANNEL_MEMBERS_MAX).await?;
+        let members = self.cast.admitted(self.import, thread, self.channel_members_max()).await?;
         notes.skip(Reason::MemberLimit, self.cast.members.len() - members.len(), &self.name);
         for users in members.chunks(THREAD_MEMBERS_MAX) {
             self.import.run(AddImportedMembers { thread, members: users.to_vec() }).await?;
@@ -68,7 +73,7 @@ impl Target<'_> {
     /// Gives a thread its members unless it has them. Returns false if it cannot have any.
     async fn admit(&self, generation: usize, notes: &mut Notes) -> Result<bool, Refusal> {
         let thread = self.thread(generation);
-        let limit = if self.channel.is_some() { CHANNEL_MEMBERS_MAX } else { THREAD_MEMBERS_MAX };
+        let limit = if self.channel.is_some() { self.channel_members_max() } else { THREAD_MEMBERS_MAX };
         let mut members = self.cast.admitted(self.import, thread, limit).await?;
         notes.skip(Reason::MemberLimit, self.cast.members.len() - members.len(), &self.name);
         let is_abandoned = self.source.kind == ConversationKind::Channel && self.cast.members.is_empty();

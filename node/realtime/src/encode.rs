@@ -29,7 +29,7 @@ use messenger_proto::asset::KeptAsset;
 use messenger_proto::channel_reads::ChannelRead;
 use messenger_proto::envelope::{Envelope, EnvelopeKind};
 use messenger_proto::event::{ThreadEvent, ThreadEventBody};
-use messenger_proto::ids::{ConnectionId, DeviceId, Millis, ThreadId, UserId};
+use messenger_proto::ids::{ConnectionId, DeviceId, Millis, Rev, ThreadId, UserId};
 use messenger_proto::model::{Message, ReceiptKind};
 use messenger_proto::profile::ProfileEvent;
 use messenger_proto::query::Gap;
@@ -83,8 +83,16 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
     let ThreadEvent { thread, rev, seq, at, ref body, ref hidden_from, .. } = *event;
     let hidden_from = hidden_from.clone();
     let head = Head { thread_id: thread, seq, at: Rfc3339(at) };
-    let mut for_sender = Bytes::new();
+    let (mut for_sender, quiet_count) = (Bytes::new(), body.quiet_count());
     let (kind, body) = match body {
+        _ if quiet_count.is_some() => {
+            let left =
+                if let ThreadEventBody::ParticipantRemoved(it) = body { vec![it.user.clone()] } else { Vec::new() };
+            (
+                EventKind::Members { after: Rev(rev.0.saturating_sub(1)), left },
+                events::member_count(head, quiet_count.unwrap_or_default()),
+            )
+        }
         ThreadEventBody::Message(message) => {
             let (body, counts) = message_members(message, sealed);
             for_sender = counts;

@@ -56,6 +56,13 @@ pub enum EventKind {
         /// Members who block whoever changed it, where that hides the change.
         hidden_from: Vec<UserId>,
     },
+    /// One or more consecutive joins and departures, of which a channel announces only the number of members.
+    Members {
+        /// The revision before the first of them.
+        after: Rev,
+        /// The users who left, sorted. Their sessions must read the thread instead.
+        left: Vec<UserId>,
+    },
     /// The thread was hidden from members until now. It is no frame, and has their sessions read the thread.
     Shown {
         /// The members.
@@ -170,6 +177,7 @@ impl SharedEvent {
     pub fn concerns(&self, viewer: &UserId, device: &DeviceId) -> bool {
         match &self.kind {
             EventKind::Shown { .. } => false,
+            EventKind::Members { .. } => true,
             EventKind::Message { hidden_from, .. }
             | EventKind::Change { hidden_from }
             | EventKind::Thread { hidden_from, .. } => !hidden_from.contains(viewer),
@@ -179,6 +187,15 @@ impl SharedEvent {
             EventKind::Delivered { by, senders } => {
                 by != viewer && senders.as_ref().is_none_or(|senders| senders.contains(viewer))
             }
+        }
+    }
+
+    /// Whether nothing is missing between an earlier revision and this event.
+    #[must_use]
+    pub fn follows(&self, earlier: Rev) -> bool {
+        match self.kind {
+            EventKind::Members { after, .. } => (after..self.rev).contains(&earlier),
+            _ => self.rev == earlier.next(),
         }
     }
 
@@ -195,6 +212,7 @@ impl SharedEvent {
             EventKind::Message { hidden_from: names, .. }
             | EventKind::Change { hidden_from: names }
             | EventKind::Thread { hidden_from: names, .. }
+            | EventKind::Members { left: names, .. }
             | EventKind::Shown { to: names } => names.len(),
             EventKind::Delivered { senders, .. } => senders.as_ref().map_or(0, Vec::len),
             EventKind::Read { .. } | EventKind::PrivateRead { .. } | EventKind::Settings { .. } => 0,

@@ -10,7 +10,9 @@ use crate::member_snapshot::KnownAccess;
 use crate::model::{Message, Participant, Role, TextChange};
 
 /// The maximum number of members of a channel.
-pub const CHANNEL_MEMBERS_MAX: usize = 10_000;
+pub const CHANNEL_MEMBERS_MAX: usize = 1_000_000;
+/// A larger channel announces the number of its members, instead of each one who joins or leaves.
+pub const ANNOUNCED_MEMBERS_MAX: u32 = 250;
 /// The maximum number of admins that a channel lists as participants, in addition to the viewer.
 pub const LISTED_ADMINS_MAX: usize = 20;
 /// The maximum number of default channels.
@@ -20,6 +22,12 @@ pub const CHANNEL_BOTS_MAX: usize = 249;
 
 /// The kind of the job that adds a new account to the default channels. Its subject is the user.
 pub const JOIN_DEFAULT_CHANNELS: JobKind = JobKind::of("join_default_channels");
+
+/// The maximum number of members of a channel, depending on whether [`crate::feature::Feature::LargeChannels`] is active.
+#[must_use]
+pub const fn members_max(has_large_channels: bool) -> usize {
+    if has_large_channels { CHANNEL_MEMBERS_MAX } else { 10_000 }
+}
 
 crate::wire_code! {
     /// Who can find and join a channel.
@@ -40,6 +48,19 @@ crate::wire_struct! {
         2 => is_default: bool,
         /// The channel is read-only.
         3 => archived: bool,
+        /// Members who are not admins see only the admins and themselves.
+        4 [LargeChannels] => hides_members: bool,
+    }
+}
+
+crate::wire_struct! {
+    /// A channel's number of members, in the event of a join or a departure.
+    #[derive(Copy)]
+    pub struct MemberCount {
+        /// The number of members after the event. A replay has the current number.
+        1 => members: u32,
+        /// Members other than the one who joined or left receive only that number.
+        2 => is_quiet: bool,
     }
 }
 
@@ -98,6 +119,7 @@ crate::wire_struct! {
         3 => archived: Option<bool>,
         4 => title: Option<TextChange>,
         5 => description: Option<TextChange>,
+        6 [LargeChannels] => hides_members: Option<bool>,
     }
 }
 

@@ -26,7 +26,12 @@ pub const WATCHED_THREADS_MAX: usize = 100;
 crate::wire_struct! {
     /// A thread that may become dormant, and its revision at that moment.
     #[derive(Copy)]
-    pub struct IdleThread { 1 => thread: ThreadId, 2 => rev: Rev }
+    pub struct IdleThread {
+        1 => thread: ThreadId,
+        2 => rev: Rev,
+        /// The user's read marker, if the thread is a channel. Moving it takes no revision.
+        3 => read: Option<MessageId>,
+    }
 }
 
 crate::wire_struct! {

@@ -133,7 +133,10 @@ async fn the_rust_client_finds_previews_joins_and_manages_a_channel() {
     let changed = owner.update_channel(id, &change).await.unwrap();
     assert_eq!((changed.visibility, changed.archived), (Visibility::Private, true));
     let updated = socket.next_where("thread", |frame| frame["op"] == "updated").await;
-    assert_eq!(updated["channel"], json!({"visibility": "private", "default": false, "archived": true}));
+    assert_eq!(
+        updated["channel"],
+        json!({"visibility": "private", "default": false, "archived": true, "hide_members": false})
+    );
     assert!(visitor.channel(id).await.unwrap().joined);
 }
 
@@ -181,4 +184,36 @@ fn the_channel_benchmark_reaches_every_online_member() {
     assert!(report["large"]["send"]["reached_all"]["p99_ms"].as_f64() > Some(0.0), "{report}");
     assert!(report["join_ratio"]["response"].as_f64() > Some(0.0), "{report}");
     assert_eq!(report["receipt_and_presence_frames"], 0, "{report}");
+}
+
+#[tokio::test]
+async fn a_large_channel_announces_its_number_of_members_and_a_removed_member_receives_nothing_later() {
+    let cluster = Cluster::shared();
+    let [ann, bob, cy] =
+        [(1, "ann"), (2, "bob"), (2, "cy")].map(|(node, name)| cluster.device(node, &unique(name), "phone"));
+    let id = channel(&ann, &unique("crowd"), &[&bob, &cy]).await;
+    let (path, crowd) = (format!("/v1/threads/{id}/participants"), unique("crowd"));
+    let add = async |numbers: std::ops::Range<u32>| {
+        let users: Vec<String> = numbers.map(|number| format!("{crowd}-{number}")).collect();
+        let _ = ann.post(&path, &[], &json!({"user_ids": users})).await.expect(200);
+    };
+    add(0..240).await;
+    let (mut staying, mut leaving) = (online(&bob).await, online(&cy).await);
+    add(240..340).await;
+    let _ = ann.delete(&format!("{path}/{}", cy.user)).await.expect(204);
+    let last = ann.send_text(&id, "after the removal").await;
+
+    let frames = frames_until(&mut staying, |frame| frame["id"] == last["id"]).await;
+    let counts = &frames[..frames.len() - 1];
+    assert!(counts.len() < 20 && counts.iter().all(|frame| frame["t"] == "members"), "{frames:?}");
+    assert_eq!(counts.last().expect("a count precedes the message")["member_count"], 342);
+
+    let removal = frames_until(&mut leaving, |frame| frame["t"] != "members").await.pop().expect("a frame");
+    assert_eq!((&removal["op"], &removal["user_id"]), (&json!("participant_removed"), &json!(cy.user)));
+    let other = channel(&ann, &unique("other"), &[&cy]).await;
+    let later = frames_until(&mut leaving, |frame| frame["thread_id"] == json!(other)).await;
+    assert!(later.iter().all(|frame| frame["thread_id"] != json!(id)), "{later:?}");
+
+    let replay = cluster.device(3, &bob.user, "new").connect().await.catch_up().await;
+    assert!(replay.len() < 10, "{replay:?}");
 }

@@ -120,7 +120,10 @@ async fn a_user_finds_previews_joins_reads_and_leaves_a_channel() {
     for _ in 0..2 {
         let joined = join(&bob, channel).await.expect(200);
         assert_eq!((&joined["type"], &joined["member_count"]), (&json!("CHANNEL"), &json!(2)));
-        assert_eq!(joined["channel"], json!({"visibility": "public", "default": false, "archived": false}));
+        assert_eq!(
+            joined["channel"],
+            json!({"visibility": "public", "default": false, "archived": false, "hide_members": false})
+        );
     }
     assert_eq!(bob.history(channel).await.len(), 1);
     bob.finds(&[("q", "before"), ("thread_id", channel)], &[&early]).await;

@@ -85,7 +85,10 @@ async fn channels_arrive_whole_and_open_clients_receive_no_imported_message() {
         pins["pins"].as_array().expect("a list").iter().map(|pin| text(pin, "message_id")).collect();
     assert_eq!(pinned, ids(&history[2..5]));
 
-    assert_eq!(ann.thread(&old).await["channel"], json!({"visibility": "public", "default": false, "archived": true}));
+    assert_eq!(
+        ann.thread(&old).await["channel"],
+        json!({"visibility": "public", "default": false, "archived": true, "hide_members": false})
+    );
     assert_eq!(ids(get(&eve, "/v1/channels").await["channels"].as_array().expect("a list")), [general.as_str()]);
     call(&eve, Method::POST, &format!("/v1/channels/{general}/join"), b"{}".to_vec()).await;
     assert_eq!(ids(&eve.history(&general).await), ids(&history));

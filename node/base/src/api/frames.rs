@@ -326,8 +326,24 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "ImportedView")]
         imported: Option<ImportedView>,
+        /// A channel's number of members, in `participant_added` and `participant_removed`. A replay has the current number.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schemars(with = "u32")]
+        member_count: Option<u32>,
         #[serde(flatten)]
         policy: super::view::PolicyUpdateView<'a>,
+    }
+}
+
+frame! {
+    /// Users have joined or left a channel that has more than 250 members, or that hides them. This frame replaces the `thread`
+    /// frames about them, except those about you or an admin. It can follow a change by up to 10 seconds, and covers all changes
+    /// up to its `seq`.
+    "members" => MembersFrame {
+        #[serde(flatten)]
+        head: Head,
+        /// The number of members. A replay has the current number.
+        member_count: u32,
     }
 }
 
@@ -350,6 +366,7 @@ impl<'a> ThreadFrame<'a> {
         Self {
             channel: None,
             imported: None,
+            member_count: None,
             policy: super::view::PolicyUpdateView::default(),
             op,
             head,

@@ -97,13 +97,15 @@ async fn connect(config: &SocketConfig) -> Result<Counted, ClientError> {
 }
 
 async fn listen(mut socket: Counted, arrivals: &RefCell<Arrivals>) -> Result<std::convert::Infallible, CloseReason> {
+    let mut latest = HashMap::new();
     loop {
         socket.ack().await?;
-        record(&socket.next().await?, arrivals);
+        record(&socket.next().await?, &mut latest, arrivals);
     }
 }
 
-fn record(frame: &str, arrivals: &RefCell<Arrivals>) {
+/// `latest` has the device's last event in each channel. A `members` frame covers all events since then.
+fn record(frame: &str, latest: &mut HashMap<ThreadId, u64>, arrivals: &RefCell<Arrivals>) {
     #[derive(Deserialize)]
     struct Event<'a> {
         thread_id: &'a str,
@@ -111,12 +113,15 @@ fn record(frame: &str, arrivals: &RefCell<Arrivals>) {
     }
     let (mut arrivals, now) = (arrivals.borrow_mut(), Instant::now());
     match kind(frame).as_ref() {
-        "msg" | "thread" => {
+        "msg" | "thread" | "members" => {
             if let Ok(event) = serde_json::from_str::<Event<'_>>(frame)
                 && let Ok(channel) = event.thread_id.parse()
             {
-                let (count, last) = arrivals.events.entry((channel, event.seq)).or_insert((0, now));
-                (*count, *last) = (*count + 1, now);
+                let first = latest.insert(channel, event.seq).map_or(event.seq, |previous| previous + 1);
+                for seq in first..=event.seq {
+                    let (count, last) = arrivals.events.entry((channel, seq)).or_insert((0, now));
+                    (*count, *last) = (*count + 1, now);
+                }
             }
         }
         "delivered" | "read" | "presence" => arrivals.unwanted_frames += 1,

@@ -151,7 +151,8 @@ impl Shedder {
     /// The response to a request that admission control would reject. A delay occupies one of the listener's `connections`, so there is
     /// none while those are nearly exhausted.
     pub(crate) fn reject(&self, request: &Request, connections: &Budget) -> Option<Rejection> {
-        let (state, delayed) = self.0.as_ref().filter(|(state, _)| state.rejected().is_active.load(Ordering::Relaxed))?;
+        let (state, delayed) =
+            self.0.as_ref().filter(|(state, _)| state.rejected().is_active.load(Ordering::Relaxed))?;
         let (credential, priority) = (credential(request.headers())?, priority_of(request)?);
         let mut guard = state.rejected().lock();
         if guard.take_if(|recent| recent.until <= Instant::now()).is_some() {

@@ -19,7 +19,7 @@ use messenger_base::api::frames::{
     ReactionFrame, ReadFrame, ReloadFrame, ReplyThreadFrame, RequestId, SentFrame, SubscribedFrame, ThreadFrame,
     TypingFrame, UserFrame,
 };
-use messenger_base::api::frames::{LinkPreviewsFrame, MetadataFrame, PollFrame};
+use messenger_base::api::frames::{LinkPreviewsFrame, MembersFrame, MetadataFrame, PollFrame};
 use messenger_base::api::interactions::{FormFrame, InteractionFrame, PrivateMessageFrame};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -61,6 +61,7 @@ pub(super) const FROM_NODE: &[Frame] = &[
     frame::<AppendedFrame>(),
     frame::<DelFrame>(),
     frame::<ReactionFrame>(),
+    frame::<MembersFrame>(),
     frame::<PollFrame>(),
     frame::<LinkPreviewsFrame>(),
     frame::<MetadataFrame>(),

@@ -23,11 +23,14 @@ pub(crate) struct ChannelSettings {
     is_default: bool,
     /// Whether the channel is read-only.
     archived: bool,
+    /// Whether only its admins can list its members.
+    hide_members: bool,
 }
 
 impl From<channel::ChannelSettings> for ChannelSettings {
     fn from(settings: channel::ChannelSettings) -> Self {
-        Self { visibility: settings.visibility.into(), is_default: settings.is_default, archived: settings.archived }
+        let channel::ChannelSettings { visibility, is_default, archived, hides_members } = settings;
+        Self { visibility: visibility.into(), is_default, archived, hide_members: hides_members }
     }
 }
 

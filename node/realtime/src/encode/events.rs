@@ -10,7 +10,7 @@ use messenger_base::api::frames::{
     DelFrame, DeliveredFrame, EditFrame, Head, ImportedView, MeFrame, ReactionFrame, ReactionOp, ReadFrame,
     ThreadFrame, ThreadOp,
 };
-use messenger_base::api::frames::{LinkPreviewsFrame, MetadataFrame, PollFrame};
+use messenger_base::api::frames::{LinkPreviewsFrame, MembersFrame, MetadataFrame, PollFrame};
 use messenger_base::api::view::{
     ContentView, KindView, LinkPreviewsView, MetadataView, ParticipantView, PollView, SettingsView, ThreadView, Told,
 };
@@ -32,12 +32,18 @@ pub(super) fn created(head: Head, created: &Created) -> Bytes {
 pub(super) fn joined(head: Head, added: &ParticipantAdded) -> Bytes {
     let frame = ThreadFrame::new(ThreadOp::ParticipantAdded, head, &added.by);
     let participant = Some(ParticipantView::of(&added.participant));
-    members(&ThreadFrame { participant, thread: added.thread.as_deref().map(ThreadView::of), ..frame })
+    let (thread, member_count) = (added.thread.as_deref().map(ThreadView::of), added.count.map(|count| count.members));
+    members(&ThreadFrame { participant, thread, member_count, ..frame })
 }
 
 pub(super) fn left(head: Head, removed: &ParticipantRemoved) -> Bytes {
     let frame = ThreadFrame::new(ThreadOp::ParticipantRemoved, head, &removed.by);
-    members(&ThreadFrame { user_id: Some(&removed.user), promoted: Some(removed.promoted.as_ref()), ..frame })
+    let (promoted, member_count) = (Some(removed.promoted.as_ref()), removed.count.map(|count| count.members));
+    members(&ThreadFrame { user_id: Some(&removed.user), promoted, member_count, ..frame })
+}
+
+pub(super) fn member_count(head: Head, member_count: u32) -> Bytes {
+    members(&MembersFrame { head, member_count })
 }
 
 /// Members that did not change are left out; null is one that was taken away.

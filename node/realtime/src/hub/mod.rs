@@ -7,6 +7,7 @@
 //! An event is encoded once for all listeners. A slow session never delays the stream, which has no separate queue.
 //! Each topic is subscribed in the shard that the hub's own slot table names, and the two change together.
 
+mod counts;
 mod lingering;
 mod listeners;
 mod reads;
@@ -17,8 +18,9 @@ mod tests;
 
 pub use self::listeners::Listeners;
 
+use self::counts::{DELAY_MAX, HeldCounts};
 use self::lingering::{LINGERING_MAX, Lingering};
-use self::reads::{HeldReads, INTERVAL, LARGE};
+use self::reads::{HeldReads, LARGE};
 use self::routes::Routes;
 use super::encode;
 use super::ephemeral::Relay;
@@ -68,6 +70,19 @@ impl Drop for Shared {
     }
 }
 
+/// The events that a shard's subscription holds back.
+#[derive(Default)]
+struct Held {
+    reads: HeldReads,
+    counts: HeldCounts,
+}
+
+impl Held {
+    fn due(&self) -> Option<Instant> {
+        self.reads.due().into_iter().chain(self.counts.due()).min()
+    }
+}
+
 struct Subscriptions {
     /// `None` while the cluster has no shards. It can lag behind the router's table.
     slots: Option<Arc<SlotTable>>,
@@ -79,7 +94,7 @@ struct Open {
     interest: Interest,
     routes: Arc<Mutex<Routes>>,
     /// Locked before `routes`.
-    held: Arc<Mutex<HeldReads>>,
+    held: Arc<Mutex<Held>>,
     task: AbortHandle,
 }
 
@@ -261,7 +276,7 @@ impl Shared {
             }
             // Sessions have already counted the held reads, so storage would not return them again.
             let mut held = lock(&open.held);
-            deliver_held(&open.routes, &mut held, Instant::now() + INTERVAL);
+            deliver_held(&open.routes, &mut held, Instant::now() + DELAY_MAX);
             let mut routes = lock(&open.routes);
             let moved_to = |topic: &Topic| Some(slots.shard_of(slot_of(topic))).filter(|owner| *owner != shard);
             open.interest.remove(routes.split(moved_to, &mut moved));
@@ -314,7 +329,7 @@ async fn follow(
     shard: ShardId,
     mut subscription: Subscription,
     routes: Arc<Mutex<Routes>>,
-    held: Arc<Mutex<HeldReads>>,
+    held: Arc<Mutex<Held>>,
     relay: Relay,
 ) {
     loop {
@@ -335,15 +350,22 @@ async fn follow(
     }
 }
 
-/// Delivers the held reads that are due at `now`.
-fn deliver_held(routes: &Mutex<Routes>, held: &mut HeldReads, now: Instant) {
-    for late in held.take(now) {
+/// Delivers the held events that are due at `now`.
+fn deliver_held(routes: &Mutex<Routes>, held: &mut Held, now: Instant) {
+    for count in held.counts.take(now) {
+        deliver_count(routes, count);
+    }
+    for late in held.reads.take(now) {
         let topic = Topic::Thread(late.thread);
         lock(routes).deliver(&topic, &Mail::Late(Arc::new(late)));
     }
 }
 
-fn deliver(routes: &Mutex<Routes>, held: &mut HeldReads, event: &Event) {
+fn deliver_count(routes: &Mutex<Routes>, count: SharedEvent) {
+    lock(routes).deliver(&Topic::Thread(count.thread), &Mail::Event(Arc::new(count)));
+}
+
+fn deliver(routes: &Mutex<Routes>, held: &mut Held, event: &Event) {
     let (topic, mail) = match event {
         Event::Thread(event) => return deliver_in_thread(routes, held, event),
         Event::ReplyThread(changed) => {
@@ -370,8 +392,27 @@ fn deliver(routes: &Mutex<Routes>, held: &mut HeldReads, event: &Event) {
     lock(routes).deliver(&topic, &mail);
 }
 
-fn deliver_in_thread(routes: &Mutex<Routes>, held: &mut HeldReads, event: &ThreadEvent) {
-    if !lock(routes).has(&Topic::Thread(event.thread)) {
+fn deliver_in_thread(routes: &Mutex<Routes>, held: &mut Held, event: &ThreadEvent) {
+    let listeners = lock(routes).count(&Topic::Thread(event.thread));
+    if listeners == 0 {
+        return;
+    }
+    let is_quiet = event.body.quiet_count().is_some();
+    let earlier = if is_quiet {
+        let count = encode::shared(event, LARGE);
+        // The user must stop receiving typing and streamed replies at once.
+        if let ThreadEventBody::ParticipantRemoved(removed) = &event.body {
+            let mail = || Mail::Event(Arc::new(count.clone()));
+            lock(routes).deliver_to_user(&Topic::Thread(event.thread), &removed.user, mail);
+        }
+        held.counts.hold(count, listeners, Instant::now())
+    } else {
+        held.counts.take_of(event.thread)
+    };
+    if let Some(count) = earlier {
+        deliver_count(routes, count);
+    }
+    if is_quiet {
         return;
     }
     let begun = matches!(event.body, ThreadEventBody::Message(_)).then(Instant::now);
@@ -383,13 +424,13 @@ fn deliver_in_thread(routes: &Mutex<Routes>, held: &mut HeldReads, event: &Threa
 }
 
 /// Hands an event to all listeners; to the first of them with the span that it is told under.
-fn hand_out(routes: &Mutex<Routes>, held: &mut HeldReads, event: &ThreadEvent, span: Option<&SpanName>) {
+fn hand_out(routes: &Mutex<Routes>, held: &mut Held, event: &ThreadEvent, span: Option<&SpanName>) {
     if !event.envelopes.is_empty() {
         return deliver_sealed(routes, event, span);
     }
     let topic = Topic::Thread(event.thread);
     let event = Arc::new(encode::shared(event, LARGE));
-    held.hold(&event, Instant::now());
+    held.reads.hold(&event, Instant::now());
     if span.is_none() {
         return lock(routes).deliver(&topic, &Mail::Event(event));
     }

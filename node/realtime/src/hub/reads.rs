@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// Members of a thread above which reads are held back.
 pub(super) const LARGE: u32 = 32;
 /// Between two tellings in one thread.
-pub(super) const INTERVAL: Duration = Duration::from_secs(1);
+const INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 struct Held {

@@ -53,6 +53,14 @@ impl Route {
         matches!(self, Self::Lingering { .. })
     }
 
+    pub(super) fn count(&self) -> usize {
+        match self {
+            Self::Lingering { .. } => 0,
+            Self::One { .. } => 1,
+            Self::Many { listeners, .. } => listeners.len(),
+        }
+    }
+
     pub(super) fn listeners(&self) -> impl Iterator<Item = (&Arc<Mailbox>, Since)> {
         let one = if let Self::One { since, mailbox, .. } = self { Some((mailbox, *since)) } else { None };
         let many: &[Listener] = if let Self::Many { listeners, .. } = self { listeners.as_slice() } else { &[] };

@@ -104,9 +104,9 @@ impl Routes {
         self.threads.keys().map(Topic::Thread).chain(self.users.keys().cloned().map(Topic::User)).collect()
     }
 
-    /// Whether a topic has a listener.
-    pub(super) fn has(&self, topic: &Topic) -> bool {
-        self.route(topic).is_some_and(|route| !route.is_lingering())
+    /// The number of a topic's listeners.
+    pub(super) fn count(&self, topic: &Topic) -> usize {
+        self.route(topic).map_or(0, Route::count)
     }
 
     /// Whether any topic has a listener.
@@ -220,7 +220,7 @@ mod tests {
         routes.deliver(&topic, &Mail::Index(event));
         assert!(a.pop().is_some() && a.pop().is_none() && b.pop().is_none());
         assert!(!routes.remove(&topic, &b));
-        assert!(routes.remove(&topic, &a) && !routes.has(&topic) && !routes.is_empty());
+        assert!(routes.remove(&topic, &a) && routes.count(&topic) == 0 && !routes.is_empty());
         assert!(routes.remove(&other, &b) && routes.is_empty());
     }
 
@@ -273,7 +273,7 @@ mod tests {
                 if is_removed {
                     subscribed.remove(&topic);
                 }
-                prop_assert_eq!(routes.has(&topic), listening.iter().any(|(of, _)| *of == topic));
+                prop_assert_eq!(routes.count(&topic), listening.iter().filter(|(of, _)| *of == topic).count());
                 prop_assert_eq!(routes.has_listeners(), !listening.is_empty());
                 prop_assert!(routes.topics().into_iter().collect::<BTreeSet<_>>().iter().eq(subscribed.keys()));
             }

@@ -167,7 +167,7 @@ impl Cursor {
         let at = self.at();
         match (&mut self.feed, at) {
             (Feed::Live, Some(at)) if event.rev <= at.rev => Verdict::Drop,
-            (Feed::Live, Some(at)) if event.rev == at.rev.next() => Verdict::Next,
+            (Feed::Live, Some(at)) if event.follows(at.rev) => Verdict::Next,
             (Feed::Live, _) => Verdict::Missing,
             (Feed::Resuming { again }, _) => {
                 *again |= !self.deferred.get_or_insert_default().stash.keep(event);

@@ -14,6 +14,12 @@ impl Session {
         self.omits_dormant = true;
     }
 
+    /// Whether [`Session::omit_dormant`] was called.
+    #[must_use]
+    pub fn omits_dormant(&self) -> bool {
+        self.omits_dormant
+    }
+
     /// Reads the events up to the user's removal from a thread that may have been dormant. The removal can overtake the mark.
     pub(super) fn left_unfollowed(&mut self, thread: ThreadId, source_seq: Seq) {
         if self.omits_dormant && !self.follows(thread) && !self.gone.contains_key(&thread) {

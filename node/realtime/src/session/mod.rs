@@ -282,6 +282,9 @@ impl Session {
             }
             return;
         }
+        if matches!(&event.kind, EventKind::Members { left, .. } if left.binary_search(&self.user).is_ok()) {
+            return self.lost(event.thread);
+        }
         match cursor.judge(event) {
             Verdict::Drop => {}
             Verdict::Missing => self.lost(event.thread),

@@ -361,13 +361,20 @@ impl Replay {
                 if self.parked.is_empty() {
                     self.failures = 0;
                 }
-                for thread in answer.threads {
+                for mut thread in answer.threads {
                     let state = if thread.requested { ThreadState::Requested } else { ThreadState::Accepted };
                     session.stands(thread.thread, state);
                     if let Some(channel) = &thread.channel {
                         session.mark_channel(thread.thread, channel.read.as_ref().map(encode::own_read).as_ref());
                     }
+                    let reply_threads = std::mem::take(&mut thread.reply_threads);
                     session.resumed(&shared(thread));
+                    // Other sessions were subscribed when these changed, or fetch them after `caught_up`.
+                    if session.omits_dormant() && session.is_caught_up() {
+                        for state in &reply_threads {
+                            session.push(encode::reply_thread(state));
+                        }
+                    }
                 }
                 // Those it had no room for, and those that it was not asked for yet.
                 for thread in threads.into_iter().chain(waiting) {
@@ -490,6 +497,7 @@ mod tests {
             hidden: false,
             requested: false,
             channel: None,
+            reply_threads: Vec::new(),
         };
         let threads: Vec<_> = query.threads.iter().map(|from| from.thread).collect();
         let answer = ResumeAnswer { threads: threads.iter().map(|thread| empty(*thread)).collect(), gaps: Vec::new() };

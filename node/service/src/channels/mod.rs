@@ -188,7 +188,12 @@ mod tests {
     }
 
     fn part(found: &[u8], stopped_at: Option<u8>) -> ChannelsAnswer {
-        let settings = ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false };
+        let settings = ChannelSettings {
+            visibility: ChannelVisibility::Public,
+            is_default: false,
+            archived: false,
+            hides_members: false,
+        };
         let entry = |n: u8| ChannelEntry {
             id: ThreadId([n; 16]),
             title: None,

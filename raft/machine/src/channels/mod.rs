@@ -7,6 +7,7 @@
 
 pub(crate) mod bots;
 pub(crate) mod directory;
+pub(crate) mod member_count;
 pub(crate) mod names;
 pub(crate) mod preview;
 pub(crate) mod reads;
@@ -129,6 +130,7 @@ impl Rule for UpdateChannel {
             visibility: change.visibility.unwrap_or(before.visibility),
             is_default: change.is_default.unwrap_or(before.is_default),
             archived: change.archived.unwrap_or(before.archived),
+            hides_members: change.hides_members.unwrap_or(before.hides_members),
         };
         let title = names::public_title(&step.rows, thread)?;
         threads::change_channel(step, self, after)?;

@@ -5,6 +5,7 @@
 //! Invariants: a channel has exactly one index row for each current member. Admins come first, so the first row is either an
 //! admin or the longest-standing member.
 
+use crate::channels::member_count::hides_members;
 use crate::channels::rows::channel_member::ChannelMemberKey;
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
@@ -96,9 +97,11 @@ pub(crate) fn participant(
 impl Lookup for MembersQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<MembersAnswer, Stop> {
         let thread = self.thread;
-        let head = View::open(tables, thread, &self.viewer)?.head;
+        let View { head, member, .. } = View::open(tables, thread, &self.viewer)?;
         let limit = self.limit.clamp(1, PAGE_MAX) as usize;
-        let mut found = if head.channel && self.users.is_empty() {
+        let mut found = if head.channel && member.role != Role::Admin && hides_members(tables, thread)? {
+            admins_and_viewer(tables, self, place(&self.viewer, &member), limit + 1)?
+        } else if head.channel && self.users.is_empty() {
             places(tables, thread, self.role, self.after.clone(), limit + 1)?
         } else {
             unindexed(tables, self)?
@@ -118,6 +121,28 @@ impl Lookup for MembersQuery {
     }
 }
 
+/// The matching positions in a channel that hides its members from the viewer, whose own position is `own`.
+fn admins_and_viewer(
+    tables: &dyn Tables,
+    query: &MembersQuery,
+    own: Option<MemberPlace>,
+    limit: usize,
+) -> Result<Vec<MemberPlace>, TableError> {
+    let mut found = if query.users.is_empty() {
+        let mut admins = places(tables, query.thread, Some(Role::Admin), query.after.clone(), limit)?;
+        admins.extend(own);
+        admins
+    } else {
+        unindexed(tables, query)?
+    };
+    found.retain(|place| (place.role == Role::Admin || place.user == query.viewer) && matches(query, place));
+    Ok(found)
+}
+
+fn matches(query: &MembersQuery, place: &MemberPlace) -> bool {
+    query.role.is_none_or(|role| role == place.role) && Some(place) > query.after.as_ref()
+}
+
 /// The matching positions of the users that the query names, or else of all members of a thread that is not a channel.
 fn unindexed(tables: &dyn Tables, query: &MembersQuery) -> Result<Vec<MemberPlace>, TableError> {
     let thread = query.thread;
@@ -129,7 +154,7 @@ fn unindexed(tables: &dyn Tables, query: &MembersQuery) -> Result<Vec<MemberPlac
         let member = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
         found.extend(member.and_then(|member| place(user, &member)));
     }
-    found.retain(|place| query.role.is_none_or(|role| role == place.role) && Some(place) > query.after.as_ref());
+    found.retain(|place| matches(query, place));
     found.sort_unstable();
     Ok(found)
 }

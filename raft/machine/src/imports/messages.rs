@@ -160,6 +160,7 @@ fn append(step: &mut Step<'_>, op: &ImportMessages, head: &mut HeadRow, message:
         extras,
     };
     activity_reports::report_message(step, (thread, &*head), seq, Some(&message.sender))?;
+    crate::messages::reply_runs::record(step, (thread, &mut *head), seq, &row.meta);
     head.last = Some(LastMessage { id, seq });
     step.put(&key, &row);
     named_assets::name(step, key, &message.assets)?;

@@ -33,7 +33,7 @@ use crate::threads::rows::user_thread::UserThreadKey;
 use crate::threads::thread_policy;
 use crate::users::rows::imported_metadata::ImportedMetadataKey;
 use crate::users::{deletion, profiles};
-use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelInfo, ChannelSettings, ChannelVisibility};
+use messenger_proto::channel::{ChannelInfo, ChannelSettings, ChannelVisibility, members_max};
 use messenger_proto::command::Command;
 use messenger_proto::deactivation::Cause;
 use messenger_proto::error::ErrorCode;
@@ -51,8 +51,12 @@ use messenger_proto::profile::Profile;
 use std::collections::BTreeSet;
 
 /// The settings of a channel until it is published.
-const UNPUBLISHED: ChannelSettings =
-    ChannelSettings { visibility: ChannelVisibility::Private, is_default: false, archived: false };
+const UNPUBLISHED: ChannelSettings = ChannelSettings {
+    visibility: ChannelVisibility::Private,
+    is_default: false,
+    archived: false,
+    hides_members: false,
+};
 
 /// Rejects metadata that exceeds the limits.
 fn check_metadata(metadata: Option<&Metadata>) -> Result<(), Stop> {
@@ -224,7 +228,8 @@ fn newcomers<'a>(
     (thread, head): (ThreadId, &HeadRow),
     wanted: &'a [UserId],
 ) -> Result<BTreeSet<&'a UserId>, Stop> {
-    let (mut users, capacity) = (BTreeSet::new(), CHANNEL_MEMBERS_MAX.saturating_sub(head.members as usize));
+    let capacity = members_max(step.has(Feature::LargeChannels)).saturating_sub(head.members as usize);
+    let mut users = BTreeSet::new();
     for user in wanted {
         if users.len() < capacity && step.get(&MemberKey { thread, user: user.clone() })?.is_none() {
             match crate::threads::bans::check(step, thread, user) {

@@ -21,6 +21,7 @@ pub(crate) mod readable;
 pub(crate) mod receipts;
 pub(crate) mod replies;
 pub(crate) mod reply_counts;
+pub(crate) mod reply_runs;
 pub(crate) mod resend;
 pub(crate) mod rows;
 pub(crate) mod senders;
@@ -130,6 +131,7 @@ fn send(step: &mut Step<'_>, op: &SendMessage, command: &Command) -> Result<Outc
     }
     streams::start(step, op, &mut row, command.id)?;
     activity_reports::report_message(step, (op.thread, &head), seq, (!is_system).then_some(&op.sender))?;
+    reply_runs::record(step, (op.thread, &mut head), seq, &row.meta);
     head.last = Some(LastMessage { id, seq });
     let sealed = sealed.unwrap_or_default();
     step.put(&key, &row);

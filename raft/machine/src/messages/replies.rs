@@ -165,7 +165,7 @@ pub(crate) fn add_imported(
     for user in [sender].into_iter().chain((!row.meta.deleted).then_some(&row.meta.sender)) {
         let key = FollowedRootKey { thread: root.thread, user: user.clone(), root: root.seq };
         if step.get(&key)?.is_none() {
-            store(step, key, &FollowedRootRow { following: true, read: Some(reply.clone()) });
+            store(step, key, &FollowedRootRow { following: true, read: Some(reply.clone()), updated_at: None });
         }
     }
     Ok(next_number(before.as_ref()))
@@ -199,11 +199,11 @@ fn add_reply(
         let stays = step.get(&key)?.is_some_and(|state| state.following || !mentions.contains(user));
         let member = step.get(&MemberKey { thread, user: user.clone() })?;
         if !stays && member.is_some_and(|member| member.present() && member.sees(root)) {
-            store(step, key, &FollowedRootRow { following: true, read: previous.clone() });
+            store(step, key, &FollowedRootRow { following: true, read: previous.clone(), updated_at: None });
         }
     }
     if let Some(user) = writer.cloned() {
-        let own = FollowedRootRow { following: true, read: Some(reply.clone()) };
+        let own = FollowedRootRow { following: true, read: Some(reply.clone()), updated_at: None };
         store(step, FollowedRootKey { thread, user, root }, &own);
     }
     Ok(count)
@@ -247,6 +247,7 @@ impl Rule for UpdateReplyThread {
         if before.as_ref() == Some(&state) || (before.is_none() && self.following.is_none() && !may_clear_mention) {
             return Ok(Outcome::done(None));
         }
+        state.updated_at = head.dormancy.as_ref().map(|dormancy| step.now.max(dormancy.since));
         store(step, key, &state);
         withdrawal::member_dismissed(step, (thread, &self.user), &member, command.id)?;
         let view = View::open(&step.rows, thread, &self.user)?;

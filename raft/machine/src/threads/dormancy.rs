@@ -13,6 +13,7 @@ use super::membership;
 use super::rows::dormant_member::DormantMemberKey;
 use super::rows::head::{Dormancy, HeadKey, HeadRow};
 use super::rows::member::MemberKey;
+use crate::channels;
 use crate::devices::rows::member_devices::MemberDevicesKey;
 use crate::engine::apply::Outcome;
 use crate::engine::memo;
@@ -24,10 +25,11 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::rows::message_id::MessageIdKey;
 use crate::notifications::rows::channel_subscriber::ChannelSubscriberKey;
+use messenger_proto::channel_reads::ResumedChannel;
 use messenger_proto::command::{Command, Op, OutboxBarrier, Reply};
 use messenger_proto::dormancy::{DORMANT_MEMBERS_MAX, DormancyRequest, IdleThread, MakeDormant};
 use messenger_proto::feature::Feature;
-use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::query::ResumedThread;
 use std::sync::Arc;
 
@@ -83,7 +85,12 @@ pub(crate) fn idle(
     }
     let Some(head) = rows::get_shared(tables, &HeadKey { thread: *thread })? else { return Ok(None) };
     let is_active = head.dormancy.as_ref().is_some_and(|dormancy| dormancy.ended_at > Some(active_since));
-    Ok((!is_active && allows_dormancy(&head, user)).then(|| IdleThread { thread: *thread, rev: head.rev }))
+    let idle = IdleThread { thread: *thread, rev: head.rev, read: marker_of(resumed.channel.as_ref()) };
+    Ok((!is_active && allows_dormancy(&head, user)).then_some(idle))
+}
+
+fn marker_of(channel: Option<&ResumedChannel>) -> Option<MessageId> {
+    channel?.read.as_ref().map(|read| read.up_to)
 }
 
 impl Rule for MakeDormant {
@@ -96,12 +103,13 @@ impl Rule for MakeDormant {
 }
 
 fn add_member(step: &mut Step<'_>, request: &DormancyRequest) -> Result<(), TableError> {
-    let (IdleThread { thread, rev }, user) = (request.idle, &request.user);
+    let (IdleThread { thread, rev, read }, user) = (request.idle, &request.user);
     let Some(mut head) = step.get(&HeadKey { thread })? else { return Ok(()) };
     let is_member = step.get(&MemberKey { thread, user: user.clone() })?.is_some_and(|member| member.present());
     if head.rev != rev
         || !allows_dormancy(&head, user)
         || !is_member
+        || marker_of(channels::reads::resumed(&step.rows, thread, &head, user)?.as_ref()) != read
         || membership::is_arriving(&step.rows, thread, user)?
     {
         return Ok(());
@@ -150,7 +158,7 @@ pub(crate) fn after_command(step: &mut Step<'_>, op: &Op, reply: &mut Reply) -> 
     {
         threads.push(thread);
     }
-    // No client waits for these two, and they are batches that one unavailable shard must not delay.
+    // These two are batches, which one unavailable shard must not delay. A copy's counts of receipts can therefore lag briefly.
     if !threads.is_empty() && !matches!(op, Op::Acknowledge(_) | Op::OutboxDelivered(_)) {
         reply.barrier = Some(OutboxBarrier::with_marks(reply.barrier.take(), threads));
     }

@@ -51,7 +51,7 @@ fn copy(
         return Ok(None);
     }
     let head = rows::expect(tables, &HeadKey { thread })?;
-    // A message of this slot could be an exact position, which says nothing about a later `last_seen`.
+    // A message of this slot could be an exact position, and the result would then not hold for a later `last_seen`.
     let last_seen = last_seen.filter(|id| id.slot() != Slot::of_thread(thread));
     let threads = vec![ResumeFrom { thread, position: None, unless_new: false }];
     let query = ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes: SCAN_BYTES };

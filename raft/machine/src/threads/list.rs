@@ -310,17 +310,18 @@ pub(crate) struct UnreadScan {
     pub(crate) rows: u32,
 }
 
-/// The visible parts of a thread's messages after an event.
-pub(crate) fn ranges_after(view: &View<'_>, after: Seq) -> Vec<SeqRange> {
+/// The visible parts of a thread's messages after an event, without the [runs of replies](crate::messages::reply_runs).
+pub(crate) fn ranges_after(view: &View<'_>, after: Seq) -> Result<Vec<SeqRange>, TableError> {
     // The events after the last message have no message rows, so a thread that has been read needs no scan.
     let last = view.head.last.as_ref().map_or(Seq(0), |last| last.seq);
-    quiet::exclude(&view.head, view.member.visible(after, last))
+    let ranges = quiet::exclude(&view.head, view.member.visible(after, last));
+    crate::messages::reply_runs::exclude(view.tables, (view.id, &view.head), ranges)
 }
 
 /// The newest message after `after` that is not among the [`NEWEST_SCAN`] newest ones.
 fn last_skipped(view: &View<'_>, after: Seq) -> Result<Option<Seq>, TableError> {
     let (mut rows, mut skipped) = (0, None);
-    for range in ranges_after(view, after).into_iter().rev() {
+    for range in ranges_after(view, after)?.into_iter().rev() {
         message::newest_first(&Outlines(view.tables), view.id, range, |key, _| {
             rows += 1;
             skipped = (rows > NEWEST_SCAN).then_some(key.seq);
@@ -346,7 +347,7 @@ pub(crate) fn scan_unread(
     // Returns the message at which a limit stopped it.
     let mut scan = |after: Seq, is_limited: bool| -> Result<Option<Seq>, TableError> {
         let mut stopped_at = None;
-        for range in ranges_after(view, after) {
+        for range in ranges_after(view, after)? {
             let range = message::messages(view.id, range);
             rows::scan::<MessageKey>(&Outlines(view.tables), &range, Direction::Forward, |key, row| {
                 unread += u32::from(is_unread(key, row)?);

@@ -233,6 +233,9 @@ fn update(step: &mut Step<'_>, op: &UpdateMemberSnapshot, command: CommandId) ->
 /// Tells a thread's members what one of them says of itself now.
 fn tell_profile(step: &mut Step<'_>, thread: ThreadId, op: &UpdateMemberSnapshot) -> Result<(), Stop> {
     let head = step.head(thread)?;
+    if !crate::channels::member_count::announces_profile(&step.rows, (thread, &head), &op.user)? {
+        return Ok(());
+    }
     let hidden_from = blocks::keeping_away(&step.rows, &head, thread, &op.user)?;
     let away = blocks::kept_away(&step.rows, thread, &op.user)?;
     let (user, version) = (op.user.clone(), op.snapshot.profile_version);

@@ -9,7 +9,7 @@ use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow, Span, SpanEnd};
 use super::rows::thread::ThreadKey;
 use super::{inbox, member_snapshot, succession};
-use crate::channels::{self, roster};
+use crate::channels::{self, member_count, roster};
 use crate::devices::access;
 use crate::engine::apply::Outcome;
 use crate::engine::outbox;
@@ -24,10 +24,11 @@ use crate::messages::rows::event::{EventKey, EventRow};
 use crate::threads;
 use crate::threads::view::View;
 use crate::users::blocks;
-use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, LISTED_ADMINS_MAX};
+use messenger_proto::channel::{LISTED_ADMINS_MAX, MemberCount, members_max};
 use messenger_proto::command::{AddParticipants, Command, RemoveParticipant};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{ParticipantAdded, ParticipantRemoved, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Rev, Seq, ThreadId, UserId};
 use messenger_proto::limits::{THREAD_MEMBERS_MAX, THREAD_NAMES_MAX, THREAD_STAYS_MAX};
 use messenger_proto::model::{Participant, Role, ThreadKind};
@@ -118,19 +119,25 @@ pub(crate) fn admit(step: &mut Step<'_>, thread: ThreadId, by: &UserId, user: &U
 
 /// Rejects new members, each with its earlier stays, for whom the thread has no capacity.
 fn check_capacity(
-    tables: &dyn Tables,
+    step: &Step<'_>,
     (thread, head): (ThreadId, &HeadRow),
     new: &[(&UserId, Vec<Span>)],
 ) -> Result<(), Stop> {
     let count = usize::try_from(head.members).unwrap_or(usize::MAX).saturating_add(new.len());
-    if head.channel && count > CHANNEL_MEMBERS_MAX {
-        return refuse(ErrorCode::ThreadFull, "a channel can have at most 10,000 members");
+    let may_be_large = step.has(Feature::LargeChannels);
+    if head.channel && count > members_max(may_be_large) {
+        let detail = if may_be_large {
+            "a channel can have at most 1,000,000 members"
+        } else {
+            "a channel can have at most 10,000 members"
+        };
+        return refuse(ErrorCode::ThreadFull, detail);
     }
     if !head.channel && count > THREAD_MEMBERS_MAX {
         return refuse(ErrorCode::ThreadFull, "a thread can have at most 250 participants");
     }
     let strangers = new.iter().filter(|(_, spans)| spans.is_empty()).count();
-    if !head.channel && strangers > 0 && members(tables, thread)?.len() + strangers > THREAD_NAMES_MAX {
+    if !head.channel && strangers > 0 && members(&step.rows, thread)?.len() + strangers > THREAD_NAMES_MAX {
         let detail = "a thread can have at most 2,500 current and former participants; create a new thread";
         return refuse(ErrorCode::ThreadFull, detail);
     }
@@ -155,11 +162,12 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
             new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
         }
     }
-    check_capacity(&step.rows, (op.thread, &head), &new)?;
+    check_capacity(step, (op.thread, &head), &new)?;
     if !new.is_empty() {
         succession::before_join(step, op.thread, &head, role)?;
     }
     head.members = head.members.saturating_add(u32::try_from(new.len()).unwrap_or(u32::MAX));
+    let count = member_count::of_change(step, op.thread, &head, role == Role::Admin)?;
     let (changed, mut joined) = (!new.is_empty(), Vec::new());
     for (user, mut spans) in new {
         let (seq, rev) = head.next_event()?;
@@ -172,14 +180,14 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
         roster::insert(step, op.thread, user, &row);
         channels::reads::start(step, op.thread, &head, user);
         let participant = Participant { user: user.clone(), role, joined_at: step.now, requested, deactivated: false };
-        let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None };
+        let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None, count };
         let body = ThreadEventBody::ParticipantAdded(added);
         record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
         joined.push((user.clone(), seq));
     }
     if changed {
         blocks::thread::joined(step, op.thread, &mut head, &joined)?;
-        save(step, op.thread, &head)?;
+        save(step, op.thread, &head, count)?;
     }
     Ok(())
 }
@@ -240,7 +248,7 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     if let Some(span) = row.spans.last_mut() {
         span.end = Some(SpanEnd { left_seq: seq.next(), rev });
     }
-    row.role = Role::Member;
+    let was_admin = std::mem::replace(&mut row.role, Role::Member) == Role::Admin;
     step.put(&key, &row);
     member_snapshot::leave(step, op.thread, &mut head, &op.user)?;
     crate::integrations::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
@@ -248,9 +256,10 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
     let promoted = succession::after_removal(step, op.thread)?;
     head.members = head.members.saturating_sub(1);
-    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted };
+    let count = member_count::of_change(step, op.thread, &head, was_admin || promoted.is_some())?;
+    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted, count };
     record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
-    save(step, op.thread, &head)?;
+    save(step, op.thread, &head, count)?;
     if head.members == 0 && !head.channel {
         threads::desert(step, op.thread)?;
     }
@@ -270,8 +279,12 @@ fn record(
     step.emit(thread, rev, Some(seq), step.now, body);
 }
 
-fn save(step: &mut Step<'_>, thread: ThreadId, head: &HeadRow) -> Result<(), Stop> {
+/// Stores the head. A quiet change does not move the channel in its members' lists.
+fn save(step: &mut Step<'_>, thread: ThreadId, head: &HeadRow, count: Option<MemberCount>) -> Result<(), Stop> {
     step.put(&HeadKey { thread }, head);
+    if count.is_some_and(|count| count.is_quiet) {
+        return Ok(());
+    }
     let key = ThreadKey { thread };
     let mut row = rows::expect(&step.rows, &key)?;
     row.updated_at = step.now;

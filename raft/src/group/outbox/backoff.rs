@@ -108,9 +108,11 @@ impl Backoffs {
         self.0.remove(&target).is_some()
     }
 
-    /// Forgets targets that no row is for any more.
-    pub(super) fn keep(&mut self, wanted: &HashSet<Target>) {
+    /// Forgets the targets that have no rows any more, and returns whether there were any.
+    pub(super) fn keep(&mut self, wanted: &HashSet<Target>) -> bool {
+        let before = self.0.len();
         self.0.retain(|target, backoff| backoff.probing || wanted.contains(target));
+        self.0.len() < before
     }
 
     /// When the next target may be tried again that is not being tried.

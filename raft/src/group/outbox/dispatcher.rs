@@ -234,7 +234,11 @@ impl<'a> Dispatcher<'a> {
     fn turn_page(&mut self) {
         let Some(mut pass) = self.pass.take() else { return };
         if pass.all_read {
-            self.backoffs.keep(&pass.backing_off);
+            if self.backoffs.keep(&pass.backing_off) {
+                // A split has moved those rows or their users. The next pass adds the users of other failing shards again.
+                self.outbox.unreachable().clear();
+                self.again = true;
+            }
             // Rows that can't go are read again whenever others may: many of them not all the time.
             if pass.passed_over >= BATCH {
                 self.not_before = Instant::now() + patience(pass.reading);

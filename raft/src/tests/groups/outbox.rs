@@ -543,7 +543,7 @@ async fn a_send_waits_for_its_marks_only_until_their_shard_is_found_unreachable(
     let node = leader(&nodes).await;
     assert!(matches!(create(node, 0, vec![user("dead")]).await, ShardOutcome::Reply(_)));
     let (thread, phone) = (ThreadId([0; 16]), DeviceId::new("phone").unwrap());
-    let idle = IdleThread { thread, rev: Rev(1) };
+    let idle = IdleThread { thread, rev: Rev(1), read: None };
     let requests = vec![DormancyRequest { idle, user: user("dead"), device: phone, last_seen: None }];
     assert!(matches!(run(node, 1, MakeDormant { requests }.into()).await, ShardOutcome::Reply(_)));
 

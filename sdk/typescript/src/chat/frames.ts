@@ -93,6 +93,12 @@ export class Frames {
         }
         return engine.push({ t: "event", thread: frame.thread_id, op: frame.op });
       }
+      case "members": {
+        const thread = engine.threads.get(frame.thread_id);
+        if (thread?.channel && frame.seq > thread.seq)
+          engine.set({ ...thread, seq: frame.seq, channel: { ...thread.channel, count: frame.member_count } });
+        return engine.save();
+      }
       case "me":
         // The frame has only the latest settings. An earlier change may have cleared the history or accepted a request.
         engine.lists.update(frame.thread_id, (thread) => withDoubt(withSettings(thread, frame)));

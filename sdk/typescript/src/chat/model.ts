@@ -284,6 +284,8 @@ export interface Channel {
   archived: boolean;
   /** Whether new accounts join it. */
   default?: boolean;
+  /** Whether only its admins can list its members. */
+  hidesMembers?: boolean;
 }
 
 /** The state of a reply thread that this user follows. */

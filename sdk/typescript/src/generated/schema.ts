@@ -3710,7 +3710,7 @@ export interface paths {
         };
         /**
          * List a thread's participants
-         * @description Admins come first, and then the other participants, each in the order in which they joined. This is the only complete list of a channel's members.
+         * @description Admins come first, and then the other participants, each in the order in which they joined. This is the only complete list of a channel's members. If the channel has `hide_members` and you are not its admin, it has only the admins and you.
          */
         get: operations["listParticipants"];
         put?: never;
@@ -5976,6 +5976,8 @@ export interface components {
             /** @description Whether new accounts join the channel. */
             default: boolean;
             description: string | null;
+            /** @description Whether only its admins can list its members. Other members see the admins, themselves and the number of members. */
+            hide_members: boolean;
             /** @description The id of the channel's thread. */
             id: components["schemas"]["ThreadId"];
             /** @description Whether you are a member. */
@@ -5995,6 +5997,7 @@ export interface components {
         ChannelChange: {
             archived?: boolean | null;
             default?: boolean | null;
+            hide_members?: boolean | null;
             visibility?: ("public" | "private") | null;
         };
         /** @description A page of channels, sorted by title. */
@@ -6012,6 +6015,8 @@ export interface components {
             archived: boolean;
             /** @description Whether new accounts join the channel. */
             default: boolean;
+            /** @description Whether only its admins can list its members. Other members see the admins, themselves and the number of members. */
+            hide_members: boolean;
             /**
              * @description `public`: every user can find, preview and join the channel. `private`: users must be added or invited.
              * @enum {string}
@@ -7574,6 +7579,28 @@ export interface components {
              */
             devices_version: number;
             user_id: components["schemas"]["UserId"];
+        };
+        /** @description Users have joined or left a channel that has more than 250 members, or that hides them. This frame replaces the `thread` frames about them, except those about you or an admin. It can follow a change by up to 10 seconds, and covers all changes up to its `seq`. */
+        MembersFrame: {
+            at: components["schemas"]["Time"];
+            /**
+             * Format: int64
+             * @description The sequence number of the frame on this connection. It has no gaps.
+             */
+            frame_seq: number;
+            /**
+             * Format: int32
+             * @description The number of members. A replay has the current number.
+             */
+            member_count: number;
+            /**
+             * Format: int64
+             * @description The sequence number of an event in its thread.
+             */
+            seq: number;
+            /** @enum {string} */
+            t: "members";
+            thread_id: components["schemas"]["ThreadId"];
         };
         /** @description An entry, and the user who appended it. */
         MembershipEntry: {
@@ -9451,7 +9478,7 @@ export interface components {
             thread_id: components["schemas"]["ThreadId"];
         };
         /** @description A frame sent by a node. */
-        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["ReloadFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
+        ServerFrame: components["schemas"]["HelloFrame"] | components["schemas"]["TypingFrame"] | components["schemas"]["PresenceFrame"] | components["schemas"]["DeviceFrame"] | components["schemas"]["UserFrame"] | components["schemas"]["AssetFrame"] | components["schemas"]["CaughtUpFrame"] | components["schemas"]["ReloadFrame"] | components["schemas"]["GapFrame"] | components["schemas"]["PrekeysLowFrame"] | components["schemas"]["PingFrame"] | components["schemas"]["MsgFrame"] | components["schemas"]["EditFrame"] | components["schemas"]["ChunkFrame"] | components["schemas"]["AppendedFrame"] | components["schemas"]["DelFrame"] | components["schemas"]["ReactionFrame"] | components["schemas"]["MembersFrame"] | components["schemas"]["PollFrame"] | components["schemas"]["LinkPreviewsFrame"] | components["schemas"]["MetadataFrame"] | components["schemas"]["ThreadFrame"] | components["schemas"]["DeliveredFrame"] | components["schemas"]["ReadFrame"] | components["schemas"]["MeFrame"] | components["schemas"]["ChangedFrame"] | components["schemas"]["ReplyThreadFrame"] | components["schemas"]["InteractionFrame"] | components["schemas"]["FormFrame"] | components["schemas"]["PrivateMessageFrame"] | components["schemas"]["AppHomeFrame"] | components["schemas"]["AppPromptsFrame"] | components["schemas"]["AssistantFrame"] | components["schemas"]["SentFrame"] | components["schemas"]["ErrorFrame"] | components["schemas"]["AuthenticatedFrame"] | components["schemas"]["SubscribedFrame"];
         /** @description A device that has access to your account. */
         Session: {
             created_at: components["schemas"]["Time"];
@@ -9806,6 +9833,11 @@ export interface components {
             join_request?: components["schemas"]["JoinRequestChange"];
             limits?: components["schemas"]["ThreadLimits"];
             max_age_seconds?: number | null;
+            /**
+             * Format: int32
+             * @description A channel's number of members, in `participant_added` and `participant_removed`. A replay has the current number.
+             */
+            member_count?: number;
             message_id?: components["schemas"]["MessageId"];
             /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
             metadata?: {
@@ -10834,6 +10866,7 @@ export type ManagedApiKey = components['schemas']['ManagedApiKey'];
 export type ManagedApiKeyPage = components['schemas']['ManagedApiKeyPage'];
 export type MeFrame = components['schemas']['MeFrame'];
 export type MemberDevices = components['schemas']['MemberDevices'];
+export type MembersFrame = components['schemas']['MembersFrame'];
 export type MembershipEntry = components['schemas']['MembershipEntry'];
 export type MembershipLog = components['schemas']['MembershipLog'];
 export type Message = components['schemas']['Message'];

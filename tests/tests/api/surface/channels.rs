@@ -49,6 +49,9 @@ pub async fn all(scene: &Scene) {
     }
 
     let mut socket = crate::api::surface::scene::online(&his).await;
+    assert_eq!(hers.patch(&path, &json!({"hide_members": true})).await.expect(200)["hide_members"], true);
+    let _ = post(&scene.phone(1, "dave"), &join, &nothing).await.expect(200);
+    assert_eq!(socket.next_of("members").await["member_count"], 3);
     assert_eq!(hers.patch(&path, &json!({"archived": true})).await.expect(200)["archived"], true);
     let frame = socket.next_where("thread", |frame| frame.get("channel").is_some() && frame["op"] == "updated").await;
     assert_eq!(frame["channel"]["archived"], true);

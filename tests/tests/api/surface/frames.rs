@@ -103,6 +103,7 @@ pub async fn of_reception(scene: &Scene) {
     })
     .await;
     let other = hers.group("not listened to", &[&his.user]).await;
+    bob.say(&json!({"t": "watch", "thread_ids": [thread]})).await;
     bob.say(&json!({"t": "subscribe", "request_id": 7, "thread_ids": [thread]})).await;
     let narrowed = bob.next_of("subscribed").await;
     assert_eq!((&narrowed["request_id"], &narrowed["thread_ids"]), (&json!(7), &json!([thread])));

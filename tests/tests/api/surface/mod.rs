@@ -115,15 +115,15 @@ const ELSEWHERE: &[Elsewhere] = &[
     },
     Elsewhere {
         item: || Item::Problem("POST /v1/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
-        why: "it takes ten thousand members",
+        why: "it takes a million members",
         file: "raft/machine/src/channels/tests/channels.rs",
-        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+        test: "a_channel_has_up_to_a_million_members_and_lists_only_the_viewer_and_some_admins",
     },
     Elsewhere {
         item: || Item::Problem("POST /v1/admin/channels/{thread_id}/join".to_owned(), "thread_full".to_owned()),
-        why: "it takes ten thousand members",
+        why: "it takes a million members",
         file: "raft/machine/src/channels/tests/channels.rs",
-        test: "a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins",
+        test: "a_channel_has_up_to_a_million_members_and_lists_only_the_viewer_and_some_admins",
     },
     Elsewhere {
         item: || Item::Problem("POST /v1/auth/register".to_owned(), "two_factor_required".to_owned()),

@@ -131,6 +131,7 @@ export function Manage({ thread }: { thread: Thread }): JSX.Element {
         <Entry icon={moreIcons.person} label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
         <Entry icon="block" label={tt().bans} open={() => openDialog(<Bans id={id} />)} />
         {channel && <Entry icon="eye" label={channel.public ? tt().makePrivate : tt().makePublic} open={channel.public ? toPrivate : toPublic} />}
+        {channel && <Entry icon={moreIcons.person} label={channel.hidesMembers ? tt().showMembers : tt().hideMembers} open={update({ hide_members: !channel.hidesMembers })} />}
         {channel && <Entry icon={listIcons.archive} label={channel.archived ? tt().reopen : tt().archive} open={channel.archived ? update({ archived: false }) : archive} />}
       </ul>
     </section>

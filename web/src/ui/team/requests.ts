@@ -129,7 +129,7 @@ export const channels = {
     await rest("POST", "/v1/channels/{id}/join", { path: { id } });
     return sync(id);
   },
-  async update(id: string, body: { visibility?: Visibility; archived?: boolean }): Promise<void> {
+  async update(id: string, body: { visibility?: Visibility; archived?: boolean; hide_members?: boolean }): Promise<void> {
     await rest("PATCH", "/v1/channels/{id}", { path: { id }, body });
     await sync(id);
   },

@@ -19,13 +19,16 @@ pub struct ChannelSettingsView {
     default: bool,
     /// Whether the channel is read-only.
     archived: bool,
+    /// Whether only its admins can list its members. Other members see the admins, themselves and the number of members.
+    hide_members: bool,
 }
 
 impl ChannelSettingsView {
     /// The view of a channel's settings.
     #[must_use]
     pub fn of(settings: &ChannelSettings) -> Self {
-        Self { visibility: settings.visibility, default: settings.is_default, archived: settings.archived }
+        let ChannelSettings { visibility, is_default, archived, hides_members } = *settings;
+        Self { visibility, default: is_default, archived, hide_members: hides_members }
     }
 }
 

@@ -120,6 +120,8 @@ request! {
         archived: Option<bool>,
         /// Whether new accounts join the channel.
         default: Option<bool>,
+        /// Whether only the channel's admins can list its members.
+        hide_members: Option<bool>,
     }
 }
 
@@ -233,9 +235,9 @@ async fn update(
     path: ThreadPath,
     request: Request,
 ) -> Result<Response, ApiError> {
-    let (thread, SettingsChange { visibility, archived, default }) =
+    let (thread, SettingsChange { visibility, archived, default, hide_members: hides_members }) =
         read_with(&state, request, |object| path.beside(object).zip(SettingsChange::take(object))).await?;
-    let change = ChannelChange { visibility, archived, is_default: default, ..ChannelChange::default() };
+    let change = ChannelChange { visibility, archived, is_default: default, hides_members, ..ChannelChange::default() };
     let as_server_admin = is_server_admin(&state, &who).await?;
     let entry = channels::update(state.actor(&who), thread, change, as_server_admin).await?;
     json_done(&state, StatusCode::OK, &ChannelView::of(&entry), ChannelView::size_hint(&entry))

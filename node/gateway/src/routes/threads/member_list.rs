@@ -33,7 +33,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[Operation {
     tag: "threads",
     summary: "List a thread's participants",
     about: "Admins come first, and then the other participants, each in the order in which they joined. This is the only \
-        complete list of a channel's members.",
+        complete list of a channel's members. If the channel has `hide_members` and you are not its admin, it has only the \
+        admins and you.",
     query: &[
         parameter::<Role>("role", "Return only participants with this role."),
         parameter::<String>(

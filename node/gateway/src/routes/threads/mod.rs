@@ -344,7 +344,12 @@ fn take_channel(
 ) -> Option<ChannelSettings> {
     if kind == ThreadKind::Channel {
         let visibility = visibility.unwrap_or(ChannelVisibility::Private);
-        return Some(ChannelSettings { visibility, is_default: is_default.unwrap_or(false), archived: false });
+        return Some(ChannelSettings {
+            visibility,
+            is_default: is_default.unwrap_or(false),
+            archived: false,
+            hides_members: false,
+        });
     }
     for (name, is_given) in [("visibility", visibility.is_some()), ("default", is_default.is_some())] {
         if is_given {

@@ -209,9 +209,9 @@ impl Connection {
         if self.may_write(request_id, Class::Writes).is_err() {
             return;
         }
-        // The thread may be dormant. The client repeats the indicator, and by then the session knows.
+        // The thread may be dormant. The client repeats the indicator, and by then the session follows the thread.
         if let Some(watched) = &mut self.watched
-            && (!self.session.follows(thread) || self.session.is_catching_up(thread))
+            && (!self.session.follows(thread) || (!stop && self.session.is_catching_up(thread)))
         {
             return watched.follow(thread);
         }

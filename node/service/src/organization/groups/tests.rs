@@ -105,8 +105,12 @@ impl World {
     fn new() -> Self {
         let rows = Rows::default();
         for thread in CHANNELS {
-            let settings =
-                ChannelSettings { visibility: ChannelVisibility::Private, is_default: false, archived: false };
+            let settings = ChannelSettings {
+                visibility: ChannelVisibility::Private,
+                is_default: false,
+                archived: false,
+                hides_members: false,
+            };
             let op = CreateThread {
                 thread,
                 kind: ThreadKind::Channel,

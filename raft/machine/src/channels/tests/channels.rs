@@ -8,6 +8,7 @@ use crate::engine::tests::properties::family;
 use crate::engine::tests::*;
 use crate::files::tests::assets;
 use crate::notifications::tests::wake;
+use crate::threads::rows::head::HeadKey;
 use crate::users::rows::block::BlockKey;
 use crate::users::rows::blocker::BlockerKey;
 use crate::users::tests::blocks::block;
@@ -32,7 +33,7 @@ use messenger_proto::thread_policy::{SetBan, SetRole};
 
 pub(crate) fn new_channel(thread: ThreadId, title: &str, visibility: ChannelVisibility, others: &[&str]) -> Op {
     let Op::CreateThread(op) = create(thread, ThreadKind::Channel, "ann", others) else { unreachable!() };
-    let channel = Some(ChannelSettings { visibility, is_default: false, archived: false });
+    let channel = Some(ChannelSettings { visibility, is_default: false, archived: false, hides_members: false });
     CreateThread { title: Some(title.to_owned()), encryption: Encryption::Server, channel, ..op }.into()
 }
 
@@ -85,7 +86,7 @@ fn ask<Q: ShardQuery>(shard: &Shard, query: Q) -> Result<Q::Answer, ErrorCode> {
 }
 
 /// A channel of ann's whose members' shards have responded.
-fn world(visibility: ChannelVisibility, others: &[&str]) -> World {
+pub(crate) fn world(visibility: ChannelVisibility, others: &[&str]) -> World {
     let mut world = World { threads: Shard::new(), users: Shard::new() };
     world.threads.run(new_channel(GROUP, "General", visibility, others)).unwrap();
     world.arrive();
@@ -370,12 +371,15 @@ fn joining_an_abandoned_channel_grants_no_role_until_it_has_had_an_admin_again()
 }
 
 #[test]
-fn a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins() {
+fn a_channel_has_up_to_a_million_members_and_lists_only_the_viewer_and_some_admins() {
     let mut shard = world(Public, &[]).threads;
-    let names: Vec<String> = (1..CHANNEL_MEMBERS_MAX).map(|n| format!("u{n}")).collect();
-    for chunk in names.chunks(1_000) {
-        shard.run(add("ann", &chunk.iter().map(String::as_str).collect::<Vec<_>>())).unwrap();
-    }
+    let names: Vec<String> = (1..100).map(|n| format!("u{n}")).collect();
+    shard.run(add("ann", &names.iter().map(String::as_str).collect::<Vec<_>>())).unwrap();
+    shard.rewrite::<HeadKey>(|head| head.members = 10_000);
+    assert_eq!(shard.refused(join("eve")), ErrorCode::ThreadFull);
+    shard.version = messenger_proto::feature::Feature::LargeChannels.version();
+    shard.run(join("eve")).unwrap();
+    shard.rewrite::<HeadKey>(|head| head.members = u32::try_from(CHANNEL_MEMBERS_MAX).unwrap());
     for name in &names[..30] {
         shard.run(SetRole { thread: GROUP, actor: user("ann"), user: user(name), role: Role::Admin }.into()).unwrap();
     }
@@ -385,7 +389,7 @@ fn a_channel_has_up_to_10000_members_and_lists_only_the_viewer_and_some_admins()
     shard.run(remove("ann", "u77")).unwrap();
     let reply = shard.run(join("bob")).unwrap();
     let (thread, _) = thread_of(&reply);
-    assert_eq!((thread.participants.len(), thread.channel.unwrap().members), (LISTED_ADMINS_MAX + 1, 10_000));
+    assert_eq!((thread.participants.len(), thread.channel.unwrap().members), (LISTED_ADMINS_MAX + 1, 1_000_000));
     assert_eq!(thread.participants.last().unwrap().user, user("bob"));
 }
 

@@ -103,6 +103,7 @@ families! {
     engine::dead_jobs::DeadJobsKey => Corrected, // one per kind with dead jobs
     devices::version_envelopes::VersionEnvelopesKey => Prefix, // one per such version and user with envelopes in it
     threads::dormant_member::DormantMemberKey => Prefix, // one per member whom a dormant thread must mark, up to 250 per thread
+    messages::reply_run::ReplyRunKey => Prefix, // one per long run of replies that mention no one
     threads::user_thread::UserThreadKey => Prefix, // one per thread a user is in
     users::user::UserKey => Prefix, // one per user in a thread
     threads::departure::DepartureKey => Prefix, // one per thread a user left of late, 1,000 at most

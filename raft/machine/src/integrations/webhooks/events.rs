@@ -8,6 +8,7 @@
 use super::feed::{self, Feed};
 use super::queue::Queue;
 use super::{recovery, workspace};
+use crate::channels::member_count::hides_members;
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
 use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
@@ -18,7 +19,7 @@ use messenger_proto::delivery::{EventId, WebhookEvent};
 use messenger_proto::envelope::are_control;
 use messenger_proto::event::{Event, Subject, ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
-use messenger_proto::model::ReceiptKind;
+use messenger_proto::model::{ReceiptKind, Role};
 use messenger_proto::slot::Slot;
 use messenger_proto::streams::StreamStatus;
 use messenger_proto::thread_policy::{JoinRequestState, PolicyUpdate};
@@ -145,7 +146,12 @@ fn of_thread(
 /// Whether a user is in the thread and may see the event. A user who is removed sees the removal.
 pub(super) fn is_witness(step: &Step<'_>, thread: ThreadId, user: &UserId, event: &WebhookEvent) -> Result<bool, Stop> {
     let Some(member) = step.get(&MemberKey { thread, user: user.clone() })? else { return Ok(false) };
-    let is_removed = event.kind == EventType::MemberRemoved && event.user.as_ref() == Some(user);
+    let is_own = event.user.as_ref() == Some(user);
+    let is_membership = matches!(event.kind, EventType::MemberAdded | EventType::MemberRemoved);
+    if is_membership && !is_own && member.role != Role::Admin && hides_members(&step.rows, thread)? {
+        return Ok(false);
+    }
+    let is_removed = event.kind == EventType::MemberRemoved && is_own;
     let sees_message = event.message.as_ref().is_none_or(|message| member.sees(message.seq));
     Ok((member.present() || is_removed)
         && sees_message

@@ -52,6 +52,7 @@ pub(super) fn recall(tables: &dyn Tables, query: &ResumeQuery, from: &ResumeFrom
             hidden: false,
             requested: known.requested,
             channel: known.channel.as_deref().cloned(),
+            reply_threads: Vec::new(),
         })
     })
 }
@@ -64,7 +65,9 @@ pub(super) fn remember(
     resumed: &ResumedThread,
 ) -> Result<(), TableError> {
     let ResumedThread { position, hidden, requested, channel, .. } = resumed;
-    let Some(seen_at) = seen_at_of(query, from).filter(|_| !hidden) else { return Ok(()) };
+    let Some(seen_at) = seen_at_of(query, from).filter(|_| !hidden && resumed.reply_threads.is_empty()) else {
+        return Ok(());
+    };
     if has_nothing_to_replay(reads, query, resumed)? {
         reads.remember(|memo| {
             let channel = channel.clone().map(Box::new);

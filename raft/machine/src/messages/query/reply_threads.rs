@@ -22,6 +22,7 @@ use crate::messages::rows::reply_thread::{ReplyThreadKey, ReplyThreadRow};
 use crate::messages::{disappear, replies, reply_counts};
 use crate::threads::arrival;
 use crate::threads::membership::is_arriving;
+use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
@@ -38,6 +39,8 @@ use std::ops::ControlFlow;
 const ROOTS_SCANNED: usize = 50_000;
 /// The maximum number of replies that are examined for one reply thread's own count.
 const REPLIES_SCANNED: u32 = 100;
+/// See [`is_waking`].
+const WAKING_MS: u64 = 600_000;
 
 /// The position up to which the replies under a root count as read.
 pub(crate) fn read_up_to(view: &View<'_>, root: Seq, state: &FollowedRootRow) -> Seq {
@@ -177,6 +180,28 @@ pub(crate) fn state(view: &View<'_>, root: Seq, id: MessageId) -> Result<ReplyTh
         unread: unread.unwrap_or_default(),
         message: None,
     })
+}
+
+/// Whether a thread's dormancy has ended so recently that its sessions may still be subscribing.
+pub(super) fn is_waking(head: &HeadRow, now: Millis) -> bool {
+    let ended_at = head.dormancy.as_ref().and_then(|dormancy| dormancy.ended_at);
+    ended_at.is_some_and(|at| now.0.saturating_sub(at.0) < WAKING_MS)
+}
+
+/// The viewer's states that have changed since the thread's last period of dormancy began.
+///
+/// Such a change is published only live, so a session that subscribes after its mark would miss it.
+pub(super) fn changed_since_dormancy(view: &View<'_>) -> Result<Vec<ReplyThread>, TableError> {
+    let Some(dormancy) = &view.head.dormancy else { return Ok(Vec::new()) };
+    let range = KeyWriter::of::<FollowedRootKey>().thread(view.id).user(view.visibility.viewer()).range();
+    let mut changed = Vec::new();
+    for (key, row) in rows::collect::<FollowedRootKey>(view.tables, &range, Direction::Backward, FOLLOWED_ROOTS_MAX)? {
+        if row.updated_at >= Some(dormancy.since) && changed.len() < PAGE_MAX as usize && view.sees(key.root)? {
+            let id = cold::expect_meta(view.tables, MessageKey { thread: view.id, seq: key.root })?.id;
+            changed.push(state(view, key.root, id)?);
+        }
+    }
+    Ok(changed)
 }
 
 fn with_root(view: &View<'_>, device: &DeviceId, root: Seq, now: Millis) -> Result<ReplyThread, TableError> {

@@ -42,7 +42,7 @@ fn is_marked(view: &View<'_>) -> bool {
 
 fn may_be_unread(view: &View<'_>) -> Result<bool, TableError> {
     let (mut found, mut probed) = (is_marked(view), 0);
-    for range in list::ranges_after(view, read_marker(view)?).into_iter().rev() {
+    for range in list::ranges_after(view, read_marker(view)?)?.into_iter().rev() {
         if found {
             break;
         }

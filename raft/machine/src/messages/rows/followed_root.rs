@@ -7,7 +7,7 @@
 
 use crate::engine::rows::key::row_key;
 use crate::threads::rows::head::LastMessage;
-use messenger_proto::ids::{Seq, ThreadId, UserId};
+use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
 
 row_key! {
     pub struct FollowedRootKey[0xe2, slot(thread)] => FollowedRootRow {
@@ -25,6 +25,8 @@ messenger_proto::wire_struct! {
         1 => following: bool,
         /// The last reply that was read.
         2 => read: Option<LastMessage>,
+        /// When the member last changed the row in a thread that had been [dormant](crate::threads::dormancy).
+        3 [Dormancy] => updated_at: Option<Millis>,
     }
 }
 

@@ -19,6 +19,7 @@ pub mod position;
 pub mod reactions_seen;
 pub mod reminder;
 pub mod reply;
+pub mod reply_run;
 pub mod reply_thread;
 pub mod resent;
 pub mod root_follower;

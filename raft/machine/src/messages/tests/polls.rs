@@ -17,7 +17,12 @@ use messenger_proto::replies::SendExtras;
 pub(crate) fn readable(kind: ThreadKind) -> Shard {
     let mut shard = Shard::new();
     let Op::CreateThread(op) = create(GROUP, kind, "ann", &["bob", "cid"]) else { unreachable!() };
-    let settings = ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false };
+    let settings = ChannelSettings {
+        visibility: ChannelVisibility::Public,
+        is_default: false,
+        archived: false,
+        hides_members: false,
+    };
     let channel = (kind == ThreadKind::Channel).then_some(settings);
     shard.run(CreateThread { encryption: Encryption::Server, channel, ..op }.into()).unwrap();
     settle_outbox(&mut shard);

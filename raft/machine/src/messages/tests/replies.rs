@@ -72,7 +72,12 @@ fn settings(name: &str) -> SetThreadSettings {
 fn channel(members: usize) -> Shard {
     let mut shard = Shard::new();
     let Op::CreateThread(op) = create(GROUP, ThreadKind::Channel, "ann", &[]) else { unreachable!() };
-    let channel = Some(ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false });
+    let channel = Some(ChannelSettings {
+        visibility: ChannelVisibility::Public,
+        is_default: false,
+        archived: false,
+        hides_members: false,
+    });
     shard.run(CreateThread { encryption: Encryption::Server, channel, ..op }.into()).unwrap();
     for name in (0..members).map(|number| format!("m{number:03}")) {
         let (platform, address) = (PushPlatform::Android, name.clone());
@@ -161,6 +166,27 @@ fn messages_after_many_replies_are_counted_or_the_count_is_partial() {
     assert_eq!((counts_of_bob(&shard), with_messages(&shard)), ((2, 0, false), (2, 2, false)));
     say_many(&mut shard, "ann", &under(root), 1_000);
     assert_eq!((counts_of_bob(&shard), with_messages(&shard)), ((0, 0, true), (0, 0, true)));
+}
+
+#[test]
+fn a_count_skips_the_runs_of_replies_that_mention_no_one() {
+    let mut shard = world_in(Shard { version: messenger_proto::feature::Feature::ReplyRuns.version(), ..Shard::new() });
+    let root = say(&mut shard, "ann", Audience::default());
+    let mut markers = vec![root];
+    for audience in [Audience::default(), Audience { everyone: true, ..under(root) }, Audience::default()] {
+        say_many(&mut shard, "ann", &under(root), 50);
+        markers.push(say(&mut shard, "ann", under(root)));
+        say_many(&mut shard, "ann", &under(root), 50);
+        say(&mut shard, "ann", audience);
+    }
+    say_many(&mut shard, "ann", &under(root), 100);
+    let expected = [(2, 1, 3), (2, 1, 3), (1, 1, 2), (1, 0, 1)];
+    for (marker, expected) in markers.into_iter().zip(expected) {
+        let view = crate::threads::view::View::find(&shard.tables, GROUP, &user("bob")).unwrap().unwrap();
+        let read = shard.history(GROUP, "bob").unwrap().into_iter().find(|message| message.id == marker).unwrap().seq;
+        let counted = crate::threads::list::unread(&view, &user("bob"), read).unwrap();
+        assert_eq!((counted.unread, counted.attention.unwrap_or_default().mentions, counted.rows), expected);
+    }
 }
 
 #[test]

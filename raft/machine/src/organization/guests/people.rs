@@ -5,7 +5,7 @@
 //! Invariants: a guest's search reads only rows of the people in the guest's threads, so neither its pages nor its cursors depend
 //! on anyone else.
 
-use crate::channels::roster;
+use crate::channels::{member_count, roster};
 use crate::engine::rows;
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
@@ -19,6 +19,7 @@ use crate::users::{blocks, privacy, profiles};
 use messenger_proto::guests::{GUEST_PEOPLE_MAX, SearchAmong, SharingQuery, ThreadPeopleQuery, UserIds};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::model::Role;
 use messenger_proto::model::SearchAudience;
 use messenger_proto::profile::{NamePlace, NameWord, SearchUsersAnswer};
 use messenger_text::names;
@@ -64,7 +65,9 @@ impl Lookup for ThreadPeopleQuery {
                 break;
             }
             let members: Vec<UserId> = if is_channel {
-                roster::places(tables, thread, None, None, left)?.into_iter().map(|place| place.user).collect()
+                // A guest is never an admin.
+                let role = member_count::hides_members(tables, thread)?.then_some(Role::Admin);
+                roster::places(tables, thread, role, None, left)?.into_iter().map(|place| place.user).collect()
             } else {
                 let present = membership::members(tables, thread)?.into_iter().filter(|(_, row)| row.present());
                 present.map(|(user, _)| user).take(left).collect()

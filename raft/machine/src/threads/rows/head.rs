@@ -79,6 +79,8 @@ messenger_proto::wire_struct! {
         53 => tracked: Vec<UserId>,
         /// Set once the thread has been [dormant](crate::threads::dormancy).
         54 [Dormancy] => dormancy: Option<Arc<Dormancy>>,
+        /// The first message of the current [run of replies](crate::messages::reply_runs).
+        55 [ReplyRuns] => reply_run_from: Option<Seq>,
     }
 }
 
@@ -191,6 +193,7 @@ mod tests {
                 changes_hidden_from,
                 hidden,
                 passive: hidden,
+                reply_run_from: resent.then_some(Seq(seq)),
                 tracked: vec!["ann".parse().unwrap(); members as usize % 3],
                 pushes: is_hidden,
                 burst_until: Some(Millis(seq)).filter(|_| resent),

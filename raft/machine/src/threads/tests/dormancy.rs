@@ -60,7 +60,9 @@ fn catch_up(shard: &mut Shard, name: &str, phone: &str) -> IdleThread {
     let (user, device, position) = (user(name), device(phone), Some(head.end()));
     let items = vec![Acknowledgement { thread: GROUP, user, device, delivered: Seq(0), position }];
     shard.run(Acknowledge { items }.into()).unwrap();
-    IdleThread { thread: GROUP, rev: head.rev }
+    let read =
+        shard.resume_one(GROUP, name, None, None).channel.and_then(|channel| channel.read).map(|read| read.up_to);
+    IdleThread { thread: GROUP, rev: head.rev, read }
 }
 
 /// Executes the steps at the thread's shard, and returns the command for the user's shard.
@@ -89,21 +91,27 @@ fn is_dormant(shard: &Shard, name: &str, phone: &str) -> bool {
 /// Checks that whatever a user's shard has of the thread equals the thread's own responses.
 fn check_copies(shard: &Shard, name: &str, last_seen: Option<MessageId>) {
     let (viewer, threads) = (|| user(name), || vec![GROUP]);
-    if shard.thread(GROUP, name).is_ok() && !is_visited(shard, name, "phone", OmitDormant { history: HISTORY, last_seen }) {
+    if shard.thread(GROUP, name).is_ok()
+        && !is_visited(shard, name, "phone", OmitDormant { history: HISTORY, last_seen })
+    {
         assert_eq!(shard.resume_one(GROUP, name, None, last_seen).events, []);
     }
     let counts = ask(shard, DormantUnreadQuery { user: viewer(), history: Some(HISTORY) });
     if counts.active.threads.is_empty() {
         assert_eq!(counts.unread, ask(shard, UnreadQuery { viewer: viewer(), threads: threads() }).threads);
     }
-    let (list, dormant) =
-        (ThreadList::Accepted, Some(DormantPageRequest { history: HISTORY, device: device("phone"), active_until: LATEST }));
-    let ListedThreads::Divided(page) = ask(shard, ListedThreadsQuery { user: viewer(), list, after: None, limit: 9, dormant })
+    let (list, dormant) = (
+        ThreadList::Accepted,
+        Some(DormantPageRequest { history: HISTORY, device: device("phone"), active_until: LATEST }),
+    );
+    let ListedThreads::Divided(page) =
+        ask(shard, ListedThreadsQuery { user: viewer(), list, after: None, limit: 9, dormant })
     else {
         panic!("the index was not divided")
     };
     if page.active.is_empty() {
-        let activity = ActivityQuery { viewer: viewer(), threads: threads(), as_of: LATEST, list: Some(list), filter: None };
+        let activity =
+            ActivityQuery { viewer: viewer(), threads: threads(), as_of: LATEST, list: Some(list), filter: None };
         assert_eq!(page.dormant, ask(shard, activity).threads);
         let summaries = SummariesQuery { viewer: viewer(), device: device("phone"), threads: threads() };
         assert_eq!(page.summaries, ask(shard, summaries).summaries);
@@ -114,7 +122,11 @@ fn check_copies(shard: &Shard, name: &str, last_seen: Option<MessageId>) {
 fn the_first_change_marks_each_dormant_member_once_and_replies_wait_for_the_marks() {
     let mut shard = group();
     make_dormant(&mut shard, "bob", "phone");
-    assert!(is_dormant(&shard, "bob", "phone") && !is_dormant(&shard, "bob", "laptop") && !is_dormant(&shard, "cid", "phone"));
+    assert!(
+        is_dormant(&shard, "bob", "phone")
+            && !is_dormant(&shard, "bob", "laptop")
+            && !is_dormant(&shard, "cid", "phone")
+    );
     check_copies(&shard, "bob", None);
 
     // The last one repeats the first, and writes nothing.
@@ -184,7 +196,8 @@ fn a_position_or_a_member_snapshot_wakes_no_thread_but_a_receipt_does() {
 fn a_thread_is_idle_once_the_device_has_its_messages_and_not_soon_after_a_mark() {
     let is_idle = |shard: &Shard| {
         let threads = vec![ResumeFrom { thread: GROUP, position: None, unless_new: false }];
-        let resume = ResumeQuery { user: user("bob"), device: device("phone"), threads, last_seen: None, max_bytes: 99_999 };
+        let resume =
+            ResumeQuery { user: user("bob"), device: device("phone"), threads, last_seen: None, max_bytes: 99_999 };
         !ask(shard, WakeQuery { resume, contacts_max: 0, active_ms: Some(ACTIVE_MS) }).idle.is_empty()
     };
     let mut shard = group();
@@ -262,4 +275,44 @@ proptest! {
             }
         }
     }
+}
+
+#[test]
+fn a_channel_stays_active_for_a_device_that_has_missed_its_users_read() {
+    use crate::channels::tests::channels::{new_channel, say};
+    let mut shard = new_shard();
+    shard.run(new_channel(GROUP, "General", messenger_proto::channel::ChannelVisibility::Public, &["bob"])).unwrap();
+    deliver(&mut shard);
+    let id = message(shard.run(say("ann", 1))).id;
+    let idle = catch_up(&mut shard, "bob", "phone");
+    shard.run(read_on("laptop", "bob", id)).unwrap();
+    let requests = vec![DormancyRequest { idle, user: user("bob"), device: device("phone"), last_seen: None }];
+    shard.run(MakeDormant { requests: requests.clone() }.into()).unwrap();
+    assert_eq!(ask(&shard, DormantCopiesQuery { requests }).copies, []);
+    make_dormant(&mut shard, "bob", "phone");
+    assert!(is_dormant(&shard, "bob", "phone"));
+}
+
+#[test]
+fn the_resume_after_a_mark_has_the_reply_threads_that_the_user_has_changed() {
+    let mut shard = group();
+    let root = shard.send(GROUP, "ann", 2).id;
+    make_dormant(&mut shard, "bob", "phone");
+    let following = Some(true);
+    shard
+        .run(
+            messenger_proto::replies::UpdateReplyThread { id: root, user: user("bob"), following, read_up_to: None }
+                .into(),
+        )
+        .unwrap();
+    assert_eq!(deliver(&mut shard).len(), 1);
+    let changed = |name| -> Vec<_> {
+        shard
+            .resume_one(GROUP, name, None, None)
+            .reply_threads
+            .iter()
+            .map(|state| (state.root, state.following))
+            .collect()
+    };
+    assert_eq!((changed("bob"), changed("cid")), (vec![(root, true)], Vec::new()));
 }

@@ -27,7 +27,12 @@ pub(crate) fn group() -> Shard {
 /// A public channel of the same users.
 pub(crate) fn channel() -> Shard {
     let Op::CreateThread(op) = create(GROUP, ThreadKind::Channel, "ann", &["bob", "cid"]) else { unreachable!() };
-    let channel = Some(ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false });
+    let channel = Some(ChannelSettings {
+        visibility: ChannelVisibility::Public,
+        is_default: false,
+        archived: false,
+        hides_members: false,
+    });
     let mut shard = Shard::new();
     shard.run(CreateThread { encryption: Encryption::Server, channel, ..op }.into()).unwrap();
     shard

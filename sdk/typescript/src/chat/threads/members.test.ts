@@ -135,3 +135,28 @@ test.each([
   const thread = { ...(await group()).engine.thread("t1"), readable, last: { at: 50 } as Message };
   expect(withNote(thread, { seq, at: 10, kind: "added", by: "ann", who: "bob", title: "" }).notes).toMatchObject([{ at }]);
 });
+
+test("a channel takes its number of members from the latest frame that has one", async () => {
+  const engine = engineOf({ api: { get: () => Promise.resolve({ users: [] }) } });
+  const wire = {
+    id: "c",
+    type: "CHANNEL",
+    participants: [],
+    last_seq: 5,
+    member_count: 300,
+    channel: {},
+    me: {},
+    updated_at: "2026-01-01T00:00:00Z",
+  };
+  engine.set(threadOf(wire as unknown as Parameters<typeof threadOf>[0], undefined));
+  const counts = [];
+  for (const frame of [
+    { t: "members", seq: 4, member_count: 299 },
+    { t: "members", seq: 50, member_count: 345 },
+    { t: "thread", op: "participant_removed", seq: 60, member_count: 350, user_id: "ann", by: "ann" },
+  ]) {
+    await engine.take({ thread_id: "c", at: "2026-01-01T00:00:00Z", ...frame } as unknown as LiveFrame);
+    counts.push(engine.thread("c").channel?.count);
+  }
+  expect(counts).toEqual([300, 345, 350]);
+});

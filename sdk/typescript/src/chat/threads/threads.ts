@@ -35,7 +35,7 @@ function settingsOf(me: OwnThreadSettings): Pick<StoredThread, "mutedUntil" | "l
 }
 
 function channelOf({ channel }: WireThread | ThreadFrame, count: number): StoredThread["channel"] {
-  return channel ? { public: channel.visibility === "public", archived: channel.archived, count, default: channel.default } : undefined;
+  return channel ? { public: channel.visibility === "public", archived: channel.archived, count, default: channel.default, hidesMembers: channel.hide_members } : undefined;
 }
 
 export function limitsFrom(wire: WireLimits): Limits {
@@ -151,7 +151,7 @@ function withMember({ members, channel, ended = [] }: StoredThread, member: Memb
 }
 
 export function withFrame(thread: StoredThread, frame: ThreadFrame, me: string): StoredThread {
-  const counted = (step: number): StoredThread["channel"] => thread.channel && { ...thread.channel, count: thread.channel.count + step };
+  const counted = (step: number): StoredThread["channel"] => thread.channel && { ...thread.channel, count: frame.member_count ?? thread.channel.count + step };
   const seq = Math.max(thread.seq, frame.seq);
   switch (frame.op) {
     case "participant_added": {

@@ -46,7 +46,12 @@ pub(crate) fn check_batch(before: &Shard, commands: &[Command], expected: &Appli
 }
 
 pub(crate) fn check_query(shard: &Shard, query: &Query, expected: &QueryResult) {
-    if let Some(cold) = offloaded(shard) {
-        assert_eq!(cold.ask(query).0, *expected, "with cold history: {query:?}");
+    let Some(cold) = offloaded(shard) else { return };
+    match (cold.ask(query).0, expected) {
+        // A copy that would depend on a block in file storage is omitted, and its thread stays active.
+        (Ok(Answer::DormantCopies(found)), Ok(Answer::DormantCopies(all))) => {
+            assert!(found.copies.iter().all(|copy| all.copies.contains(copy)), "with cold history: {query:?}");
+        }
+        (found, _) => assert_eq!(found, *expected, "with cold history: {query:?}"),
     }
 }

@@ -19,7 +19,7 @@ use messenger_proto::replies::{Audience, SendExtras};
 use messenger_proto::wake::Burst;
 
 const PUBLIC: ChannelSettings =
-    ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false };
+    ChannelSettings { visibility: ChannelVisibility::Public, is_default: false, archived: false, hides_members: false };
 
 fn append(shard: &mut Shard, messages: Vec<ImportedMessage>) {
     shard.run(ImportMessages { thread: GROUP, run: 5, messages, quiet: true }.into()).unwrap();

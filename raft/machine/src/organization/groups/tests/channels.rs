@@ -6,7 +6,7 @@ use crate::engine::rows::key::Key;
 use crate::engine::tests::*;
 use crate::threads::tests::group_admin::ask;
 use crate::users::tests::deletion::settle_outbox;
-use messenger_proto::channel::{CHANNEL_MEMBERS_MAX, ChannelVisibility};
+use messenger_proto::channel::{ChannelVisibility, members_max};
 use messenger_proto::group_sync::FollowGroups;
 use messenger_proto::model::Role;
 use messenger_proto::thread_policy::SetBan;
@@ -59,7 +59,7 @@ fn a_full_or_archived_channel_counts_the_skipped_and_still_lets_members_leave() 
     let mut shard = channel();
     let key = HeadKey { thread: GROUP };
     let head = crate::engine::rows::expect(&shard.tables, &key).unwrap();
-    let almost_full = HeadRow { members: u32::try_from(CHANNEL_MEMBERS_MAX - 1).unwrap(), ..head };
+    let almost_full = HeadRow { members: u32::try_from(members_max(false) - 1).unwrap(), ..head };
     shard.tables.0.insert(key.encode(), almost_full.to_wire().into());
     assert_eq!(follow(&mut shard, &["cid", "dan", "eve"], &[]), 2);
     shard.run(change("ann", false, archived(true))).unwrap();
