@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds the documentation site with mdBook, and checks it. `make docs` runs this script.
 
-The site has the same paths as the repository. docs/internals/documentation.md describes what becomes a page.
+The site has the same paths as the repository. docs/internals/development.md describes what becomes a page.
 """
 
 import argparse

@@ -12,8 +12,7 @@ use super::error::{AnyProblem, ConflictProblem};
 use super::schema::{always, text_or};
 use super::time::Rfc3339;
 use super::view::{
-    AssetView, Ciphertext, ContentView, KindView, MessageView, ParticipantView, PresenceView, ProfileView,
-    SettingsView, Text, ThreadView, Told,
+    AssetView, Ciphertext, ContentView, KindView, MessageView, PresenceView, ProfileView, SettingsView, Text, Told,
 };
 use messenger_proto::emoji::Emoji;
 use messenger_proto::ids::{ConnectionId, DeviceId, MessageId, Seq, ThreadId, UserId};
@@ -55,10 +54,12 @@ macro_rules! frame {
 mod caught_up;
 mod metadata;
 mod streams;
+mod thread;
 
 pub use self::caught_up::{CaughtUpFrame, ReloadFrame, RevisionsView};
 pub use self::metadata::MetadataFrame;
 pub use self::streams::{AppendedFrame, ChunkFrame};
+pub use self::thread::{ImportedView, MembersFrame, ThreadFrame, ThreadOp};
 
 /// What the client called its frame: a string or a number, as it came.
 #[derive(Clone, Copy, Serialize)]
@@ -267,119 +268,6 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "CardPicturesView")]
         card_pictures: Option<CardPicturesView<'a>>,
-    }
-}
-
-#[derive(Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-#[schemars(inline)]
-pub enum ThreadOp {
-    Created,
-    ParticipantAdded,
-    ParticipantRemoved,
-    Updated,
-    Pinned,
-    Unpinned,
-}
-
-frame! {
-    /// A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has
-    /// `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id`
-    /// and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`,
-    /// `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated`
-    /// frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and
-    /// `participant` (a new role).
-    "thread" => ThreadFrame<'a> {
-        op: ThreadOp,
-        #[serde(flatten)]
-        head: Head,
-        by: &'a UserId,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "ThreadView")]
-        thread: Option<ThreadView<'a>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "ParticipantView")]
-        participant: Option<ParticipantView<'a>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "UserId")]
-        user_id: Option<&'a UserId>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "Option<UserId>")]
-        promoted: Option<Option<&'a UserId>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "Option<String>")]
-        title: Option<Option<&'a str>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "Option<String>")]
-        description: Option<Option<&'a str>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "Option<String>")]
-        picture: Option<Option<&'a str>>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "MessageId")]
-        message_id: Option<MessageId>,
-        /// A channel's new settings, in an `updated` frame.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "super::view::ChannelSettingsView")]
-        channel: Option<super::view::ChannelSettingsView>,
-        /// An import has added history, which is not sent as `msg` frames. Fetch the thread, and its messages as you need them.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "ImportedView")]
-        imported: Option<ImportedView>,
-        /// A channel's number of members, in `participant_added` and `participant_removed`. A replay has the current number.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        #[schemars(with = "u32")]
-        member_count: Option<u32>,
-        #[serde(flatten)]
-        policy: super::view::PolicyUpdateView<'a>,
-    }
-}
-
-frame! {
-    /// Users have joined or left a channel that has more than 250 members, or that hides them. This frame replaces the `thread`
-    /// frames about them, except those about you or an admin. It can follow a change by up to 10 seconds, and covers all changes
-    /// up to its `seq`.
-    "members" => MembersFrame {
-        #[serde(flatten)]
-        head: Head,
-        /// The number of members. A replay has the current number.
-        member_count: u32,
-    }
-}
-
-/// The part of a thread's history that contains the imported messages.
-#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
-#[schemars(rename = "ImportedHistory")]
-pub struct ImportedView {
-    /// The last message before them, or null if they begin the thread.
-    pub after_id: Option<MessageId>,
-    /// The last of them.
-    pub last_id: MessageId,
-}
-
-impl<'a> ThreadFrame<'a> {
-    /// One that says no more than that.
-    #[must_use]
-    pub fn new(op: ThreadOp, head: Head, by: &'a UserId) -> Self {
-        let (thread, participant, user_id, promoted) = (None, None, None, None);
-        let (title, description, picture, message_id) = (None, None, None, None);
-        Self {
-            channel: None,
-            imported: None,
-            member_count: None,
-            policy: super::view::PolicyUpdateView::default(),
-            op,
-            head,
-            by,
-            thread,
-            participant,
-            user_id,
-            promoted,
-            title,
-            description,
-            picture,
-            message_id,
-        }
     }
 }
 

@@ -3,10 +3,26 @@
 //! Owns: which threads are to be read from storage next, and the reads that were held back in large threads.
 //! Must not know: how storage is read.
 
-use super::{Feed, LateReads, ResumeFrom, Session, SharedEvent, Stay, ThreadId};
+use super::{Cursor, Feed, LateReads, ResumeFrom, Session, SharedEvent, Stay, ThreadId};
 use std::sync::Arc;
 
 impl Session {
+    /// Events of the thread may have been lost on the way.
+    pub fn lost(&mut self, thread: ThreadId) {
+        if self.threads.get_mut(&thread).is_some_and(Cursor::lose) {
+            self.behind.push_back(thread);
+        }
+    }
+
+    /// Events of any thread for which `affected` holds may have been lost on the way.
+    pub fn lost_where(&mut self, affected: impl Fn(ThreadId) -> bool) {
+        for (thread, cursor) in self.threads.iter_mut() {
+            if affected(thread) && cursor.lose() {
+                self.behind.push_back(thread);
+            }
+        }
+    }
+
     /// The reads that were stepped over, as far as storage did not tell them meanwhile.
     pub fn late(&mut self, late: &LateReads) {
         let Some(cursor) = self.threads.get_mut(&late.thread) else { return };

@@ -257,22 +257,6 @@ impl Session {
         }
     }
 
-    /// Events of the thread may have been lost on the way.
-    pub fn lost(&mut self, thread: ThreadId) {
-        if self.threads.get_mut(&thread).is_some_and(Cursor::lose) {
-            self.behind.push_back(thread);
-        }
-    }
-
-    /// Events of any thread for which `affected` holds may have been lost on the way.
-    pub fn lost_where(&mut self, affected: impl Fn(ThreadId) -> bool) {
-        for (thread, cursor) in self.threads.iter_mut() {
-            if affected(thread) && cursor.lose() {
-                self.behind.push_back(thread);
-            }
-        }
-    }
-
     /// An event from a shard's stream.
     pub fn live(&mut self, event: &Arc<SharedEvent>) {
         let Some(cursor) = self.threads.get_mut(&event.thread) else { return };

@@ -15,7 +15,6 @@ mod standing;
 mod watching;
 
 use super::hints::Hints;
-use super::inbound::RequestId;
 use super::notices::Told;
 use super::pace::Pace;
 use super::replay::Replay;
@@ -32,13 +31,9 @@ use crate::registry::next_connection_id;
 use crate::session::Session;
 use crate::{Realtime, encode};
 use futures_util::{FutureExt, StreamExt};
-use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_base::metric_names as names;
-use messenger_proto::command::MessageReply;
-use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ConnectionId, MessageId};
-use messenger_proto::request::Replied;
 use messenger_proto::rpc::RegisterConnection;
 use messenger_raft::trace;
 use messenger_router::Topic;
@@ -294,6 +289,7 @@ impl Connection {
             self.greet(greeting, self.presence_threads());
         }
         self.greet_watched();
+        self.publish_deferred_typing();
         if let Some(greeting) = self.hints.begin_completion() {
             self.complete_greeting(greeting);
         }
@@ -425,25 +421,6 @@ impl Connection {
                 }
             }
         }
-    }
-
-    fn answer_send(&mut self, request_id: &RequestId, outcome: Result<Replied<MessageReply>, Refusal>) {
-        match outcome {
-            Ok(Replied { replayed, body: MessageReply { message, duplicate } }) => {
-                self.session.push(encode::sent(request_id.as_deref(), &message, replayed || duplicate));
-            }
-            Err(refusal) => self.refuse(request_id, &ApiError::from(refusal)),
-        }
-    }
-
-    fn refuse(&mut self, request_id: &RequestId, error: &ApiError) {
-        match error.code() {
-            ErrorCode::DeviceRevoked => self.mailbox.close(CloseReason::Revoked),
-            ErrorCode::Suspended => self.mailbox.close(CloseReason::Suspended),
-            ErrorCode::AccountDeleted => self.mailbox.close(CloseReason::Deleted),
-            _ => {}
-        }
-        self.session.push(encode::error(request_id.as_deref(), error, self.node.now()));
     }
 }
 

@@ -4,6 +4,7 @@
 //! Must not know: how shards are found or replicated.
 //! Invariants: an idle connection is one task with small buffers; nothing it waits for is unbounded.
 
+mod by_shard;
 mod channel;
 mod connection;
 mod feed;

@@ -10,6 +10,7 @@
 //! when nothing is left to send. An unresponsive shard delays the others by up to [`SLOW`] per step. A thread is resumed only
 //! after its subscription is active.
 
+use super::by_shard::{by_shard, shard_lookup};
 use super::gaps::{self, Gaps};
 use super::notices;
 use super::slow_shards::{Preparation, SLOW, UnavailableShards};
@@ -25,11 +26,9 @@ use messenger_proto::ids::{DeviceId, MessageId, ShardId, ThreadId, UserId};
 use messenger_proto::inbox::ThreadState;
 use messenger_proto::query::{ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread, UserThread, UserThreadsAnswer};
 use messenger_proto::rpc::Backoff;
-use messenger_proto::slot::Slot;
 use messenger_router::Topic;
 use messenger_service::devices::sessions::{self, Extras};
 use messenger_service::threads::dormancy;
-use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -405,24 +404,6 @@ impl Replay {
         self.retry = Some(now + RETRY.nth(self.failures, rand::random()));
         self.failures = self.failures.saturating_add(1);
     }
-}
-
-/// Finds the shards of a batch of threads in one slot table, which is loaded at the first call.
-fn shard_lookup(node: &Realtime) -> impl Fn(ThreadId) -> ShardId {
-    let slots = LazyCell::new(move || node.router().slot_table());
-    move |thread| slots.as_ref().map_or(ShardId(0), |slots| slots.shard_of(Slot::of_thread(thread)))
-}
-
-fn by_shard<T>(
-    shard_of: impl Fn(ThreadId) -> ShardId,
-    items: Vec<T>,
-    thread: impl Fn(&T) -> ThreadId,
-) -> BTreeMap<ShardId, Vec<T>> {
-    let mut shards: BTreeMap<ShardId, Vec<T>> = BTreeMap::new();
-    for item in items {
-        shards.entry(shard_of(thread(&item))).or_default().push(item);
-    }
-    shards
 }
 
 pub(super) fn shared(resumed: ResumedThread) -> Resumed {

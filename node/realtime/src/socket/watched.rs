@@ -31,6 +31,8 @@ pub(super) struct Watched {
     /// The threads whose membership must be checked, unless the session follows them by then.
     unchecked: BTreeSet<ThreadId>,
     is_checking: bool,
+    /// The thread of a typing indicator that waits until the session follows it.
+    typing: Option<ThreadId>,
 }
 
 impl Watched {
@@ -45,11 +47,18 @@ impl Watched {
         self.threads = threads.iter().copied().collect();
     }
 
-    /// Follows a thread without watching it, if the user is a member.
-    pub(super) fn follow(&mut self, thread: ThreadId) {
+    /// Follows a thread without watching it, if the user is a member, and holds the user's typing indicator until then.
+    pub(super) fn defer_typing(&mut self, thread: ThreadId, stop: bool) {
+        self.typing = (!stop).then_some(thread);
         if self.unchecked.len() < 2 * WATCHED_THREADS_MAX {
             self.unchecked.insert(thread);
         }
+    }
+
+    /// Removes and returns the held typing indicator, once its thread has been checked and resumed.
+    pub(super) fn take_typing(&mut self, session: &Session) -> Option<ThreadId> {
+        let is_checked = !self.is_checking && self.unchecked.is_empty();
+        self.typing.take_if(|thread| is_checked && !session.is_catching_up(*thread))
     }
 
     /// Whether the thread is watched, and its members' first lookup has started.

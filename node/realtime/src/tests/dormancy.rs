@@ -108,3 +108,12 @@ async fn watching_a_dormant_thread_shows_its_presence_and_typing_and_a_foreign_t
     assert_eq!(typing["user_id"], "alice");
     assert!(before.iter().all(|frame| frame["user_id"] != "carol" && frame["thread_id"] != foreign), "{before:?}");
 }
+
+#[tokio::test]
+async fn the_first_typing_indicator_in_a_dormant_thread_is_published() {
+    let (cluster, threads) = with_groups(1).await;
+    let mut bob = dormant(&cluster).await;
+    let mut alice = cluster.online(1, "alice", "phone").await;
+    bob.say(&json!({"t": "typing", "thread_id": threads[0].to_string()})).await;
+    assert_eq!(alice.until("typing").await.0["user_id"], "bob");
+}

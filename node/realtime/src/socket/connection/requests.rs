@@ -11,6 +11,7 @@ use super::super::work::{Done, SendOutcome};
 use super::Connection;
 use super::Over;
 use super::recorded::{ending_of_read, ending_of_send};
+use crate::mailbox::CloseReason;
 use crate::presence::greeting;
 use crate::session::{FrameSeq, Progress};
 use crate::{Realtime, encode};
@@ -22,8 +23,10 @@ use messenger_base::auth::{Identity, Scope};
 use messenger_base::traces;
 use messenger_erased::boxed;
 use messenger_gateway::parse::send::SendRequest;
+use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, ThreadId};
+use messenger_proto::request::Replied;
 use messenger_router::impact;
 use messenger_service::actor::idempotency::{IdempotencyKey, Origin};
 use messenger_service::messages;
@@ -83,6 +86,25 @@ async fn execute(
 }
 
 impl Connection {
+    pub(super) fn answer_send(&mut self, request_id: &RequestId, outcome: Result<Replied<MessageReply>, Refusal>) {
+        match outcome {
+            Ok(Replied { replayed, body: MessageReply { message, duplicate } }) => {
+                self.session.push(encode::sent(request_id.as_deref(), &message, replayed || duplicate));
+            }
+            Err(refusal) => self.refuse(request_id, &ApiError::from(refusal)),
+        }
+    }
+
+    pub(super) fn refuse(&mut self, request_id: &RequestId, error: &ApiError) {
+        match error.code() {
+            ErrorCode::DeviceRevoked => self.mailbox.close(CloseReason::Revoked),
+            ErrorCode::Suspended => self.mailbox.close(CloseReason::Suspended),
+            ErrorCode::AccountDeleted => self.mailbox.close(CloseReason::Deleted),
+            _ => {}
+        }
+        self.session.push(encode::error(request_id.as_deref(), error, self.node.now()));
+    }
+
     pub(super) fn acknowledge(&mut self, request_id: &RequestId, frame: FrameSeq) -> Result<(), Over> {
         match self.session.ack(frame) {
             Ok(progress) => {
@@ -209,11 +231,11 @@ impl Connection {
         if self.may_write(request_id, Class::Writes).is_err() {
             return;
         }
-        // The thread may be dormant. The client repeats the indicator, and by then the session follows the thread.
+        // The thread may be dormant. Only its resume shows whether it is a message request.
         if let Some(watched) = &mut self.watched
             && (!self.session.follows(thread) || (!stop && self.session.is_catching_up(thread)))
         {
-            return watched.follow(thread);
+            return watched.defer_typing(thread, stop);
         }
         match self.session.is_in(thread) {
             // Whoever has not accepted the thread gives no sign of itself there.

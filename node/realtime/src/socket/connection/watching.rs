@@ -45,6 +45,16 @@ impl Connection {
         }
     }
 
+    /// Publishes a typing indicator that had to wait for its thread.
+    pub(super) fn publish_deferred_typing(&mut self) {
+        if let Some(thread) = self.watched.as_mut().and_then(|watched| watched.take_typing(&self.session))
+            && self.session.is_in(thread) == Some(true)
+            && !self.session.is_request(thread)
+        {
+            self.hints.typing(&self.node, &self.session, &self.identity.user, thread, false);
+        }
+    }
+
     /// Looks up the members of the threads that the client has started to watch.
     pub(super) fn greet_watched(&mut self) {
         let Some(watched) = self.watched.as_mut().filter(|_| self.hints.is_open()) else { return };

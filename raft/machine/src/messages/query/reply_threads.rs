@@ -6,6 +6,7 @@
 //! unread. Every query reads a bounded number of rows, and a page is bounded in bytes.
 
 use super::message::look;
+use super::resume::Missed;
 use super::{locate, receipts};
 use crate::cold;
 use crate::engine::rows;
@@ -22,7 +23,6 @@ use crate::messages::rows::reply_thread::{ReplyThreadKey, ReplyThreadRow};
 use crate::messages::{disappear, replies, reply_counts};
 use crate::threads::arrival;
 use crate::threads::membership::is_arriving;
-use crate::threads::rows::head::HeadRow;
 use crate::threads::rows::member::SeqRange;
 use crate::threads::view::View;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq};
@@ -39,7 +39,7 @@ use std::ops::ControlFlow;
 const ROOTS_SCANNED: usize = 50_000;
 /// The maximum number of replies that are examined for one reply thread's own count.
 const REPLIES_SCANNED: u32 = 100;
-/// See [`is_waking`].
+/// How long after the end of a thread's dormancy its sessions may still be subscribing.
 const WAKING_MS: u64 = 600_000;
 
 /// The position up to which the replies under a root count as read.
@@ -182,17 +182,16 @@ pub(crate) fn state(view: &View<'_>, root: Seq, id: MessageId) -> Result<ReplyTh
     })
 }
 
-/// Whether a thread's dormancy has ended so recently that its sessions may still be subscribing.
-pub(super) fn is_waking(head: &HeadRow, now: Millis) -> bool {
-    let ended_at = head.dormancy.as_ref().and_then(|dormancy| dormancy.ended_at);
-    ended_at.is_some_and(|at| now.0.saturating_sub(at.0) < WAKING_MS)
-}
-
-/// The viewer's states that have changed since the thread's last period of dormancy began.
+/// The viewer's states that have changed since the thread's last period of dormancy began, if that period has ended recently.
 ///
 /// Such a change is published only live, so a session that subscribes after its mark would miss it.
-pub(super) fn changed_since_dormancy(view: &View<'_>) -> Result<Vec<ReplyThread>, TableError> {
-    let Some(dormancy) = &view.head.dormancy else { return Ok(Vec::new()) };
+pub(super) fn changed_since_dormancy(missed: &Missed<'_>) -> Result<Vec<ReplyThread>, TableError> {
+    let is_recent = |at: Millis| missed.now.0.saturating_sub(at.0) < WAKING_MS;
+    let Some(dormancy) = missed.head.dormancy.as_ref().filter(|dormancy| dormancy.ended_at.is_some_and(is_recent))
+    else {
+        return Ok(Vec::new());
+    };
+    let Some(view) = &View::find(missed.tables, missed.thread, &missed.query.user)? else { return Ok(Vec::new()) };
     let range = KeyWriter::of::<FollowedRootKey>().thread(view.id).user(view.visibility.viewer()).range();
     let mut changed = Vec::new();
     for (key, row) in rows::collect::<FollowedRootKey>(view.tables, &range, Direction::Backward, FOLLOWED_ROOTS_MAX)? {

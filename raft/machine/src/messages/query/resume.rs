@@ -39,7 +39,6 @@ use crate::messages::disappear;
 use crate::threads::arrival;
 use crate::threads::rows::head::{HeadKey, HeadRow, Skipped};
 use crate::threads::rows::member::{MemberKey, MemberRow, SeqRange};
-use crate::threads::view::View;
 use crate::users::blocks::hidden;
 use crate::users::blocks::visibility::Visibility;
 use messenger_proto::bug_injection::{self, Bug};
@@ -48,7 +47,6 @@ use messenger_proto::event::{ThreadEvent, ThreadEventBody};
 use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId};
 use messenger_proto::limits::{CLOCK_OVERLAP, GAP_TAIL, RESUME_EVENTS_MAX};
 use messenger_proto::query::{Gap, ResumeAnswer, ResumeFrom, ResumeQuery, ResumedThread};
-use messenger_proto::replies::ReplyThread;
 use messenger_proto::slot::Slot;
 use std::ops::ControlFlow;
 
@@ -245,7 +243,7 @@ impl<'a> Missed<'a> {
             hidden: self.hidden,
             requested: self.member.is_request(),
             channel: crate::channels::reads::resumed(self.tables, self.thread, &self.head, &self.query.user)?,
-            reply_threads: self.changed_reply_threads()?,
+            reply_threads: reply_threads::changed_since_dormancy(&self)?,
         };
         answer.more = self.start != self.end && !self.hidden;
         let opens = if answer.more && budget.open() { self.add_events(&mut answer, budget)? } else { None };
@@ -254,14 +252,6 @@ impl<'a> Missed<'a> {
             gaps.push(UpdateGap { thread: self.thread, user, device, rewinds: self.rewinds, opens });
         }
         Ok(answer)
-    }
-
-    fn changed_reply_threads(&self) -> Result<Vec<ReplyThread>, TableError> {
-        if !reply_threads::is_waking(&self.head, self.now) || self.hidden {
-            return Ok(Vec::new());
-        }
-        let view = View::find(self.tables, self.thread, &self.query.user)?;
-        view.map_or(Ok(Vec::new()), |view| reply_threads::changed_since_dormancy(&view))
     }
 
     /// Adds the events that fit the budget. Returns the gap to record, if any.

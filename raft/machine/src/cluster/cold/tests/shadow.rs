@@ -20,6 +20,11 @@ fn offloaded(shard: &Shard) -> Option<ColdShard> {
     if shard.tables.0.len() > ROWS_MAX || has_messages.is_none() {
         return None;
     }
+    // Offloading writes a thread's rows, and so would end its dormancy.
+    let recorded = rows::dormant_member::DormantMemberKey::TAG;
+    if shard.tables.0.range(vec![recorded]..vec![recorded + 1]).next().is_some() {
+        return None;
+    }
     CHECKS_LEFT.set(CHECKS_LEFT.get().checked_sub(1)?);
     let row = rows::get(&shard.tables, &ShardKey).ok()??;
     if row.has_cold || row.extent.is_some() || row.load.as_ref().is_some_and(|load| !load.whole) {
@@ -46,12 +51,7 @@ pub(crate) fn check_batch(before: &Shard, commands: &[Command], expected: &Appli
 }
 
 pub(crate) fn check_query(shard: &Shard, query: &Query, expected: &QueryResult) {
-    let Some(cold) = offloaded(shard) else { return };
-    match (cold.ask(query).0, expected) {
-        // A copy that would depend on a block in file storage is omitted, and its thread stays active.
-        (Ok(Answer::DormantCopies(found)), Ok(Answer::DormantCopies(all))) => {
-            assert!(found.copies.iter().all(|copy| all.copies.contains(copy)), "with cold history: {query:?}");
-        }
-        (found, _) => assert_eq!(found, *expected, "with cold history: {query:?}"),
+    if let Some(cold) = offloaded(shard) {
+        assert_eq!(cold.ask(query).0, *expected, "with cold history: {query:?}");
     }
 }
