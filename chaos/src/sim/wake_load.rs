@@ -61,7 +61,7 @@ impl Users {
             for device in (0..repeats).flat_map(|_| devices.iter()) {
                 match operation {
                     Operation::Reconnect => {
-                        assert_eq!(reconnect(device, parameters).await, 0, "messages were delivered again")
+                        assert_eq!(reconnect(device, parameters).await, 0, "messages were delivered again");
                     }
                     Operation::List => assert!(device.get("/v1/threads").await.expect(200)["threads"][0].is_object()),
                     Operation::Unread => assert_eq!(device.get("/v1/unread").await.expect(200)["unread_count"], 0),

@@ -60,6 +60,6 @@ async fn lists_counts_and_replays_are_the_same_for_dormant_threads() {
     let newest = text(&ann.send(&sent[3].1, "again").await, "id");
     let (pages, unread) = overview(&bob).await;
     assert_eq!((&pages[0][0]["last_msg_id"], &unread["unread_count"]), (&json!(newest), &json!(GROUPS - 2)));
-    assert_eq!(pages.iter().flat_map(Value::as_array).map(Vec::len).sum::<usize>(), GROUPS);
+    assert_eq!(pages.iter().filter_map(Value::as_array).map(Vec::len).sum::<usize>(), GROUPS);
     assert_eq!(wake(&bob).await, [newest]);
 }
