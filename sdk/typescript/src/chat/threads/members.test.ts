@@ -141,6 +141,7 @@ test("a channel takes its number of members from the latest frame that has one",
   const wire = {
     id: "c",
     type: "CHANNEL",
+    encryption: "server",
     participants: [],
     last_seq: 5,
     member_count: 300,
