@@ -1,4 +1,4 @@
-//! Whether a leader may use the copies of dormant threads.
+//! The period in which a leader must not use the copies of dormant threads.
 //!
 //! A response stops waiting for a mark once the member's shard has been failing for a while, so that one unavailable shard does not
 //! block threads elsewhere. When that shard recovers, its copies can be outdated until those marks are retried. A leader therefore

@@ -163,9 +163,6 @@ async fn kill_a_node_with_users(size: Size) {
     while !missing.is_empty() {
         let left = (GRACE + DEATH).saturating_sub(died.elapsed());
         match watching.next_within(left).await {
-            // A subscription that the dead node served is replayed, which can repeat a status.
-            Next::Frame(frame)
-                if frame["status"] == "online" && missing.iter().any(|user| frame["user_id"] == json!(user)) => {}
             Next::Frame(frame) if frame["t"] == "presence" => {
                 assert_eq!(frame["status"], "offline", "{frame}");
                 assert_ne!(frame["user_id"], json!(returning), "it came back in time");

@@ -109,7 +109,7 @@ fn deliver_in_thread(routes: &Mutex<Routes>, held: &mut Held, event: &ThreadEven
     }
 }
 
-/// Hands an event to all listeners; to the first of them with the span that it is told under.
+/// Delivers an event to all listeners. The first few also receive its tracing span.
 fn hand_out(routes: &Mutex<Routes>, held: &mut Held, event: &ThreadEvent, span: Option<&SpanName>) {
     if !event.envelopes.is_empty() {
         return deliver_sealed(routes, event, span);

@@ -1,4 +1,4 @@
-//! What a connecting session has already read for its first presence lookup.
+//! The data that a connecting session has already read for its first presence lookup.
 //!
 //! The session's first query returns its user's blocks and privacy setting, and its resumes return the members of its threads. The
 //! lookup then only has to find out which of them are online.
