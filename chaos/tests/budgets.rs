@@ -75,6 +75,8 @@ fn waking_with_unchanged_threads_is_within_its_budgets() {
 
 /// The calls per operation of `messenger-chaos counts --waking --dormant`. They depend on neither the threads nor the cluster's size.
 const DORMANT: [(&str, f64); 3] = [("reconnect", 3.0), ("list", 2.0), ("unread", 1.0)];
+/// The user's shard sends each of the two changes of presence to its other replicas.
+const PRESENCE_CALLS: f64 = 4.0;
 
 fn assert_dormant_wakes_within_budgets(nodes: u16) {
     let counts =
@@ -85,6 +87,11 @@ fn assert_dormant_wakes_within_budgets(nodes: u16) {
             let of_kind = |kind| counts.get(&format!("{operation}_{threads}.peer_calls.{kind}")).copied();
             let calls: f64 = ["shard_query", "shard_command", "stream_interest"].into_iter().filter_map(of_kind).sum();
             assert!(calls <= budget, "{operation} with {threads} threads takes {calls} calls: {counts:#?}");
+            let notices = of_kind("node_notices").unwrap_or_default();
+            assert!(
+                notices <= PRESENCE_CALLS,
+                "{operation} with {threads} threads sends {notices} notices: {counts:#?}"
+            );
         }
     }
 }

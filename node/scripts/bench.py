@@ -6,6 +6,7 @@ The parts run one after another. If one fails or exceeds its time, the others st
 
 import argparse
 import contextlib
+import dataclasses
 import datetime
 import functools
 import itertools
@@ -22,7 +23,7 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -177,20 +178,40 @@ def xmpp(run: Run) -> None:
         run.results["ejabberd"] = {"name": server.description, "turns": reports[server.description], "ours": reports["Messenger"]}
 
 
-def side_by_side(run: Run, *command: object) -> dict[str, list[Any]]:
-    """Runs a benchmark on a new cluster of each build at the same time, so that a change in the machine's speed affects both."""
-    builds = {"current": run.options.binary} | ({"baseline": run.options.baseline} if run.options.baseline else {})
+@dataclasses.dataclass
+class Side:
+    """A cluster, and the benchmark to run on it."""
+
+    binary: str
+    command: Sequence[object]
+    nodes: int = 3
+    shards: int | None = None
+
+
+def together(run: Run, sides: dict[str, Side]) -> dict[str, list[Any]]:
+    """Runs benchmarks on new clusters at the same time, so that a change in the machine's speed affects all of them."""
     # The servers stop before the pool is joined, which ends the load generators after a timeout.
     with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
         commands = {}
-        for at, (build, binary) in enumerate(builds.items()):
-            directory, count = run.directory / build, run.options.baseline_shards
-            shards = ["--shards", str(count)] if count and build == "baseline" else []
+        for at, (name, side) in enumerate(sides.items()):
+            directory, shards = run.directory / name, ["--shards", str(side.shards)] if side.shards else []
             servers.callback(shutil.rmtree, directory, ignore_errors=True)
-            started = servers.enter_context(cluster(binary, directory, run.options.port + 10 * at, 3, *shards))
-            commands[build] = [*command, *started.target(), *pids(started.pids)]
+            started = servers.enter_context(cluster(side.binary, directory, run.options.port + 10 * at, side.nodes, *shards))
+            commands[name] = [*side.command, *started.target(), *pids(started.pids)]
         reports = pool.map(lambda arguments: list(run.reports(*arguments)), commands.values())
         return dict(zip(commands, reports, strict=True))
+
+
+def side_by_side(run: Run, *command: object, nodes: int = 3, shards: int | None = None) -> dict[str, list[Any]]:
+    """Runs a benchmark on a cluster of each build."""
+    sides = {"current": Side(run.options.binary, command, nodes, shards)}
+    if run.options.baseline:
+        sides["baseline"] = Side(run.options.baseline, command, nodes, shards or run.options.baseline_shards)
+    return together(run, sides)
+
+
+def last(reports: dict[str, list[Any]]) -> dict[str, Any]:
+    return {name: of[-1] for name, of in reports.items()}
 
 
 def ratio(run: Run) -> None:
@@ -211,15 +232,31 @@ def ratio(run: Run) -> None:
     }
 
 
-def day(run: Run) -> None:
-    def measure(*load: object) -> dict[str, Any]:
-        quick = ["--quick"] if run.options.quick else []
-        reports = side_by_side(run, "day", *quick, *load)
-        return {build: report[-1] for build, report in reports.items()}
+def day_command(run: Run, *load: object) -> list[object]:
+    return ["day", *(["--quick"] if run.options.quick else []), *load]
 
-    run.results["day"] = {"mixed": measure("--users", run.size(600, 12), "--rounds", 1, "--unbatched")}
-    for threads in (10, run.size(100, 20)):
-        run.results["day"].setdefault("groups", []).append(measure("--threads", threads, "--groups-only", "--rounds", 0))
+
+def day(run: Run) -> None:
+    command = day_command(run, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
+    run.results["day"] = last(side_by_side(run, *command))
+
+
+def large_day(run: Run) -> None:
+    command = day_command(run, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
+    run.results["large-day"] = last(side_by_side(run, *command, nodes=run.size(9, 3), shards=run.size(bench_tables.LARGE_SHARDS, 6)))
+
+
+def waking(run: Run) -> None:
+    """Measures users who have missed nothing, on a small and a large cluster, and with few and many threads."""
+
+    def side(users: int, threads: int, nodes: int = 3, shards: int = bench_tables.DAY_SHARDS) -> Side:
+        command = day_command(run, "--users", run.size(users, 12), "--threads", threads, "--groups-only", "--rounds", 0)
+        return Side(run.options.binary, command, nodes, shards)
+
+    usual = run.size(100, 20)
+    sizes = {"small": side(600, usual), "large": side(600, usual, run.size(9, 3), run.size(bench_tables.LARGE_SHARDS, 6))}
+    threads = {"few": side(160, 10), "many": side(160, run.size(1000, 20))}
+    run.results["waking"] = last(together(run, sizes)) | last(together(run, threads))
 
 
 def endurance(run: Run) -> None:
@@ -317,6 +354,14 @@ def channel(run: Run) -> None:
         size = ["--members", run.size(10_000, 20), "--online", run.size(2000, 5)]
         operations = ["--messages", run.size(100, 1), "--joins", run.size(40, 1)]
         run.results["channel"] = run.report("channel", *started.target(), *pids(started.pids), *size, *operations)
+
+
+def joins(run: Run) -> None:
+    def side(online: int) -> Side:
+        size = ["--members", run.size(10_000, 20), "--online", online, "--messages", 1]
+        return Side(run.options.binary, ["channel", *size, "--joins", run.size(400, 1), "--rate", 20])
+
+    run.results["joins"] = last(together(run, {"few": side(run.size(100, 2)), "many": side(run.size(9_600, 5))}))
 
 
 def inbox(run: Run) -> None:
@@ -488,11 +533,16 @@ def threaded_sockets(run: Run) -> None:
     reports = run.results["threaded-sockets"] = []
     # Otherwise so few sockets would fit into the free memory that the allocator has kept since the threads were created.
     purging = os.environ | {"MIMALLOC_PURGE_DELAY": "0"}
-    for count, threads, environment in [(run.size(1_500, 4), 100, purging), (run.size(most, 60), 10, None)]:
+    shared = ["--count", run.size(1_500, 4), "--threads", 100, "--sharing", 4]
+    for load, threads, activity, environment in [
+        ([*shared, "--watched"], 100, "watched", purging),
+        (shared, 100, "all", purging),
+        (["--count", run.size(most, 60), "--threads", 10], 10, "all", None),
+    ]:
         with run.cluster(1, "--shards", "2", environment=environment) as started:
             # The cores are measured in the second half, which covers one ping per socket.
-            load = ["--count", count, "--threads", threads, "--seconds", run.seconds(60)]
-            reports.append(run.report("idle-sockets", *started.target(), *pids(started.pids), *load) | {"threads": threads})
+            report = run.report("idle-sockets", *started.target(), *pids(started.pids), *load, "--seconds", run.seconds(60))
+            reports.append(report | {"threads": threads, "activity": activity})
 
 
 def logs(run: Run) -> None:
@@ -531,11 +581,14 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "mixed": (mixed, 180),
     "ratio": (ratio, 1500),
     "day": (day, 2400),
+    "large-day": (large_day, 2400),
+    "waking": (waking, 1500),
     "endurance": (endurance, 2700),
     "backup": (backup, 900),
     "cost": (cost, 300),
     **{name: (functools.partial(under_pressure, name), 480) for name in pressure.PARTS},
     "channel": (channel, 300),
+    "joins": (joins, 600),
     "inbox": (inbox, 180),
     "streams": (streams, 90),
     "storage": (storage, 180),

@@ -21,8 +21,9 @@ CLUSTERS = [
     ("100 million sockets", 500_000_000, 5_000_000, 64, 250_000),
 ]
 ONLINE, HISTORY_DAYS, SHARD_BYTES, SHARDS_MAX = 0.2, 30, 8 * GIB, 4_096
-# The second is the number of shards in the benchmark of a day.
-DAY_SECONDS, DAY_SHARDS = 86_400, 6
+DAY_SECONDS = 86_400
+# The shards of the two clusters on which a day is measured.
+DAY_SHARDS, LARGE_SHARDS = 6, 108
 PEAK_TO_MEAN, UTILIZATION, REPLICAS, NODE_MEMORY = 5, 0.5, 3, 2 * GIB
 
 
@@ -111,7 +112,14 @@ def compared(head: str, builds: Sequence[str], rows: Iterable[tuple[str, Sequenc
 
 
 def day(results: Any) -> str:
-    reports = results["day"]["mixed"]
+    return day_table(results["day"])
+
+
+def large_day(results: Any) -> str:
+    return day_table(results["large-day"])
+
+
+def day_table(reports: Any) -> str:
     days = [report["day"] for report in reports.values()]
     unbatched = ("Total with one request at a time", [report["unbatched_day"]["total_ms"] for report in reports.values()])
     kinds = zip(*(of["kinds"] for of in days), strict=True)
@@ -119,14 +127,20 @@ def day(results: Any) -> str:
     return compared("Server CPU per user and day", list(reports), [*rows, ("Total", [of["total_ms"] for of in days]), unbatched])
 
 
-def nothing_new(results: Any) -> str:
+def nothing_new(results: Any, sides: dict[str, str]) -> str:
+    """Compares two sides of the part `waking`. The ratio is that of the first to the second."""
     rows = []
-    for reports in results["day"]["groups"]:
-        threads = reports["current"]["mean_threads"]
-        for costs in zip(*(report["nothing_new"] for report in reports.values()), strict=True):
-            name = f"{costs[0]['kind'].capitalize()} with {threads:.0f} threads"
-            rows += [(f"{name}, {turn}", [cost[f"{turn}_ms"] for cost in costs]) for turn in ("first", "repeated")]
-    return compared("Server CPU with nothing new", list(results["day"]["mixed"]), rows)
+    for costs in zip(*(results["waking"][side]["nothing_new"] for side in sides), strict=True):
+        rows += [(f"{costs[0]['kind'].capitalize()}, {turn}", [cost[f"{turn}_ms"] for cost in costs]) for turn in ("first", "repeated")]
+    return compared("Server CPU with nothing new", list(sides.values()), rows)
+
+
+def waking_by_cluster(results: Any) -> str:
+    return nothing_new(results, {"large": f"9 nodes, {LARGE_SHARDS} shards", "small": f"3 nodes, {DAY_SHARDS} shards"})
+
+
+def waking_by_threads(results: Any) -> str:
+    return nothing_new(results, {side: f"{results['waking'][side]['mean_threads']:,.0f} threads" for side in ("many", "few")})
 
 
 def endurance(results: Any) -> str:
@@ -286,6 +300,12 @@ def channel(results: Any) -> str:
     return table(head, costs)
 
 
+def joins(results: Any) -> str:
+    reports = [results["joins"][side] for side in ("many", "few")]
+    names = [f"{report['online']:,} online" for report in reports]
+    return compared("Server CPU", names, [("Join", [report["large"]["join"]["cpu_ms"] for report in reports])])
+
+
 def inbox(results: Any) -> str:
     of = results["inbox"]
 
@@ -364,9 +384,9 @@ def sockets(results: Any) -> str:
 def threaded_sockets(results: Any) -> str:
     def row(of: Any) -> list[object]:
         memory = [size(1024 * of["resident_after_kib"]), size(of["bytes_per_further_socket"])]
-        return [of["open"], of["threads"], of["lost"], f"{of['opened_in_s']:.0f} s", *memory, f"{of['cores']:.2f}"]
+        return [of["open"], of["threads"], of["activity"], of["lost"], f"{of['opened_in_s']:.0f} s", *memory, f"{of['cores']:.2f}"]
 
-    head = ["Sockets", "Threads each", "Lost", "Connected in", "Memory", "Per socket", "Cores"]
+    head = ["Sockets", "Threads each", "Activity", "Lost", "Connected in", "Memory", "Per socket", "Cores"]
     return table(head, map(row, results["threaded-sockets"]), 0)
 
 
@@ -414,22 +434,26 @@ def search(results: Any) -> str:
 
 def sizing(results: Any) -> str:
     """The calculation that docs/operating/capacity.md describes."""
-    of, (with_many_threads, most) = results["day"]["mixed"]["current"], results["threaded-sockets"]
-    sends = next(cost for cost in of["unbatched_day"]["kinds"] if cost["kind"] == "send")
-    user_cores = (of["unbatched_day"]["total_ms"] - sends["day_ms"]) / 1000 / DAY_SECONDS * PEAK_TO_MEAN
-    socket_cores, shard_cores = most["cores"] / most["open"], of["idle_cores"] / DAY_SHARDS
+    with_many_threads, _, most = results["threaded-sockets"]
+    socket_cores = most["cores"] / most["open"]
     columns: list[list[object]] = []
     for _, users, peak, node_cores, node_sockets in CLUSTERS:
         count, messages = round(users * ONLINE), peak / PEAK_TO_MEAN * HISTORY_DAYS * DAY_SECONDS
         shards = min(SHARDS_MAX, max(DAY_SHARDS, math.ceil(messages * results["stored"]["compacted"] / SHARD_BYTES)))
-        cores = (users * user_cores + peak * sends["operation_ms"] / 1000 + count * socket_cores + shards * shard_cores) / UTILIZATION
+        part, measured_shards = ("day", DAY_SHARDS) if shards == DAY_SHARDS else ("large-day", LARGE_SHARDS)
+        of = results[part]["current"]
+        sends = next(cost for cost in of["unbatched_day"]["kinds"] if cost["kind"] == "send")
+        user_cores = (of["unbatched_day"]["total_ms"] - sends["day_ms"]) / 1000 / DAY_SECONDS * PEAK_TO_MEAN
+        idle_cores = count * socket_cores + shards * of["idle_cores"] / measured_shards
+        cores = (users * user_cores + peak * sends["operation_ms"] / 1000 + idle_cores) / UTILIZATION
         # Whole nodes in three zones, of which two must hold all sockets.
         nodes = 3 * math.ceil(max(cores / node_cores, 1.5 * count / node_sockets) / 3)
         memory = NODE_MEMORY + 1.5 * count / nodes * with_many_threads["bytes_per_further_socket"]
         disk = messages * REPLICAS * results["stored"]["bytes"] / results["stored"]["messages"]
         figures = [f"{cores:,.1f}", f"{nodes:,} of {node_cores} cores", size(memory), size(disk / nodes)]
-        columns.append([count, peak, shards, *figures])
-    names = ["Sockets", "Peak messages per second", "Shards", "Cores", "Nodes", "Memory per node", f"Disk per node for {HISTORY_DAYS} days"]
+        columns.append([count, peak, shards, measured_shards, *figures])
+    names = ["Sockets", "Peak messages per second", "Shards", "Shards at which the costs were measured", "Cores", "Nodes"]
+    names += ["Memory per node", f"Disk per node for {HISTORY_DAYS} days"]
     return table(["Calculated", *(cluster[0] for cluster in CLUSTERS)], zip(names, *columns, strict=True))
 
 
@@ -437,8 +461,8 @@ def render(results: Any) -> dict[str, str]:
     """The tables for which there are results."""
     tables = {}
     chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
-    capacity = (day, nothing_new, scale, sockets, threaded_sockets, stored, planner, sizing)
-    for make in (*chat, *capacity, channel, inbox, streams, split, cold, logs, features, search):
+    capacity = (day, large_day, waking_by_cluster, waking_by_threads, scale, sockets, threaded_sockets, stored, planner, sizing)
+    for make in (*chat, *capacity, channel, joins, inbox, streams, split, cold, logs, features, search):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

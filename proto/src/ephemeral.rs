@@ -79,6 +79,8 @@ crate::wire_struct! {
         5 => away: Vec<UserId>,
         /// As [`Typing::version`].
         6 => version: u64,
+        /// `threads` omits the threads that are dormant for the user.
+        8 [Dormancy] => omits_dormant: bool,
     }
 }
 
@@ -106,6 +108,8 @@ crate::wire_struct! {
         1 => users: Vec<UserId>,
         /// Requests the presence that was last published to other users, instead of the current one.
         2 => published: bool,
+        /// The caller does not rely on the users' threads to receive their later changes.
+        3 [Dormancy] => is_subscribed: bool,
     }
 }
 
@@ -186,6 +190,7 @@ mod tests {
             leader: NodeId(0),
             away: vec![],
             version: 0,
+            omits_dormant: false,
         };
         let bytes: [&[u8]; 5] = [
             &[0x12, 0x24, 0x0a, 0x0a, 0x0a, 2, b'a', b'l', 0x10, 3, 0x1a, 2, 0x08, 5],
@@ -210,7 +215,10 @@ mod tests {
         let end = [0x22, 3, 0x0a, 1, b'b', 0x28, 6];
         let bytes: [&[u8]; 4] = [&[0x0a, 0x10], &[7; 16], &[0x12, 2, b'a', b'l', 0x18, 1], &end];
         assert_eq!(typing.to_wire(), bytes.concat());
-        assert_eq!(PresenceCall::Ask(AskPresence { users: vec![], published: false }).to_wire(), [0x0a, 0]);
+        assert_eq!(
+            PresenceCall::Ask(AskPresence { users: vec![], published: false, is_subscribed: false }).to_wire(),
+            [0x0a, 0]
+        );
         assert_eq!(PresenceCall::Shown(ShownPresence { users: vec![], offline: vec![] }).to_wire(), [0x12, 0]);
     }
 
@@ -244,6 +252,7 @@ mod tests {
                     leader: NodeId(version),
                     away,
                     version,
+                    omits_dormant: version % 2 == 1,
                 })
             },
         );

@@ -154,14 +154,10 @@ impl Router {
         })
     }
 
-    /// Queries the presence of users at the leaders of their shards. For `published`, see [`AskPresence`].
-    pub async fn presence_of(
-        &self,
-        users: Vec<UserId>,
-        published: bool,
-        deadline: Instant,
-    ) -> Vec<Group<UserId, PresenceAnswer>> {
-        let call = |users| ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published }));
+    /// Queries the presence of users at the leaders of their shards.
+    pub async fn presence_of(&self, ask: AskPresence, deadline: Instant) -> Vec<Group<UserId, PresenceAnswer>> {
+        let AskPresence { users, published, is_subscribed } = ask;
+        let call = |users| ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published, is_subscribed }));
         let groups = self.shared.call_grouped(users, Slot::of_user, call, deadline).await;
         groups.into_iter().map(|group| group.and_then(presence_in)).collect()
     }

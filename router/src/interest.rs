@@ -22,6 +22,8 @@ pub enum Topic {
     Thread(ThreadId),
     /// Changes to a user's index.
     User(UserId),
+    /// The notices of a user's presence. It has no events.
+    Presence(UserId),
 }
 
 /// The number of an addition of topics. The subscriber assigns it, and each must be greater than the last.
@@ -84,13 +86,7 @@ impl Unsent {
 
     /// The next change to send, and the stamp that its confirmation covers if it leaves nothing unsent.
     fn take(&mut self, version: u64) -> (InterestChange, Option<Stamp>) {
-        let mut change = InterestChange {
-            version,
-            add_threads: Vec::new(),
-            remove_threads: Vec::new(),
-            add_users: Vec::new(),
-            remove_users: Vec::new(),
-        };
+        let mut change = InterestChange { version, ..InterestChange::default() };
         let edits: Vec<Edit> = if self.edits.len() > CHANGE_MAX {
             self.edits.drain(..CHANGE_MAX).collect()
         } else {
@@ -103,6 +99,8 @@ impl Unsent {
                 (Topic::Thread(thread), false) => change.remove_threads.push(thread),
                 (Topic::User(user), true) => change.add_users.push(user),
                 (Topic::User(user), false) => change.remove_users.push(user),
+                (Topic::Presence(user), true) => change.add_presences.push(user),
+                (Topic::Presence(user), false) => change.remove_presences.push(user),
             }
         }
         self.greet = false;

@@ -33,6 +33,10 @@ const WIDTH: usize = 32;
 const SETTLE: Duration = Duration::from_secs(3);
 /// Longer than a node keeps the subscriptions of a closed socket.
 const UNSUBSCRIBED_AFTER: Duration = Duration::from_secs(32);
+/// The most threads that are requested to become dormant at a time. A node drops the requests that do not fit its queue.
+const DORMANT_AT_ONCE: usize = 20_000;
+/// Longer than a node needs for those.
+const DORMANT_AFTER: Duration = Duration::from_secs(8);
 
 /// What to hold.
 #[derive(Debug, Clone)]
@@ -49,8 +53,12 @@ pub struct IdleSockets {
     pub pids: Vec<u32>,
     /// Whether each user's first request is its socket, so that the memory includes what a node keeps for a new user.
     pub new_users: bool,
-    /// The number of groups of each user. No other socket receives them.
+    /// The number of groups of each user.
     pub threads: usize,
+    /// How many of the sockets share each group; at least 1.
+    pub sharing: usize,
+    /// Whether the sockets connect with `activity=watched`, and so skip their dormant threads.
+    pub watched: bool,
 }
 
 /// What they cost.
@@ -104,8 +112,7 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
         stream::iter(&devices).map(introduce).buffer_unordered(WIDTH).for_each(|_| async {}).await;
     }
     if config.threads > 0 {
-        let prepare = |(number, device)| create_threads(device, user(&name, "c", number), config.threads);
-        stream::iter(devices.iter().enumerate()).map(prepare).buffer_unordered(WIDTH).try_collect::<()>().await?;
+        prepare_threads(&config, &name, &devices).await?;
         // Otherwise, the first reading would include some of the memory that is to be measured.
         sleep(UNSUBSCRIBED_AFTER).await;
     }
@@ -114,10 +121,10 @@ async fn run(config: IdleSockets, progress: Progress) -> Result<IdleReport, Flee
     let mut sockets = Sockets { open: Rc::default(), holding: JoinSet::new(), lost: 0, opening_took: Duration::ZERO };
     let (first, further) = devices.split_at(config.count / 2);
     let before = resident_kib(&config.pids);
-    sockets.open_all(first, &progress).await;
+    sockets.open_all(first, config.watched, &progress).await;
     sleep(settle).await;
     let (at_half, half) = (resident_kib(&config.pids), sockets.open.get());
-    sockets.open_all(further, &progress).await;
+    sockets.open_all(further, config.watched, &progress).await;
     sleep(settle).await;
     let after = resident_kib(&config.pids);
     sleep((config.hold / 2).saturating_sub(settle)).await;
@@ -156,13 +163,9 @@ struct Sockets {
 }
 
 impl Sockets {
-    async fn open_all(&mut self, devices: &[SocketConfig], progress: &Progress) {
+    async fn open_all(&mut self, devices: &[SocketConfig], watched: bool, progress: &Progress) {
         let (began, before) = (Instant::now(), self.opening_took);
-        let connect = |device: &SocketConfig| {
-            let device = device.clone();
-            async move { Socket::connect(&device).await }
-        };
-        let mut opening = stream::iter(devices).map(connect).buffer_unordered(WIDTH);
+        let mut opening = stream::iter(devices).map(|device| connect(device, watched)).buffer_unordered(WIDTH);
         while let Some(opened) = opening.next().await {
             match opened {
                 Ok(socket) => {
@@ -197,20 +200,47 @@ async fn introduce(device: &SocketConfig) -> Option<Answer> {
     timeout(LIMIT, asking).await.ok()?.ok()
 }
 
-/// Creates a user's groups with a contact who never connects. The device then connects twice, so that its positions are stored and
-/// the nodes' caches are filled before memory is read.
-async fn create_threads(device: &SocketConfig, contact: UserId, count: usize) -> Result<(), FleetError> {
+async fn connect(device: &SocketConfig, watched: bool) -> Result<Socket, ClientError> {
+    if watched { Socket::connect_watching(device, None).await } else { Socket::connect(device).await }
+}
+
+/// Creates the users' groups. Each device then connects twice, so that its positions are stored and the nodes' caches are filled before
+/// memory is read.
+async fn prepare_threads(config: &IdleSockets, name: &str, devices: &[SocketConfig]) -> Result<(), FleetError> {
+    let create = |first: usize| {
+        let others = (first + 1..devices.len().min(first + config.sharing)).map(|number| user(name, "i", number));
+        // A group needs a second member, who then never connects.
+        let members: Vec<UserId> = if others.len() == 0 { vec![user(name, "c", first)] } else { others.collect() };
+        create_threads(&devices[first], members, config.threads)
+    };
+    let creators = stream::iter((0..devices.len()).step_by(config.sharing));
+    creators.map(create).buffer_unordered(WIDTH).try_collect::<()>().await?;
+    for some in devices.chunks(DORMANT_AT_ONCE.div_ceil(config.threads)) {
+        for _ in 0..2 {
+            let visits = stream::iter(some).map(|device| catch_up(device, config.watched));
+            visits.buffer_unordered(WIDTH).try_collect::<()>().await?;
+        }
+        sleep(if config.watched { DORMANT_AFTER } else { Duration::ZERO }).await;
+    }
+    Ok(())
+}
+
+async fn create_threads(device: &SocketConfig, members: Vec<UserId>, count: usize) -> Result<(), FleetError> {
     let servers = Servers::new(vec![device.server.clone()]).map_err(unexpected)?;
     let rest = Rest::new(RestConfig::new(servers, TokenSource::fixed(&device.token)));
+    let members: Vec<&str> = members.iter().map(UserId::as_str).collect();
     for _ in 0..count {
-        post(&rest, "/v1/threads", &json!({"type": "GROUP", "participants": [contact.as_str()]})).await?;
+        post(&rest, "/v1/threads", &json!({"type": "GROUP", "participants": members})).await?;
     }
-    for _ in 0..2 {
-        let mut socket =
-            timeout(LIMIT, Counted::caught_up(device)).await.map_err(|_| ClientError::TimedOut(LIMIT))??;
-        socket.ack().await.map_err(unexpected)?;
-        socket.socket.close().await;
-    }
+    Ok(())
+}
+
+/// Connects, acknowledges the replay, and disconnects.
+async fn catch_up(device: &SocketConfig, watched: bool) -> Result<(), FleetError> {
+    let replay = Counted::after_replay(connect(device, watched).await?);
+    let mut socket = timeout(LIMIT, replay).await.map_err(|_| ClientError::TimedOut(LIMIT))??;
+    socket.ack().await.map_err(unexpected)?;
+    socket.socket.close().await;
     Ok(())
 }
 

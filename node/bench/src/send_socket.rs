@@ -59,7 +59,12 @@ impl Counted {
 
     /// Connects, and reads until the device is up to date.
     pub(super) async fn caught_up(config: &SocketConfig) -> Result<Self, ClientError> {
-        let mut socket = Self::new(Socket::connect(config).await?);
+        Self::after_replay(Socket::connect(config).await?).await
+    }
+
+    /// Reads a new socket until `caught_up`.
+    pub(super) async fn after_replay(socket: Socket) -> Result<Self, ClientError> {
+        let mut socket = Self::new(socket);
         let closed = |reason: CloseReason| ClientError::Closed(reason.to_string());
         while kind(&socket.next().await.map_err(closed)?) != "caught_up" {}
         Ok(socket)

@@ -121,6 +121,8 @@ async fn idle_sockets_are_held() {
         hold: Duration::from_millis(100),
         new_users: false,
         threads: 0,
+        sharing: 1,
+        watched: false,
         pids: vec![std::process::id()],
     };
     let report = idle_sockets(config, silent()).await.unwrap();

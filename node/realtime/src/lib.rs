@@ -190,7 +190,7 @@ impl Realtime {
             NoticeCall::Deliver(batch) => self.0.relay.deliver(batch),
             NoticeCall::Forward(batch) => self.0.relay.forward(batch),
             NoticeCall::Replay(request) => self.0.relay.replay(request.subscriber),
-            NoticeCall::Remember(known) => known.people.into_iter().for_each(|of| self.0.publisher.hear(of)),
+            NoticeCall::Remember(known) => known.people.into_iter().for_each(|of| self.0.publisher.hear(of, false)),
         }
     }
 

@@ -416,6 +416,7 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// A change to what a subscriber wants to hear of a shard.
+    #[derive(Default)]
     pub struct InterestChange {
         /// Echoed by [`StreamItem::InForce`] once the change is in force.
         1 => version: u64,
@@ -423,6 +424,9 @@ crate::wire_struct! {
         3 => remove_threads: Vec<ThreadId>,
         4 => add_users: Vec<UserId>,
         5 => remove_users: Vec<UserId>,
+        /// The users whose changes of presence the replica forwards to the subscriber. They select no event.
+        6 [Dormancy] => add_presences: Vec<UserId>,
+        7 [Dormancy] => remove_presences: Vec<UserId>,
     }
 }
 

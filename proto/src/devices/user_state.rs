@@ -20,7 +20,6 @@ crate::wire_struct! {
         /// As in [`crate::query::UserThreadsQuery`].
         3 => accepted: bool,
         4 => device: Option<DeviceId>,
-        /// Requires `device`.
         5 [Dormancy] => dormant: Option<OmitDormant>,
     }
 }
@@ -36,7 +35,7 @@ crate::wire_struct! {
         4 => status: Option<DeviceStatus>,
         /// Present if the query named a device, and the shard counts changes.
         65 => revisions: Option<Revisions>,
-        /// Whether the shard has applied the query's `dormant`.
+        /// Whether the shard has applied the query's `dormant`. Without a device, it does so only if it has stored a copy for the user.
         5 [Dormancy] => omits_dormant: bool,
     }
 }

@@ -92,8 +92,18 @@ crate::wire_struct! {
     /// A device to which a thread has nothing to replay.
     pub struct CaughtUpDevice {
         1 => device: DeviceId,
-        /// The time of the `last_seen` that the device presented, if any. An earlier one could replay acknowledged events.
-        2 => seen_at: Option<Millis>,
+        /// The `last_seen` that the device presented, if any. An earlier one could replay acknowledged events.
+        3 => last_seen: Option<MessageId>,
+    }
+}
+
+impl CaughtUpDevice {
+    /// Whether the thread has nothing to replay to a device that presents `last_seen`. A device that presents none continues from its
+    /// acknowledgements, so it never receives more.
+    #[must_use]
+    pub fn covers(&self, device: &DeviceId, last_seen: Option<MessageId>) -> bool {
+        self.device == *device
+            && last_seen.is_none_or(|presented| self.last_seen.is_some_and(|known| known <= presented))
     }
 }
 
@@ -113,7 +123,7 @@ impl StoreDormant {
 }
 
 crate::wire_struct! {
-    /// Requests a thread index without the threads that are dormant for the query's device.
+    /// Requests a thread index without the threads that are dormant for the query's device, or for any device if it names none.
     #[derive(Copy)]
     pub struct OmitDormant {
         /// The current history. Copies from another one are ignored.

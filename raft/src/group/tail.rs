@@ -267,13 +267,7 @@ mod tests {
     }
 
     fn interest(version: u64, user: &str) -> InterestChange {
-        InterestChange {
-            version,
-            add_threads: vec![],
-            remove_threads: vec![],
-            add_users: vec![UserId::new(user).unwrap()],
-            remove_users: vec![],
-        }
+        InterestChange { version, add_users: vec![UserId::new(user).unwrap()], ..InterestChange::default() }
     }
 
     #[tokio::test]

@@ -429,7 +429,9 @@ mod tests {
         let [ann, bob] = ["ann", "bob"].map(|name| UserId::new(name).unwrap());
         let from = Slot::of_user(&ann).get().into();
         let extent = Extent { from, to: from + 1, pending: None, committed: None, settled: 0 };
-        let ask = |users| ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published: false }));
+        let ask = |users| {
+            ShardCall::Presence(PresenceCall::Ask(AskPresence { users, published: false, is_subscribed: false }))
+        };
         let shown = |users| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users, offline: vec![] }));
         let offline = |offline| ShardCall::Presence(PresenceCall::Shown(ShownPresence { users: vec![], offline }));
         let register = |user| {

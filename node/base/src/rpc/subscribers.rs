@@ -20,7 +20,8 @@ pub struct Subscribers(Arc<Mutex<Index>>);
 #[derive(Default)]
 struct Topics {
     threads: ThreadSet,
-    users: HashSet<UserId>,
+    /// The topics that are not threads.
+    others: HashSet<Topic>,
 }
 
 impl Subscribers {
@@ -45,8 +46,8 @@ impl Subscribers {
             for thread in topics.threads.keys() {
                 index.lock().remove_thread(thread, node);
             }
-            for user in &topics.users {
-                index.lock().remove_user(user, node);
+            for topic in &topics.others {
+                index.lock().remove_other(topic, node);
             }
         });
         tracked
@@ -58,7 +59,7 @@ impl Subscribers {
         let index = self.lock();
         let nodes = match topic {
             Topic::Thread(thread) => index.threads.get(*thread),
-            Topic::User(user) => index.users.get(user),
+            Topic::User(_) | Topic::Presence(_) => index.others.get(topic),
         };
         nodes.map(Nodes::to_vec).unwrap_or_default()
     }
@@ -71,7 +72,7 @@ impl Subscribers {
 #[derive(Debug, Default)]
 struct Index {
     threads: ThreadTable<Nodes>,
-    users: HashMap<UserId, Nodes>,
+    others: HashMap<Topic, Nodes>,
 }
 
 impl Index {
@@ -82,9 +83,9 @@ impl Index {
                 self.remove_thread(thread, node);
             }
         }
-        for user in &change.remove_users {
-            if topics.users.remove(user) {
-                self.remove_user(user, node);
+        for topic in other_topics(&change.remove_users, &change.remove_presences) {
+            if topics.others.remove(&topic) {
+                self.remove_other(&topic, node);
             }
         }
         for &thread in &change.add_threads {
@@ -92,9 +93,9 @@ impl Index {
                 self.threads.get_or_insert_with(thread, || Nodes::Empty).add(node);
             }
         }
-        for user in &change.add_users {
-            if topics.users.insert(user.clone()) {
-                self.users.entry(user.clone()).or_insert(Nodes::Empty).add(node);
+        for topic in other_topics(&change.add_users, &change.add_presences) {
+            if topics.others.insert(topic.clone()) {
+                self.others.entry(topic).or_insert(Nodes::Empty).add(node);
             }
         }
     }
@@ -105,11 +106,15 @@ impl Index {
         }
     }
 
-    fn remove_user(&mut self, user: &UserId, node: NodeId) {
-        if self.users.get_mut(user).is_some_and(|nodes| nodes.remove(node)) {
-            self.users.remove(user);
+    fn remove_other(&mut self, topic: &Topic, node: NodeId) {
+        if self.others.get_mut(topic).is_some_and(|nodes| nodes.remove(node)) {
+            self.others.remove(topic);
         }
     }
+}
+
+fn other_topics<'a>(users: &'a [UserId], presences: &'a [UserId]) -> impl Iterator<Item = Topic> + 'a {
+    users.iter().cloned().map(Topic::User).chain(presences.iter().cloned().map(Topic::Presence))
 }
 
 /// The subscribers of one topic. Most topics have one at a replica, which needs no allocation.
@@ -162,8 +167,7 @@ mod tests {
             version: 1,
             add_threads,
             remove_threads,
-            add_users: vec![],
-            remove_users: vec![],
+            ..InterestChange::default()
         };
         let subscribe = async || {
             let (sender, changes) = mpsc::channel(1);

@@ -270,7 +270,7 @@ impl<'a> Device<'a> {
         let user = self.user.as_str();
         self.get(&format!("/v1/reply-threads?page_size={PAGE_SIZE}")).await?;
         let ids: Vec<&str> = self.recent_partners.iter().map(String::as_str).chain([user]).collect();
-        self.get(&format!("/v1/users?ids={}", ids.join(","))).await?;
+        self.get(&format!("/v1/users?ids={}&presence=false", ids.join(","))).await?;
         self.get(BLOCKS).await?;
         if !self.load.web {
             return Ok(());
@@ -307,7 +307,7 @@ impl<'a> Device<'a> {
         }
         let Some(partner) = membership.partner.as_ref().map(UserId::as_str) else { return Ok(()) };
         if !(self.refreshes() && self.recent_partners.iter().any(|recent| recent == partner)) {
-            self.get(&format!("/v1/users?ids={partner}")).await?;
+            self.get(&format!("/v1/users?ids={partner}&presence=false")).await?;
         }
         if !self.has_revisions() {
             self.get(BLOCKS).await?;

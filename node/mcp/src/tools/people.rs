@@ -21,7 +21,7 @@ pub(super) async fn names(call: &Call, mut users: Vec<UserId>) -> Result<Names, 
     let mut names = Names::default();
     for batch in users.chunks(PROFILES_MAX) {
         call.admit("listUsers").await?;
-        names.extend(profiles::several(call.actor(), batch, call.gateway.now()).await?);
+        names.extend(profiles::without_presence(call.actor(), batch).await?);
     }
     Ok(names)
 }

@@ -369,6 +369,7 @@ mod tests {
             leader: NodeId(1),
             away: vec![],
             version: 0,
+            omits_dormant: false,
         })
     }
 

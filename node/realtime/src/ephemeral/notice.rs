@@ -50,7 +50,10 @@ impl Notice {
         match &self.item {
             Ephemeral::Typing(typing) => vec![Topic::Thread(typing.thread)],
             Ephemeral::Chunk(chunk) => vec![Topic::Thread(chunk.thread)],
-            Ephemeral::Presence(change) => change.threads.iter().copied().map(Topic::Thread).collect(),
+            Ephemeral::Presence(change) => {
+                let threads = change.threads.iter().copied().map(Topic::Thread);
+                threads.chain([Topic::Presence(change.of.user.clone())]).collect()
+            }
             Ephemeral::Privacy(change) => vec![Topic::User(change.user.clone())],
             Ephemeral::Block(change) => vec![Topic::User(change.user.clone()), Topic::User(change.other.clone())],
         }

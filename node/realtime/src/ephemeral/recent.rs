@@ -133,7 +133,16 @@ mod tests {
     fn change(user: usize, shard: u32, term: u64, number: u64) -> Notice {
         let (of, shard, term) =
             (Presence::unknown(UserId::new(&format!("u{user}")).unwrap()), ShardId(shard), Term(term));
-        let change = PresenceChange { of, threads: vec![], shard, term, leader: NodeId(1), away: vec![], version: 0 };
+        let change = PresenceChange {
+            of,
+            threads: vec![],
+            shard,
+            term,
+            leader: NodeId(1),
+            away: vec![],
+            version: 0,
+            omits_dormant: false,
+        };
         Notice { number, published: std::time::Instant::now(), item: Ephemeral::Presence(change) }
     }
 

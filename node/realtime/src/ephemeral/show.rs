@@ -69,7 +69,7 @@ impl Show {
     fn show(&mut self, notice: Notice) {
         let cutoff = notice.published + LISTENING_GRACE;
         let mut listeners = match &notice.item {
-            Ephemeral::Presence(change) => self.hub.listeners(&change.threads, cutoff),
+            Ephemeral::Presence(change) => self.hub.audience(&change.of.user, &change.threads, cutoff),
             _ => Listeners::default(),
         };
         if !self.delivered.admit(&notice, &mut listeners) {
@@ -139,8 +139,8 @@ impl Show {
     /// `is_ranked` means that no later change of this user has arrived, so the change counts even if its leader has been replaced.
     fn presence(&self, change: PresenceChange, listeners: &Listeners, cutoff: Instant, is_ranked: bool) {
         let told_in = change.leadership();
-        let PresenceChange { of, threads, shard, mut away, version, .. } = change;
-        let is_followed = !listeners.is_empty() || !self.hub.listeners(&threads, Instant::now()).is_empty();
+        let PresenceChange { of, threads, shard, mut away, version, omits_dormant, .. } = change;
+        let is_followed = !listeners.is_empty() || !self.hub.audience(&of.user, &threads, Instant::now()).is_empty();
         let believed = {
             let mut shown_users = self.shown_users.lock().unwrap_or_else(PoisonError::into_inner);
             let is_current = shown_users.hear(shard, told_in, &of, is_followed);
@@ -156,7 +156,7 @@ impl Show {
         if believed {
             self.now_blocked.complete(&of.user, version, &mut away);
             listeners.show(EphemeralFrame { away, ..encode::presence(&of) });
-            self.publisher.hear(of);
+            self.publisher.hear(of, omits_dormant);
         }
     }
 }

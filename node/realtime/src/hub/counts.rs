@@ -10,8 +10,8 @@ use messenger_proto::ids::ThreadId;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// A count waits this long for each listener, which limits a channel's counts to 1,000 frames per second up to [`DELAY_MAX`].
-const DELAY_PER_LISTENER: Duration = Duration::from_millis(1);
+/// A count waits this long for each listener, which limits a channel's counts to 100 frames per second up to [`DELAY_MAX`].
+const DELAY_PER_LISTENER: Duration = Duration::from_millis(10);
 const DELAY_MIN: Duration = Duration::from_secs(1);
 pub(super) const DELAY_MAX: Duration = Duration::from_secs(10);
 /// The most departures in one combined event.
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn consecutive_changes_become_one_event_that_is_due_later_with_more_listeners() {
-        for (listeners, seconds) in [(1, 1), (3_000, 3), (50_000, 10)] {
+        for (listeners, seconds) in [(1, 1), (300, 3), (50_000, 10)] {
             let (mut held, now) = (HeldCounts::default(), Instant::now());
             let due = now + Duration::from_secs(seconds);
             assert_eq!(held.hold(change(4, 5, &["zoe"]), listeners, now), None);

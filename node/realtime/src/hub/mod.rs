@@ -101,6 +101,11 @@ impl Hub {
     /// Subscribes a session to topics. Once it returns, every event that is applied to them reaches the mailbox, or is recorded there
     /// as lost.
     pub async fn listen(&self, topics: Vec<Topic>, mailbox: &Arc<Mailbox>) {
+        self.subscribe(topics, mailbox).await;
+    }
+
+    /// As [`Self::listen`], but the session is a listener at once. The result waits for the shards' confirmations.
+    pub fn subscribe(&self, topics: Vec<Topic>, mailbox: &Arc<Mailbox>) -> impl Future<Output = ()> + Send + use<> {
         let mut confirmations = Vec::new();
         {
             let mut subscriptions = lock(&self.shared.subscriptions);
@@ -117,8 +122,10 @@ impl Hub {
             }
         }
         // Every shard already has its request, so these waits overlap.
-        for confirmation in confirmations {
-            confirmation.await;
+        async move {
+            for confirmation in confirmations {
+                confirmation.await;
+            }
         }
     }
 
@@ -176,15 +183,26 @@ impl Hub {
         listeners
     }
 
+    /// The sessions that have listened to a user's presence, or to one of the user's `threads`, since `time` or earlier.
+    #[must_use]
+    pub fn audience(&self, user: &UserId, threads: &[ThreadId], time: Instant) -> Listeners {
+        let mut listeners = self.listeners(threads, time);
+        self.add_listeners(&Topic::Presence(user.clone()), time, &mut listeners);
+        listeners
+    }
+
     /// The sessions of a user that have listened since `time` or earlier.
     #[must_use]
     pub fn sessions_of(&self, user: &UserId, time: Instant) -> Listeners {
         let mut listeners = Listeners::default();
-        let (topic, subscriptions) = (Topic::User(user.clone()), lock(&self.shared.subscriptions));
-        if let Some(routes) = subscriptions.routes_of(&topic) {
-            listeners.add(routes.listening_since(&topic, time));
-        }
+        self.add_listeners(&Topic::User(user.clone()), time, &mut listeners);
         listeners
+    }
+
+    fn add_listeners(&self, topic: &Topic, time: Instant, listeners: &mut Listeners) {
+        if let Some(routes) = lock(&self.shared.subscriptions).routes_of(topic) {
+            listeners.add(routes.listening_since(topic, time));
+        }
     }
 }
 
@@ -270,7 +288,7 @@ impl Shared {
 pub(crate) fn slot_of(topic: &Topic) -> Slot {
     match topic {
         Topic::Thread(thread) => Slot::of_thread(*thread),
-        Topic::User(user) => Slot::of_user(user),
+        Topic::User(user) | Topic::Presence(user) => Slot::of_user(user),
     }
 }
 

@@ -19,7 +19,8 @@ use std::time::Instant;
 #[derive(Debug)]
 pub(super) struct Routes {
     threads: ThreadTable<Route>,
-    users: HashMap<UserId, Route>,
+    /// The topics that are not threads.
+    others: HashMap<Topic, Route>,
     /// The number of lingering topics.
     lingering: usize,
     /// The stamp of the last addition.
@@ -30,7 +31,7 @@ pub(super) struct Routes {
 
 impl Routes {
     pub(super) fn new(origin: Instant) -> Self {
-        Self { threads: ThreadTable::default(), users: HashMap::new(), lingering: 0, latest: INITIAL_STAMP, origin }
+        Self { threads: ThreadTable::default(), others: HashMap::new(), lingering: 0, latest: INITIAL_STAMP, origin }
     }
 
     /// Adds a listener to the topics. Returns those that the subscription lacks, and the stamp whose confirmation covers all of
@@ -101,7 +102,7 @@ impl Routes {
 
     /// Every subscribed topic.
     pub(super) fn topics(&self) -> Vec<Topic> {
-        self.threads.keys().map(Topic::Thread).chain(self.users.keys().cloned().map(Topic::User)).collect()
+        self.threads.keys().map(Topic::Thread).chain(self.others.keys().cloned()).collect()
     }
 
     /// The number of a topic's listeners.
@@ -149,40 +150,40 @@ impl Routes {
     /// Notifies every listener that the shard's stream was interrupted.
     pub(super) fn interrupted(&self, shard: ShardId) {
         // Notifying a mailbox once for each of its topics is harmless.
-        for (listener, _) in self.threads.values().chain(self.users.values()).flat_map(Route::listeners) {
+        for (listener, _) in self.threads.values().chain(self.others.values()).flat_map(Route::listeners) {
             listener.interrupted(shard);
         }
     }
 
     fn len(&self) -> usize {
-        self.threads.len() + self.users.len()
+        self.threads.len() + self.others.len()
     }
 
     fn route(&self, topic: &Topic) -> Option<&Route> {
         match topic {
             Topic::Thread(thread) => self.threads.get(*thread),
-            Topic::User(user) => self.users.get(user),
+            Topic::User(_) | Topic::Presence(_) => self.others.get(topic),
         }
     }
 
     fn route_mut(&mut self, topic: &Topic) -> Option<&mut Route> {
         match topic {
             Topic::Thread(thread) => self.threads.get_mut(*thread),
-            Topic::User(user) => self.users.get_mut(user),
+            Topic::User(_) | Topic::Presence(_) => self.others.get_mut(topic),
         }
     }
 
     fn route_or_insert_with(&mut self, topic: &Topic, create: impl FnOnce() -> Route) -> &mut Route {
         match topic {
             Topic::Thread(thread) => self.threads.get_or_insert_with(*thread, create),
-            Topic::User(user) => self.users.entry(user.clone()).or_insert_with(create),
+            Topic::User(_) | Topic::Presence(_) => self.others.entry(topic.clone()).or_insert_with(create),
         }
     }
 
     fn take(&mut self, topic: &Topic) -> Option<Route> {
         let route = match topic {
             Topic::Thread(thread) => self.threads.remove(*thread),
-            Topic::User(user) => self.users.remove(user),
+            Topic::User(_) | Topic::Presence(_) => self.others.remove(topic),
         }?;
         self.lingering -= usize::from(route.is_lingering());
         Some(route)

@@ -7,10 +7,11 @@
 //! [`super::silent`]), whose users [`complete`] adds later. It covers the [`THREADS_MAX`] most recently active threads, and up to
 //! [`MEMBERS_MAX`] members in the order of those threads.
 
+use super::contacts::Lookup;
 use super::prefetch::Prefetched;
 use crate::Realtime;
 use messenger_admission::overload::Priority;
-use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::ephemeral::{AskPresence, Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, ThreadId, UserId};
 use messenger_proto::privacy::PresencePart;
@@ -27,6 +28,8 @@ pub(super) const THREADS_MAX: usize = 128;
 pub(crate) const MEMBERS_MAX: usize = 1_000;
 /// How long one round of questions may take.
 const DEADLINE: Duration = Duration::from_secs(3);
+/// How long a lookup waits for its subscriptions, so that an unavailable shard does not hold its turn.
+const CONFIRMATION: Duration = Duration::from_millis(500);
 /// The delays between failed lookups.
 const RETRY: Backoff = Backoff { min: Duration::from_secs(1), max: Duration::from_secs(30) };
 /// Tries in which everybody's shard has to answer.
@@ -44,11 +47,18 @@ pub(crate) struct Found {
     pub(crate) is_partial: bool,
 }
 
-/// Looks up a user's blocks, and the presence of the members of `threads`. Only the first attempt uses `prefetched`.
+/// The threads whose members are looked up.
+pub(crate) struct Scope {
+    pub(crate) threads: Vec<ThreadId>,
+    /// Set if the connection subscribes to those members.
+    pub(crate) lookup: Option<Lookup>,
+}
+
+/// Looks up a user's blocks, and the presence of the members in `scope`. Only the first attempt uses `prefetched`.
 pub(crate) async fn greet(
     node: Realtime,
     user: UserId,
-    threads: Vec<ThreadId>,
+    scope: Scope,
     mut prefetched: Option<Box<Prefetched>>,
     priority: Priority,
 ) -> Found {
@@ -58,7 +68,7 @@ pub(crate) async fn greet(
             let _turn = node.turn(priority, &user).await;
             let known_shards = node.router().shard_count();
             let fresh = prefetched.take().filter(|prefetched| prefetched.is_fresh());
-            let found = look(&node, &user, &threads, fresh, tries < WHOLE_TRIES).await;
+            let found = look(&node, &user, &scope, fresh, tries < WHOLE_TRIES).await;
             if node.router().is_outdated(&found, known_shards) {
                 continue;
             }
@@ -74,11 +84,11 @@ pub(crate) async fn greet(
 
 /// Repeats a partial lookup until every shard responds. The devices of a node take turns, so an outage causes at most one failed
 /// lookup per second, and new devices do not wait behind them.
-pub(crate) async fn complete(node: Realtime, user: UserId, threads: Vec<ThreadId>) -> Found {
+pub(crate) async fn complete(node: Realtime, user: UserId, scope: Scope) -> Found {
     loop {
         let _only_completion = node.silent().completions.lock().await;
         let turn = node.turn(Priority::Resume, &user).await;
-        if let Ok(found) = look(&node, &user, &threads, None, true).await {
+        if let Ok(found) = look(&node, &user, &scope, None, true).await {
             return found;
         }
         drop(turn);
@@ -123,7 +133,7 @@ fn heard<T>(
 async fn look(
     node: &Realtime,
     user: &UserId,
-    threads: &[ThreadId],
+    Scope { threads, lookup }: &Scope,
     prefetched: Option<Box<Prefetched>>,
     whole: bool,
 ) -> Result<Found, Refusal> {
@@ -139,13 +149,19 @@ async fn look(
         Some(contacts) => contacts,
         None => Box::pin(recent_contacts(node, user, threads, whole)).await?,
     };
+    // The subscription comes first, so that it receives every change that the lookup misses.
+    let is_subscribed = match lookup {
+        Some(lookup) => Box::pin(subscribe(lookup, &contacts)).await,
+        None => false,
+    };
     let mut shards: BTreeMap<ShardId, Vec<UserId>> = BTreeMap::new();
     for member in contacts {
         shards.entry(node.shard_of_user(&member)).or_default().push(member);
     }
     choose(node, &mut shards, whole)?;
     let asked_at = Instant::now();
-    let groups = node.router().presence_of(shards.into_values().flatten().collect(), false, asked_at + DEADLINE).await;
+    let ask = AskPresence { users: shards.into_values().flatten().collect(), published: false, is_subscribed };
+    let groups = node.router().presence_of(ask, asked_at + DEADLINE).await;
     let answers = groups.into_iter().map(|group| (group.shard, group.result)).collect();
     let (mut online, mut users) = (Vec::new(), BTreeMap::<ShardId, Vec<UserId>>::new());
     let is_shown = |of: &Presence| of.status != PresenceStatus::Offline && away.users.binary_search(&of.user).is_err();
@@ -167,6 +183,12 @@ async fn look(
         present.push(presence);
     }
     Ok(Found { away, present: Some(present), is_partial: !whole })
+}
+
+/// Returns whether the connection receives the later changes of all `contacts`, whether or not their threads are dormant.
+async fn subscribe(lookup: &Lookup, contacts: &BTreeSet<UserId>) -> bool {
+    let (is_complete, confirmed) = lookup.subscribe(contacts);
+    tokio::time::timeout(CONFIRMATION, confirmed).await.is_ok() && is_complete
 }
 
 /// Whether the user hides their presence, and the user's blocks.

@@ -8,6 +8,7 @@
 //! has it after a renewal; users that are shown somewhere and don't come back by then are told offline by it.
 
 mod checkpoint;
+pub(super) mod contacts;
 pub(super) mod greeting;
 mod last_known;
 mod masking;
@@ -18,6 +19,7 @@ pub(super) mod shown_users;
 pub(super) mod silent;
 pub mod table;
 pub(super) mod watch;
+mod withheld;
 
 pub use self::publisher::{Leads, PresencePublisher};
 

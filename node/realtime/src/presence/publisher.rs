@@ -14,6 +14,7 @@
 use super::checkpoint::{Checkpoint, CheckpointFile};
 use super::last_known::LastKnown;
 use super::table::{Due, PresenceTable};
+use super::withheld::Withheld;
 use super::{masking, moved_to};
 use crate::ephemeral::Relay;
 use crate::{RealtimeParts, turns};
@@ -65,6 +66,8 @@ struct Shared {
     in_flight: Mutex<InFlight>,
     table: Mutex<PresenceTable>,
     last_known: Mutex<LastKnown>,
+    /// Locked before `table`.
+    withheld: Mutex<Withheld>,
     checkpoint: Option<Arc<tokio::sync::Mutex<CheckpointFile>>>,
     stirred: Notify,
     room: Arc<Semaphore>,
@@ -110,6 +113,7 @@ impl PresencePublisher {
             in_flight: Mutex::default(),
             table,
             last_known,
+            withheld: Mutex::default(),
             checkpoint,
             stirred,
             room,
@@ -184,6 +188,8 @@ impl PresencePublisher {
                     let mut presence = table.ask((shard, term), user, last_known.of(user).cloned(), now);
                     if presence.status == PresenceStatus::Offline {
                         presence.last_seen = presence.last_seen.or_else(|| last_known.latest(user)?.last_seen);
+                    } else if !ask.is_subscribed {
+                        table.note_reached(shard, user, None);
                     }
                     presence
                 };
@@ -223,7 +229,8 @@ impl PresencePublisher {
     }
 
     /// Records a status that any leader has published.
-    pub fn hear(&self, presence: Presence) {
+    pub fn hear(&self, presence: Presence, omits_dormant: bool) {
+        lock(&self.shared.withheld).note(&presence, omits_dormant, Instant::now());
         let (user, status) = (presence.user.clone(), presence.status);
         lock(&self.shared.last_known).hear(presence);
         lock(&self.shared.table).note_published(&user, status);
@@ -250,6 +257,7 @@ async fn work(publisher: Weak<Shared>, mut slots: SlotWatch) {
         };
         if all {
             shared.keep();
+            shared.announce_due();
             let idle = shared.checkpoint.clone().and_then(|file| file.try_lock_owned().ok());
             drop(idle.and_then(|file| shared.save(file, false)));
         }
@@ -278,15 +286,17 @@ async fn brief_new_replicas(publisher: Weak<Shared>, mut record: watch::Receiver
 impl Shared {
     /// Publishes a change, as far as the user's privacy settings allow.
     fn tell(&self, due: Due, audience: Audience) {
-        let Audience { threads, hides, hidden_part, away: BlocksAnswer { users: away, version } } = audience;
+        let Audience { threads, omits_dormant, hides, hidden_part, away: BlocksAnswer { users: away, version } } =
+            audience;
         let published = lock(&self.last_known).of(&due.presence.user).cloned();
         let Some(of) = masking::publishable(due.presence, hides, hidden_part, published.as_ref()) else { return };
-        if threads.is_empty() {
+        if threads.is_empty() && !omits_dormant {
             lock(&self.last_known).hear(of);
             return;
         }
         let (shard, term, leader) = (due.shard, due.term, self.node);
-        self.relay.tell(&Ephemeral::Presence(PresenceChange { of, threads, shard, term, leader, away, version }));
+        let change = PresenceChange { of, threads, shard, term, leader, away, version, omits_dormant };
+        self.relay.tell(&Ephemeral::Presence(change));
     }
 
     /// Starts to write a checkpoint if one is due. The file stays locked until the write ends.
@@ -313,6 +323,12 @@ impl Shared {
         metrics::gauge!(names::REGISTERED_SESSIONS).set(u32::try_from(connections).unwrap_or(u32::MAX));
     }
 
+    /// Publishes the users whose wake is no longer short to their dormant threads.
+    fn announce_due(&self) {
+        let announce = |user: &UserId| lock(&self.table).announce(self.router.shard_of(Slot::of_user(user)), user);
+        lock(&self.withheld).announce_due(Instant::now(), announce);
+    }
+
     /// Begins to tell as much as there is room for.
     fn publish_due(self: &Arc<Self>, all: bool) {
         let due = lock(&self.table).take_due(Instant::now(), all, self.room.available_permits());
@@ -327,8 +343,14 @@ impl Shared {
     /// Whom to tell how a user is.
     async fn audience(&self, due: &Due) -> Option<Audience> {
         let until = tokio::time::Instant::now() + READING;
-        match audience(&self.router, &due.presence.user, until).await {
-            Ok(audience) => Some(audience),
+        let (user, may_withhold) = (&due.presence.user, !lock(&self.withheld).is_full());
+        let reached = lock(&self.table).reached(due.shard, user).filter(|_| may_withhold);
+        match audience(&self.router, user, reached, until).await {
+            Ok(audience) => {
+                let threads = audience.omits_dormant.then_some(&audience.threads[..]);
+                lock(&self.table).note_reached(due.shard, user, threads);
+                Some(audience)
+            }
             Err(refusal) => {
                 tracing::debug!(%refusal, "failed to read the recipients of a presence update");
                 None

@@ -13,7 +13,7 @@ use self::person::Person;
 use super::moved_to;
 use crate::registry::{Leases, Verdict};
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
-use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, UserId};
+use messenger_proto::ids::{DeviceId, Millis, NodeId, ShardId, Term, ThreadId, UserId};
 use messenger_proto::rpc::{LeaseOutcome, LeaseUpdate, RegisterConnection};
 use messenger_proto::split::SlotTable;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -174,6 +174,7 @@ impl PresenceTable {
                 None => Person::new(at, PresenceStatus::Online),
             };
             let person = shard.person(&user, at.0, fresh);
+            person.reached = None;
             // That was lost on the way.
             if person.told == Some(PresenceStatus::Offline) && !person.must_repeat {
                 person.told = None;
@@ -262,9 +263,31 @@ impl PresenceTable {
     pub(super) fn look_again(&mut self, shard: ShardId, user: &UserId) {
         let Some(shard) = self.shards.get_mut(&shard) else { return };
         if let Some(person) = shard.people.get_mut(user) {
-            person.told = None;
-            person.told_at = None;
+            (person.told, person.told_at, person.reached) = (None, None, None);
             shard.stirred.insert(user.clone());
+        }
+    }
+
+    /// Publishes a connected user to all threads. Returns `false` if this node knows no connection of the user.
+    pub(super) fn announce(&mut self, shard: ShardId, user: &UserId) -> bool {
+        let is_connected = !self.connections_of(shard, user).is_empty();
+        if is_connected {
+            self.look_again(shard, user);
+        }
+        is_connected
+    }
+
+    /// The dormant threads that a user's next change must reach, among other threads. `None` means all of them.
+    pub(super) fn reached(&self, shard: ShardId, user: &UserId) -> Option<Vec<ThreadId>> {
+        self.shards.get(&shard)?.people.get(user)?.reached.clone()
+    }
+
+    /// Notes that the listeners of some threads may display a user as present. `None` stands for all threads.
+    pub(super) fn note_reached(&mut self, shard: ShardId, user: &UserId, threads: Option<&[ThreadId]>) {
+        if let Some(person) = self.shards.get_mut(&shard).and_then(|shard| shard.people.get_mut(user)) {
+            let both =
+                person.reached.take().zip(threads).map(|(known, new)| known.into_iter().chain(new.iter().copied()));
+            person.reached = both.map(|threads| BTreeSet::from_iter(threads).into_iter().collect());
         }
     }
 

@@ -74,7 +74,7 @@ async fn check(
     }
     let count = if is_broadcast(router, router.replicas(shard).len()) { 0 } else { SAMPLE };
     let users = lock(shown_users).sample(shard, count);
-    let call = PresenceCall::Ask(AskPresence { users, published: false });
+    let call = PresenceCall::Ask(AskPresence { users, published: false, is_subscribed: true });
     let answer = router.presence(shard, call, Instant::now() + DEADLINE).await;
     let answer = answer.inspect_err(|refusal| tracing::debug!(%shard, %refusal, "presence query failed")).ok()?;
     lock(shown_users).prune(shard, &answer);

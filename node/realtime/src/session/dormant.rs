@@ -30,6 +30,18 @@ impl Session {
         }
     }
 
+    pub(super) fn note_changed(&mut self, thread: ThreadId) {
+        if self.omits_dormant && self.changed.last() != Some(&thread) {
+            self.changed.push(thread);
+        }
+    }
+
+    /// Removes and returns the threads whose members may have changed, or that the session no longer follows. Only a session that
+    /// omits dormant threads records them.
+    pub fn take_changed(&mut self) -> Vec<ThreadId> {
+        std::mem::take(&mut self.changed)
+    }
+
     /// Whether the session has a position in the thread, or is reading one.
     #[must_use]
     pub fn follows(&self, thread: ThreadId) -> bool {

@@ -76,6 +76,8 @@ pub struct Session {
     is_held: bool,
     is_replay_acked: bool,
     omits_dormant: bool,
+    /// See [`Session::take_changed`].
+    changed: Vec<ThreadId>,
 }
 
 impl Session {
@@ -101,6 +103,7 @@ impl Session {
             is_held: false,
             is_replay_acked: false,
             omits_dormant: false,
+            changed: Vec::new(),
         }
     }
 
@@ -306,6 +309,9 @@ impl Session {
 
     /// Appends the frame of an event that the cursor has taken already.
     fn tell(&mut self, event: &Arc<SharedEvent>) {
+        if matches!(event.kind, EventKind::Thread { .. }) {
+            self.note_changed(event.thread);
+        }
         let Some(cursor) = self.threads.get_mut(&event.thread) else { return };
         let own = matches!(&event.kind, EventKind::Message { sender, .. } if *sender == self.user);
         let message = matches!(event.kind, EventKind::Message { .. });
@@ -419,6 +425,7 @@ impl Session {
 
     /// Threads that are no longer to be listened to.
     pub fn take_forget(&mut self) -> Vec<ThreadId> {
+        self.changed.extend(self.forget.iter().filter(|_| self.omits_dormant));
         std::mem::take(&mut self.forget)
     }
 

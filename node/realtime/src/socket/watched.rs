@@ -9,6 +9,7 @@
 
 use super::replay::deadline;
 use super::work::Done;
+use crate::presence::contacts::{Contacts, Lookup};
 use crate::session::Session;
 use crate::{Realtime, turns};
 use messenger_proto::dormancy::WATCHED_THREADS_MAX;
@@ -16,13 +17,14 @@ use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::rpc::Backoff;
 use messenger_service::devices::sessions;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The delays between failed checks.
 const RETRY: Backoff = Backoff { min: Duration::from_millis(250), max: Duration::from_secs(10) };
 
 /// The state of one connection.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Watched {
     /// Those of the last `watch` frame, in order of id.
     threads: Vec<ThreadId>,
@@ -33,6 +35,8 @@ pub(super) struct Watched {
     is_checking: bool,
     /// The thread of a typing indicator that waits until the session follows it.
     typing: Option<ThreadId>,
+    /// Created by the first lookup.
+    contacts: Option<Arc<Contacts>>,
 }
 
 impl Watched {
@@ -45,6 +49,27 @@ impl Watched {
         self.ungreeted.extend(&added);
         self.unchecked.extend(added);
         self.threads = threads.iter().copied().collect();
+        if let Some(contacts) = &self.contacts {
+            contacts.keep_for(&self.threads);
+        }
+    }
+
+    /// Starts a lookup that subscribes to the members of some watched threads.
+    pub(super) fn begin_lookup(&mut self, threads: &[ThreadId], create: impl FnOnce() -> Arc<Contacts>) -> Lookup {
+        let contacts = self.contacts.get_or_insert_with(create);
+        let lookup = contacts.begin(threads);
+        contacts.keep_for(&self.threads);
+        lookup
+    }
+
+    /// Ends the subscriptions that depend on threads whose members may have changed, and schedules new lookups.
+    pub(super) fn note_changed(&mut self, changed: &[ThreadId]) {
+        let Some(contacts) = self.contacts.as_ref().filter(|_| !changed.is_empty()) else { return };
+        for thread in contacts.cancel(changed) {
+            if self.is_greeted(thread) {
+                self.ungreeted.push(thread);
+            }
+        }
     }
 
     /// Follows a thread without watching it, if the user is a member, and holds the user's typing indicator until then.

@@ -202,6 +202,7 @@ fn told_by(cluster: &Cluster, thread: &Thread, status: PresenceStatus, version: 
         leader: NodeId(1),
         away: vec![],
         version,
+        omits_dormant: false,
     })
 }
 

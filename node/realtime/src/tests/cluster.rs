@@ -294,7 +294,7 @@ pub(super) struct Cluster {
     pub(super) addresses: Vec<SocketAddr>,
     pub(super) nodes: Vec<Realtime>,
     pub(super) phase: watch::Sender<Phase>,
-    routers: Vec<Router>,
+    pub(super) routers: Vec<Router>,
     pub(super) record: watch::Sender<Arc<ClusterState>>,
     key: SigningKey,
 }

@@ -17,7 +17,7 @@ const ALICE: usize = 11;
 const BOB: usize = 12;
 
 /// Places shard 0 on the three nodes from `first`, shard 1 on those from the next node, and so on.
-fn place(cluster: &Cluster, first: u64) {
+pub(super) fn place(cluster: &Cluster, first: u64) {
     cluster.record.send_modify(|state| {
         for (from, shard) in (first..).zip(&mut Arc::make_mut(state).shards) {
             shard.replicas = (from..from + 3).map(NodeId).collect();
@@ -170,7 +170,7 @@ async fn a_new_replica_receives_the_last_known_presence() {
         |call: &NoticeCall| matches!(call, NoticeCall::Remember(it) if it.people.iter().any(|of| of.user == alice));
     let replica = replicas(&cluster, Slot::of_user(&alice)).into_iter().find(|node| node.0 > 7).unwrap();
     await_call(&cluster, |node, call| node == replica && is_briefing(call)).await;
-    let ask = PresenceCall::Ask(AskPresence { users: vec![alice.clone()], published: true });
+    let ask = PresenceCall::Ask(AskPresence { users: vec![alice.clone()], published: true, is_subscribed: false });
     let known = cluster.nodes[replica.0 as usize - 1].presence(ShardId(0), Term(2), ask).people;
     assert_eq!(known[0].status, PresenceStatus::Online);
 }

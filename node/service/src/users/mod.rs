@@ -67,7 +67,8 @@ pub async fn presence(actor: Actor<'_>, user: UserId) -> Result<Presence, Refusa
         hidden_part = theirs.partly_hidden.first().map(|hidden| hidden.part);
     }
     let published = hidden_part == Some(PresencePart::OnlineStatus);
-    let group = actor.router.presence_of(vec![user.clone()], published, actor.deadline).await.pop();
+    let ask = messenger_proto::ephemeral::AskPresence { users: vec![user.clone()], published, is_subscribed: false };
+    let group = actor.router.presence_of(ask, actor.deadline).await.pop();
     let found = group.map(|group| group.result).transpose()?.and_then(|answer| answer.people.into_iter().next());
     let unknown = Presence::unknown(user);
     Ok(match (found, hidden_part) {

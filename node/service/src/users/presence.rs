@@ -4,11 +4,14 @@
 //! Must not know: who is online, or how a status reaches a device.
 //! Invariants: a function that queries several shards returns one result for each, in the order of its argument.
 
+use crate::threads::dormancy;
+use messenger_proto::dormancy::OmitDormant;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{MessageId, Millis, ShardId, ThreadId, UserId};
 use messenger_proto::privacy::{PresenceMembersQuery, PresencePart};
 use messenger_proto::query::{ActivityQuery, BlocksAnswer, BlocksQuery, PrivacyQuery};
 use messenger_proto::request::ShardQuery;
+use messenger_proto::service_accounts::SharedThreadsQuery;
 use messenger_proto::user_state::{UserStateAnswer, UserStateQuery};
 use messenger_router::Router;
 use std::collections::BTreeMap;
@@ -21,6 +24,8 @@ pub type Responses<Q> = Vec<Result<<Q as ShardQuery>::Answer, Refusal>>;
 pub struct Audience {
     /// The threads whose members are notified.
     pub threads: Vec<ThreadId>,
+    /// Whether `threads` may omit dormant threads.
+    pub omits_dormant: bool,
     /// Whether the user hides the status from everyone.
     pub hides: bool,
     /// The part that the user hides, if the other part is shown.
@@ -29,16 +34,30 @@ pub struct Audience {
     pub away: BlocksAnswer,
 }
 
-/// Returns the recipients of a user's status changes.
+/// Returns the recipients of a user's status changes. If `required` is set, the result omits the user's dormant threads, except those.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn audience(router: &Router, user: &UserId, deadline: Instant) -> Result<Audience, Refusal> {
-    let query = UserStateQuery { user: user.clone(), left_since: None, accepted: true, device: None, dormant: None };
-    let UserStateAnswer { index, privacy, blocks: away, .. } = *router.ask(query, deadline).await?;
-    let threads = index.threads.into_iter().map(|row| row.thread).collect();
+pub async fn audience(
+    router: &Router,
+    user: &UserId,
+    required: Option<Vec<ThreadId>>,
+    deadline: Instant,
+) -> Result<Audience, Refusal> {
+    let history = required.as_ref().and_then(|_| dormancy::history(router));
+    let dormant = history.map(|history| OmitDormant { history, last_seen: None });
+    let query = UserStateQuery { user: user.clone(), left_since: None, accepted: true, device: None, dormant };
+    let UserStateAnswer { index, privacy, blocks: away, omits_dormant, .. } = *router.ask(query, deadline).await?;
+    let mut threads: Vec<ThreadId> = index.threads.into_iter().map(|row| row.thread).collect();
+    let mut omitted = required.filter(|_| omits_dormant).unwrap_or_default();
+    omitted.retain(|thread| threads.binary_search(thread).is_err());
+    if !omitted.is_empty() {
+        // The user may have left some of them.
+        let query = SharedThreadsQuery { user: user.clone(), threads: omitted, accepted: true };
+        threads.extend(router.ask(query, deadline).await?.threads);
+    }
     let hidden_part = privacy.partly_hidden.first().map(|hidden| hidden.part);
-    Ok(Audience { threads, hides: !privacy.hidden.is_empty(), hidden_part, away })
+    Ok(Audience { threads, omits_dormant, hides: !privacy.hidden.is_empty(), hidden_part, away })
 }
 
 /// Returns the users whom `user` blocks.

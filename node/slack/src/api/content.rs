@@ -11,7 +11,7 @@ use futures_util::future::try_join_all;
 use messenger_base::api::card::Card;
 use messenger_integrations::cards::block_kit::{self, Names};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use messenger_proto::mention_text;
 use messenger_proto::replies::MENTIONS_MAX;
@@ -117,7 +117,7 @@ impl Directory {
         let groups = handles(actor, groups).await?;
         let users: Vec<UserId> = users.into_iter().collect();
         // The time affects only presence, which is not used.
-        let seen = if users.is_empty() { Vec::new() } else { profiles::several(actor, &users, Millis(0)).await? };
+        let seen = if users.is_empty() { Vec::new() } else { profiles::without_presence(actor, &users).await? };
         let mut lookups = Vec::new();
         for id in channels {
             lookups.push(lookup::visible(actor, id));

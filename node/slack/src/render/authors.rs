@@ -10,7 +10,7 @@ use crate::ids;
 use futures_util::future::join_all;
 use messenger_integrations::slack_apps::{App, app_id, bot_id};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{MessageId, Millis, Seq, UserId};
+use messenger_proto::ids::{MessageId, Seq, UserId};
 use messenger_proto::incoming_webhook::INCOMING_ID_PREFIX;
 use messenger_proto::limits::PROFILES_MAX;
 use messenger_proto::model::{Message, Thread};
@@ -113,7 +113,7 @@ impl<'a> Authors<'a> {
         let senders: Vec<UserId> = senders.into_iter().collect();
         for some in senders.chunks(PROFILES_MAX) {
             // The time affects only presence, which is not used.
-            for seen in profiles::several(actor, some, Millis(0)).await? {
+            for seen in profiles::without_presence(actor, some).await? {
                 if seen.profile.is_bot {
                     let profile = bot_profile(app, base_url, &seen.user, Some(&seen.profile));
                     authors.bots.insert(seen.user, profile);

@@ -10,7 +10,7 @@ use crate::ids;
 use messenger_base::api::card::URL_MAX;
 use messenger_integrations::slack_apps::App;
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::UserId;
 use messenger_proto::mention_text;
 use messenger_service::actor::Actor;
 use messenger_service::users::profiles;
@@ -48,7 +48,7 @@ pub(crate) async fn command_text(
 ) -> Result<String, Refusal> {
     let users = mention_text::audience_of(arguments).mentions;
     // The time affects only presence, which is not used.
-    let seen = if users.is_empty() { Vec::new() } else { profiles::several(bot, &users, Millis(0)).await? };
+    let seen = if users.is_empty() { Vec::new() } else { profiles::without_presence(bot, &users).await? };
     let usernames = seen.into_iter().filter_map(|seen| Some((seen.user, seen.profile.username?.text))).collect();
     let form = if should_escape { Form::EscapedCommand } else { Form::PlainCommand };
     let tags = Tags { has_short_ids: app.has_short_ids(), ..Tags::default() };

@@ -202,9 +202,15 @@ pub struct IdleArgs {
     /// Connect users that the cluster has not seen yet, and include their memory in the result
     #[arg(long)]
     new_users: bool,
-    /// Number of groups to create for each user; no other socket receives them
+    /// Number of groups to create for each user
     #[arg(long, default_value_t = 0, conflicts_with = "new_users")]
     threads: usize,
+    /// Number of sockets that share each group
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=250))]
+    sharing: u8,
+    /// Connect with activity=watched, as the web client does
+    #[arg(long)]
+    watched: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
@@ -391,8 +397,8 @@ async fn idle(args: IdleArgs) -> Result<(), CliError> {
     let spinner = spinner("opening sockets");
     let shown = spinner.clone();
     let progress: Progress = Box::new(move |_, open| shown.set_message(format!("{open} sockets open")));
-    let IdleArgs { count, seconds: hold, pids, new_users, threads, .. } = args;
-    let config = IdleSockets { servers, key, count, hold, pids, new_users, threads };
+    let IdleArgs { count, seconds: hold, pids, new_users, threads, sharing, watched, .. } = args;
+    let config = IdleSockets { servers, key, count, hold, pids, new_users, threads, sharing: sharing.into(), watched };
     let report = bench::idle_sockets(config, progress).await;
     spinner.finish_and_clear();
     let report = report?;

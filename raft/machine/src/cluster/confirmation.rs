@@ -14,6 +14,7 @@ use crate::engine::rows::shard::{ShardKey, ShardRow};
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
+use crate::threads::dormant_index;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::job::JobKind;
@@ -71,6 +72,7 @@ pub fn is_outdated(tables: &dyn Tables, record: &ClusterState) -> Result<bool, T
     let stored = shard.history.unwrap_or_default();
     let is_confirmed = record.restored.is_some() && !record.is_unconfirmed();
     Ok(stored.merge(record.history_stamp().unwrap_or_default()) != stored
+        || shard.summaries_from.is_some()
         || (is_confirmed && awaits_load_confirmation(&shard)))
 }
 
@@ -95,6 +97,7 @@ impl Rule for ResumeDeletions {
             load.unconfirmed = false;
         }
         if resumes || history.is_some() {
+            dormant_index::sweep_summaries(step)?;
             let shard = step.shard.clone();
             step.put(&ShardKey, &shard);
         }

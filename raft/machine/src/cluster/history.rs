@@ -18,7 +18,9 @@ use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{Direction, Overlay, TableError, Tables};
 use crate::messages::rows::message::MessageKey;
+use crate::threads::rows::dormant_summary::DormantSummaryKey;
 use bytes::Bytes;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Millis, Seq, ThreadId};
 use messenger_proto::model::Message;
 use messenger_proto::timeline::{HistoryStamp, LostEvent, LostEventQuery};
@@ -41,6 +43,9 @@ pub(super) fn number_floor(time: Millis) -> u64 {
 
 /// Adopts the stamp of a batch.
 pub(crate) fn enter(shard: &mut ShardRow, stamp: HistoryStamp) {
+    if shard.history.is_some_and(|known| known.timeline < stamp.timeline) && shard.version.has(Feature::Dormancy) {
+        shard.summaries_from = Some(KeyWriter::of::<DormantSummaryKey>().range().from.into());
+    }
     shard.history = Some(shard.history.unwrap_or_default().merge(stamp));
     shard.ahead = shard.ahead.max(number_floor(stamp.timeline));
 }

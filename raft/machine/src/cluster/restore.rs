@@ -157,6 +157,9 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | RecentThreadKey::TAG
             | rows::dormant_member::DormantMemberKey::TAG
             | rows::dormant_summary::DormantSummaryKey::TAG
+            | rows::changed_threads::ChangedThreadsKey::TAG
+            | rows::dormant_listing::DormantListingKey::TAG
+            | rows::dormant_unread::DormantUnreadKey::TAG
             | FormerThreadKey::TAG
             | DepartureKey::TAG
             | BegunThreadKey::TAG

@@ -6,12 +6,13 @@
 use crate::engine::rule::Lookup;
 use crate::engine::step::Stop;
 use crate::engine::tables::{TableError, Tables};
-use crate::threads::{dormancy, dormant_index, list};
+use crate::threads::{changed_threads, dormancy, list};
 use crate::users::revisions;
-use messenger_proto::ids::Millis;
+use messenger_proto::dormancy::OmitDormant;
+use messenger_proto::ids::{DeviceId, Millis};
 use messenger_proto::keys::DeviceStatusQuery;
 use messenger_proto::privacy::PresenceMembersQuery;
-use messenger_proto::query::{BlocksQuery, PrivacyQuery, UserThreadsQuery};
+use messenger_proto::query::{BlocksQuery, PrivacyQuery, UserThreadsAnswer, UserThreadsQuery};
 use messenger_proto::user_state::{UserStateAnswer, UserStateQuery, WakeAnswer, WakeQuery};
 
 impl Lookup for UserStateQuery {
@@ -21,18 +22,37 @@ impl Lookup for UserStateQuery {
         let status = self.device.clone().map(|device| DeviceStatusQuery { user: user(), device, holder: None });
         let blocks = BlocksQuery { user: user() }.look_up(tables, now)?;
         let revisions = self.device.as_ref().map(|device| revisions::of(tables, &self.user, device, blocks.version));
-        let omitted = self.device.as_ref().zip(self.dormant);
+        let (index, omits_dormant) = match self.dormant {
+            Some(omit) => without_dormant(tables, &index, self.device.as_ref(), omit)?,
+            None => (index.look_up(tables, now)?, false),
+        };
         Ok(Box::new(UserStateAnswer {
             revisions: revisions.transpose()?.flatten(),
-            index: list::user_threads(tables, &index, |entry| {
-                !omitted.is_some_and(|(device, omit)| dormant_index::is_caught_up(entry, device, omit))
-            })?,
-            omits_dormant: omitted.is_some(),
+            index,
+            omits_dormant,
             blocks,
             privacy: PrivacyQuery { users: vec![user()], viewer: None }.look_up(tables, now)?,
             status: status.map(|query| query.look_up(tables, now)).transpose()?,
         }))
     }
+}
+
+/// Returns the index without the threads that are dormant for a device, or for any device, and [`UserStateAnswer::omits_dormant`].
+fn without_dormant(
+    tables: &dyn Tables,
+    query: &UserThreadsQuery,
+    device: Option<&DeviceId>,
+    OmitDormant { history, last_seen }: OmitDormant,
+) -> Result<(UserThreadsAnswer, bool), Stop> {
+    let changed = changed_threads::read(tables, &query.user, history)?;
+    let listed =
+        changed.as_ref().and_then(|row| device.map_or_else(|| row.active(), |it| row.of_device(it, last_seen)));
+    let known = changed_threads::entries(tables, &query.user, listed)?;
+    let index = list::user_threads(tables, query, known, |(_, entry)| match device {
+        Some(device) => !entry.is_caught_up(history, device, last_seen),
+        None => changed.is_none() || entry.dormant_in(history).is_none(),
+    })?;
+    Ok((index, device.is_some() || changed.is_some()))
 }
 
 impl Lookup for WakeQuery {

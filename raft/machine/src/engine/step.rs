@@ -104,6 +104,7 @@ pub(crate) const FRESH: ShardRow = ShardRow {
     has_cold: false,
     members_from: Bytes::new(),
     history: None,
+    summaries_from: None,
 };
 
 impl<'a> Step<'a> {

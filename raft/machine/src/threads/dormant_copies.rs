@@ -32,34 +32,42 @@ impl Lookup for DormantCopiesQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<DormantCopies, Stop> {
         let (mut copies, mut budget) = (Vec::new(), UNREAD_ROWS_MAX);
         for request in &self.requests {
-            let reads = ThreadReads::new(tables, request.idle.thread);
-            copies.extend(copy(&reads, request, now, &mut budget)?.filter(|_| reads.is_reusable()));
+            let thread = request.idle.thread;
+            // Finding the message of an exact position reads a row outside the thread, although only a change of the thread removes it.
+            let exact = request.last_seen.filter(|id| id.slot() == Slot::of_thread(thread));
+            if exact.is_some() && !is_caught_up(tables, request, exact, now)? {
+                continue;
+            }
+            let (reads, last_seen) = (ThreadReads::new(tables, thread), request.last_seen.filter(|_| exact.is_none()));
+            if is_caught_up(&reads, request, last_seen, now)? {
+                copies.extend(copy(&reads, request, &mut budget)?.filter(|_| reads.is_reusable()));
+            }
         }
         Ok(DormantCopies { copies })
     }
 }
 
-fn copy(
+/// Whether the thread must mark the member, and has nothing to replay to the device if it presents `last_seen`.
+fn is_caught_up(
     tables: &dyn Tables,
-    request: &DormancyRequest,
+    DormancyRequest { idle, user, device, .. }: &DormancyRequest,
+    last_seen: Option<MessageId>,
     now: Millis,
-    budget: &mut u32,
-) -> Result<Option<DormantCopy>, Stop> {
+) -> Result<bool, Stop> {
+    if rows::get(tables, &DormantMemberKey { thread: idle.thread, user: user.clone() })?.is_none() {
+        return Ok(false);
+    }
+    let threads = vec![ResumeFrom { thread: idle.thread, position: None, unless_new: false }];
+    let query = ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes: SCAN_BYTES };
+    let [resumed] = &resume::resume(tables, &query, now)?.threads[..] else { return Ok(false) };
+    Ok(caught_up::has_nothing_to_replay(tables, &query, resumed)?)
+}
+
+fn copy(tables: &dyn Tables, request: &DormancyRequest, budget: &mut u32) -> Result<Option<DormantCopy>, Stop> {
     let DormancyRequest { idle, user, device, last_seen } = request.clone();
     let thread = idle.thread;
-    if rows::get(tables, &DormantMemberKey { thread, user: user.clone() })?.is_none() {
-        return Ok(None);
-    }
     let head = rows::expect(tables, &HeadKey { thread })?;
-    // A message of this slot could be an exact position, and the result would then not hold for a later `last_seen`.
-    let last_seen = last_seen.filter(|id| id.slot() != Slot::of_thread(thread));
-    let threads = vec![ResumeFrom { thread, position: None, unless_new: false }];
-    let query = ResumeQuery { user: user.clone(), device: device.clone(), threads, last_seen, max_bytes: SCAN_BYTES };
-    let resumed = resume::resume(tables, &query, now)?;
-    let (Some(dormancy), [resumed]) = (&head.dormancy, &resumed.threads[..]) else { return Ok(None) };
-    if !caught_up::has_nothing_to_replay(tables, &query, resumed)? {
-        return Ok(None);
-    }
+    let Some(dormancy) = &head.dormancy else { return Ok(None) };
     let Some(counted) = unread::count_thread(tables, thread, &user, budget)? else { return Ok(None) };
     let (unread, muted_until) = match counted {
         Unread::Nothing => (None, None),
@@ -77,7 +85,7 @@ fn copy(
         thread,
         seq: head.seq,
         overview: ThreadOverview { since: dormancy.since, list, active_at, unread, muted_until },
-        device: CaughtUpDevice { device, seen_at: last_seen.map(MessageId::created_at) },
+        device: CaughtUpDevice { device, last_seen },
         summary: summary.filter(|summary| summary.len() <= DORMANT_SUMMARY_BYTES_MAX).map(Into::into),
     }))
 }

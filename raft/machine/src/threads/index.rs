@@ -89,10 +89,8 @@ fn index_membership(step: &mut Step<'_>, op: &IndexMembership, command: CommandI
     }
     let is_tracked = count(step, op, &known)?.is_tracked;
     begun::ended(step, &op.user, op.thread)?;
-    match (&known, op.present) {
-        (Known::There(_), false) => step.delete(&there),
-        (Known::Left(_), true) => step.delete(&former),
-        _ => {}
+    if op.present && matches!(known, Known::Left(_)) {
+        step.delete(&former);
     }
     let new = op.present.then(|| UserThreadRow {
         source_seq,
@@ -103,11 +101,9 @@ fn index_membership(step: &mut Step<'_>, op: &IndexMembership, command: CommandI
         marked: old.as_ref().and_then(|old| old.marked),
         dormant: None,
     });
-    dormant_index::drop_summaries(step, &there, old.as_ref().and_then(|old| old.dormant.as_deref()));
+    dormant_index::replace_entry(step, &there, old.as_ref(), new.as_ref())?;
     recent::reorder(step, &there, old.as_ref(), new.as_ref())?;
-    if let Some(new) = &new {
-        step.put(&there, new);
-    } else {
+    if new.is_none() {
         step.put(&former, &FormerThreadRow { source_seq, left_at: step.now });
         withdrawal::member_left(step, &op.user, op.thread, command)?;
     }

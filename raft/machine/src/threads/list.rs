@@ -55,17 +55,22 @@ const REMEMBERED_SUMMARY_BYTES: usize = 4_096;
 
 impl Lookup for UserThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<UserThreadsAnswer, Stop> {
-        user_threads(tables, self, |_| true)
+        user_threads(tables, self, None, |_| true)
     }
 }
 
 /// The user's threads that `is_wanted` selects, up to the limit of [`recent::working_set`], and those that the user has recently left.
+/// If `known` is set, it includes all wanted entries, and the index is not read.
 pub(crate) fn user_threads(
     tables: &dyn Tables,
     query: &UserThreadsQuery,
+    known: Option<Vec<recent::Entry>>,
     is_wanted: impl FnMut(&recent::Entry) -> bool,
 ) -> Result<UserThreadsAnswer, Stop> {
-    let (mut entries, is_partial) = recent::working_set(tables, &query.user, query.accepted)?;
+    let (mut entries, is_partial) = match known {
+        Some(known) => (known.into_iter().filter(|(_, row)| !query.accepted || row.shares_presence()).collect(), false),
+        None => recent::working_set(tables, &query.user, query.accepted)?,
+    };
     entries.retain(is_wanted);
     let threads = entries.into_iter().map(|(thread, row)| UserThread { thread, source_seq: row.source_seq });
     let threads = threads.collect();

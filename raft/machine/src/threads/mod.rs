@@ -9,6 +9,7 @@ pub(crate) mod activity_reports;
 pub(crate) mod arrival;
 pub(crate) mod bans;
 pub(crate) mod begun;
+pub(crate) mod changed_threads;
 pub(crate) mod dormancy;
 pub(crate) mod dormant_copies;
 pub(crate) mod dormant_index;

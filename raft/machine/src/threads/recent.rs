@@ -9,6 +9,7 @@
 //! Invariants: an entry has a copy exactly if it has `active_at`, which only increases during a membership. No query here reads a
 //! number of rows that depends on the size of a large account, and an ordinary user's thread list reads no additional row.
 
+use super::changed_threads;
 use super::dormant_index;
 use super::list;
 use super::rows::recent_thread::RecentThreadKey;
@@ -79,8 +80,8 @@ pub(super) fn record(step: &mut Step<'_>, report: &IndexMembership, at: Millis) 
     let key = UserThreadKey { user: report.user.clone(), thread: report.thread };
     let Some(old) = step.get(&key)? else { return Ok(()) };
     if old.active_at < Some(at) {
-        let new = UserThreadRow { active_at: Some(at), ..old.clone() };
-        step.put(&key, &new);
+        let new = UserThreadRow { active_at: Some(at), dormant: None, ..old };
+        dormant_index::replace_entry(step, &key, Some(&old), Some(&new))?;
         reorder(step, &key, Some(&old), Some(&new))?;
     }
     // Two messages can have the same time, so a report that moves nothing is an event too.
@@ -140,7 +141,11 @@ fn most_recent(tables: &dyn Tables, user: &UserId, limit: usize) -> Result<Vec<E
 
 impl Lookup for ListedThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ListedThreads, Stop> {
-        if let Some(entries) = index_unless(tables, &self.user, is_large)? {
+        let known = match &self.dormant {
+            Some(request) => changed_threads::active_entries(tables, &self.user, request.history)?,
+            None => None,
+        };
+        if let Some(entries) = if known.is_some() { known } else { index_unless(tables, &self.user, is_large)? } {
             if let Some(request) = &self.dormant {
                 return Ok(ListedThreads::Divided(dormant_index::page(tables, &entries, (self, request))?));
             }

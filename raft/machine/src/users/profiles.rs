@@ -14,18 +14,19 @@ use super::rows::user::UserKey;
 use super::service_accounts;
 use crate::engine::apply::Outcome;
 use crate::engine::rows::dedupe::Reference;
+use crate::engine::rows::key::KeyWriter;
 use crate::engine::rows::{self, Nothing};
 use crate::engine::rule::{Lookup, Replay, Rule, reused};
 use crate::engine::step::{Step, Stop, refuse, refuse_field};
-use crate::engine::tables::{TableError, Tables};
+use crate::engine::tables::{Direction, TableError, Tables};
 use crate::files::profile_pictures;
 use crate::organization::guests;
 use crate::search::people_directory;
 use crate::search::rows::directory_name::DirectoryNameKey;
 use crate::search::rows::name_word::NameWordKey;
-use crate::threads::list;
 use crate::threads::member_snapshot;
 use crate::threads::rows::user_thread::UserThreadKey;
+use bytes::Bytes;
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::Event;
@@ -37,6 +38,7 @@ use messenger_proto::profile::{
     UpdateProfile,
 };
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
 /// Threads that one question looks through at most, to find whom the viewer shares one with; whoever comes after that does not
 /// show when it was active.
@@ -244,6 +246,10 @@ impl Lookup for ProfilesQuery {
                 profile.clear_status();
                 profile.metadata = None;
             }
+            if self.threads.is_empty() {
+                users.push(ShownUser { user: user.clone(), profile, shows_presence: false, hidden_part: None });
+                continue;
+            }
             let privacy = privacy::of(tables, user)?;
             let hides = is_blocked || profile.deleted || privacy.presence == PresenceAudience::Nobody;
             let shows_presence = !hides && meets(tables, user, &self.threads, &mut left)?;
@@ -263,8 +269,13 @@ fn meets(tables: &dyn Tables, user: &UserId, threads: &[ThreadId], left: &mut us
     let Some(rest) = left.checked_sub(own.min(threads.len())) else { return Ok(false) };
     *left = rest;
     if own <= threads.len() {
-        let index = list::index(tables, user)?;
-        return Ok(index.iter().any(|(key, row)| !row.requested && threads.binary_search(&key.thread).is_ok()));
+        let (range, mut is_found) = (KeyWriter::of::<UserThreadKey>().slotted_user(user).range(), false);
+        rows::scan::<UserThreadKey>(tables, &range, Direction::Forward, |key, value| {
+            let decode = || rows::decode::<UserThreadKey>(Bytes::copy_from_slice(value));
+            is_found = threads.binary_search(&key.thread).is_ok() && !decode()?.requested;
+            Ok(if is_found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        })?;
+        return Ok(is_found);
     }
     for thread in threads {
         if rows::get(tables, &UserThreadKey { user: user.clone(), thread: *thread })?.is_some_and(|row| !row.requested)

@@ -8,13 +8,7 @@ use messenger_proto::rpc::{InForce, InterestChange, StreamItem};
 use tokio::sync::watch;
 
 fn change(version: u64) -> InterestChange {
-    InterestChange {
-        version,
-        add_threads: Vec::new(),
-        remove_threads: Vec::new(),
-        add_users: Vec::new(),
-        remove_users: Vec::new(),
-    }
+    InterestChange { version, ..InterestChange::default() }
 }
 
 async fn wait_streams(streams: &watch::Sender<usize>, count: usize) {

@@ -13,7 +13,7 @@ import { preferencesStore } from "./notifications/preferences.js";
 import { keepLoaded } from "./stores/changes.js";
 
 const BLOCKS = "GET /v1/users/me/blocks";
-const PROFILES = "GET /v1/users?ids=ann,ben";
+const PROFILES = "GET /v1/users?ids=ann,ben&presence=false";
 const INBOX = "GET /v1/inbox?page_size=50&unread=true";
 const LISTS = ["GET /v1/threads?page_size=100", "GET /v1/threads?state=requested&page_size=100", "GET /v1/reply-threads?page_size=100"];
 const EMPTY = { pins: [], effective: {}, saved: [], reminders: [], scheduled_messages: [], next_cursor: null };
@@ -150,7 +150,7 @@ test("opening, reading and writing in a conversation", async () => {
   const { chat, model, direct, wake, expectRequests } = await start();
   const thread = `/v1/threads/${direct.id}`;
   const [pins, limits] = [`GET ${thread}/pins`, `GET ${thread}/limits`];
-  const partner = ["GET /v1/users/ben/presence", "GET /v1/users?ids=ben"];
+  const partner = ["GET /v1/users/ben/presence", "GET /v1/users?ids=ben&presence=false"];
   const loaded = (limitsRevision: string) =>
     vi.waitFor(() => expect(chat.threads.value.get(direct.id)).toMatchObject({ hasLoadedPins: true, limitsRevision }));
   await wake();

@@ -86,6 +86,7 @@ struct Item<'a> {
     id: MessageId,
     kind: Kind,
     thread_id: ThreadId,
+    /// In an item of the kind `reaction`, its `reactions` contain only that reaction.
     message: MessageView<'a>,
     /// The sender of the message, or the user who reacted. Display `author` instead if it is present.
     by: &'a UserId,

@@ -12,7 +12,7 @@ use crate::parse::read::request;
 use crate::parse::values::{Bounded, Change, Picture, Time};
 use crate::routes::etag::{self, IF_MATCH};
 use crate::routes::operation::{
-    Operation, PROGRAM_READ, Parameter, Programs, Shape, UNCHANGED, Verb, WRITE, body, success,
+    Operation, PROGRAM_READ, Parameter, Programs, Shape, UNCHANGED, Verb, WRITE, body, parameter, success,
 };
 use crate::routes::respond::{json_tagged_by, json_updated};
 use crate::routing::on;
@@ -45,12 +45,18 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         tag: "users",
         summary: "Retrieve multiple users",
         about: "Returns the users in the order requested. Users who have never signed in are omitted.",
-        query: &[Parameter {
-            name: "ids",
-            about: "Up to 100 user ids, separated by commas.",
-            shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": USER_IDS })),
-            is_required: true,
-        }],
+        query: &[
+            Parameter {
+                name: "ids",
+                about: "Up to 100 user ids, separated by commas.",
+                shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": USER_IDS })),
+                is_required: true,
+            },
+            parameter::<bool>(
+                "presence",
+                "If false, `last_active_at` is null, and the request costs much less. The default is true.",
+            ),
+        ],
         successes: &[success::<Users>(200, "The users."), UNCHANGED],
         ..PROGRAM_READ
     },
@@ -169,8 +175,12 @@ pub(crate) async fn several(
         }
     });
     let ids = params.required("ids", ids);
-    let ids = params.finish_with(ids)?;
-    let seen = profiles::several(state.actor(&viewer), &ids, state.now()).await?;
+    let presence = params.take("presence", |text| text.parse::<bool>().map_err(|_| "must be true or false".into()));
+    let (ids, actor) = (params.finish_with(ids)?, state.actor(&viewer));
+    let seen = match presence {
+        Some(false) => profiles::without_presence(actor, &ids).await?,
+        _ => profiles::several(actor, &ids, state.now()).await?,
+    };
     let users: Vec<UserView> = seen.iter().map(view).collect();
     let size = 16 + users.iter().map(UserView::size_hint).sum::<usize>();
     let tagged: Vec<UserView> = seen.iter().map(tagged_view).collect();

@@ -7,7 +7,7 @@
 use super::{CALM, GRACE};
 use crate::registry::{Connections, RENEWAL};
 use messenger_proto::ephemeral::{Presence, PresenceStatus};
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::{Millis, ThreadId, UserId};
 use std::time::Instant;
 
 /// The most connections from which a user's status is derived.
@@ -34,6 +34,9 @@ pub(super) struct Person {
     pub(super) told_at: Option<Instant>,
     /// A node may have missed that the user went offline, so that is published again if no connection appears.
     pub(super) must_repeat: bool,
+    /// The threads that have received a change, in order of id. `None` once a listener of any thread may display the user as present.
+    /// Every change is then published to all of them.
+    pub(super) reached: Option<Vec<ThreadId>>,
     reported: Reported,
 }
 
@@ -46,6 +49,7 @@ impl Person {
             told: Some(told),
             told_at: None,
             must_repeat: false,
+            reached: (told == PresenceStatus::Offline).then(Vec::new),
             reported: Reported::Nothing,
         }
     }

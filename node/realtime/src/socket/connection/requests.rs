@@ -209,13 +209,14 @@ impl Connection {
         // Later lookups follow a change of blocks or privacy settings on a live connection.
         let priority = crate::turns::priority(greeting > 1);
         let (user, prefetched) = (self.identity.user.clone(), self.hints.prefetch.end());
-        let lookup = greeting::greet(self.node.clone(), user, threads, prefetched, priority);
+        let lookup = greeting::greet(self.node.clone(), user, self.presence_scope(threads), prefetched, priority);
         self.work.push(Box::pin(async move { Done::Greeted(greeting, lookup.await) }));
     }
 
     /// Looks up the users whom a partial lookup omitted.
     pub(super) fn complete_greeting(&mut self, greeting: u32) {
-        let lookup = greeting::complete(self.node.clone(), self.identity.user.clone(), self.presence_threads());
+        let scope = self.presence_scope(self.presence_threads());
+        let lookup = greeting::complete(self.node.clone(), self.identity.user.clone(), scope);
         self.work.push(Box::pin(async move { Done::Completed(greeting, lookup.await) }));
     }
 

@@ -5,11 +5,15 @@
 //! Invariants: nothing starts before `caught_up`, so watching never delays it.
 
 use super::Connection;
+use crate::presence::contacts::Contacts;
+use crate::presence::greeting::Scope;
 use crate::socket::inbound::RequestId;
 use crate::socket::watched::{self, Watched};
 use messenger_admission::rates::Class;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 impl Connection {
     /// Limits the connection's activity to the threads that it watches, which lets it skip the dormant ones.
@@ -55,8 +59,19 @@ impl Connection {
         }
     }
 
-    /// Looks up the members of the threads that the client has started to watch.
+    /// Prepares a lookup of the members of `threads`.
+    pub(super) fn presence_scope(&mut self, threads: Vec<ThreadId>) -> Scope {
+        let subscribes = !threads.is_empty() && self.node.router().has(Feature::Dormancy);
+        let create = || Contacts::new(self.node.hub().clone(), Arc::clone(&self.mailbox));
+        let lookup = self.watched.as_mut().filter(|_| subscribes).map(|watched| watched.begin_lookup(&threads, create));
+        Scope { threads, lookup }
+    }
+
+    /// Looks up the members of the threads that the client has started to watch, or whose members may have changed.
     pub(super) fn greet_watched(&mut self) {
+        if let Some(watched) = &mut self.watched {
+            watched.note_changed(&self.session.take_changed());
+        }
         let Some(watched) = self.watched.as_mut().filter(|_| self.hints.is_open()) else { return };
         let mut threads = watched.take_ungreeted(&self.session);
         threads.retain(|thread| self.session.hears(*thread) && !self.session.is_channel(*thread));

@@ -21,7 +21,7 @@ use crate::files::assets;
 use crate::users::names::Username;
 use crate::{threads, users};
 use messenger_proto::asset::AssetId;
-use messenger_proto::ephemeral::{Presence, PresenceStatus};
+use messenger_proto::ephemeral::{AskPresence, Presence, PresenceStatus};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::COMPARED_THREADS_MAX;
@@ -147,6 +147,24 @@ pub async fn several(actor: Actor<'_>, users: &[UserId], now: Millis) -> Result<
     Ok(users.iter().filter_map(|user| found.get(user).cloned()).collect())
 }
 
+/// As [`several`], but without presence, which costs most of that call.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn without_presence(actor: Actor<'_>, users: &[UserId]) -> Result<Vec<SeenUser>, Refusal> {
+    let users = actor.visible(users).await?;
+    let query = |users| ProfilesQuery { users, viewer: actor.identity.user.clone(), threads: Vec::new() };
+    let mut found = HashMap::with_capacity(users.len());
+    for answer in actor.router.ask_grouped(users.to_vec(), Slot::of_user, query, actor.deadline).await {
+        found.extend(answer?.users.into_iter().map(|shown| (shown.user, shown.profile)));
+    }
+    let seen = |user: &UserId| {
+        let profile = found.get(user)?.clone();
+        Some(SeenUser { user: user.clone(), profile, last_active_at: None, status: None })
+    };
+    Ok(users.iter().filter_map(seen).collect())
+}
+
 /// What decides on the actor's side whose presence it is shown.
 #[derive(Default)]
 struct Viewer {
@@ -171,7 +189,7 @@ impl Viewer {
 /// last, which does not reveal a hidden online status.
 async fn presences(actor: Actor<'_>, users: Vec<UserId>, published: bool) -> HashMap<UserId, Presence> {
     let until = actor.deadline.min(Instant::now() + PRESENCE_TIME);
-    let groups = actor.router.presence_of(users, published, until).await;
+    let groups = actor.router.presence_of(AskPresence { users, published, is_subscribed: false }, until).await;
     groups
         .into_iter()
         .filter_map(|group| group.result.ok())

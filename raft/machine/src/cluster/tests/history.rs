@@ -136,3 +136,26 @@ fn jobs_wait_from_the_start_of_a_timeline_until_its_confirmation() {
         assert_eq!(counts(&shard, THREAD_RETENTION), (offered, 1), "{timeline}, {confirmed}");
     }
 }
+
+#[test]
+fn a_new_timeline_deletes_the_copied_rows_of_dormant_threads_in_steps() {
+    use crate::engine::rows::dormant_summary::DormantSummaryKey;
+    use crate::threads::dormant_index::SWEPT_SUMMARIES;
+    use crate::threads::tests::changed_threads::{copy, membership};
+    use messenger_proto::dormancy::{DormantCopy, StoreDormant};
+
+    let mut shard = group();
+    let stamp = |run, timeline| HistoryStamp { run: Millis(run), timeline: Millis(timeline), confirmed: Millis(0) };
+    enter(&mut shard, stamp(1, 0));
+    for number in 0..=SWEPT_SUMMARIES {
+        shard.run(membership(number, 1, true).into()).unwrap();
+    }
+    let with_text = |number| DormantCopy { summary: Some("text".into()), ..copy(number, 1, "phone", None) };
+    shard.run(StoreDormant { history: 1, copies: (0..=SWEPT_SUMMARIES).map(with_text).collect() }.into()).unwrap();
+    let left = [stamp(2, 0), stamp(3, 3), stamp(3, 3)].map(|stamp| {
+        enter(&mut shard, stamp);
+        let row = crate::engine::rows::expect(&shard.tables, &crate::engine::rows::shard::ShardKey).unwrap();
+        (properties::family::<DormantSummaryKey>(&shard.tables).len(), row.summaries_from.is_some())
+    });
+    assert_eq!(left, [(SWEPT_SUMMARIES + 1, false), (1, true), (0, false)]);
+}

@@ -170,6 +170,9 @@ families! {
     users::export::ExportKey => Prefix, // one per user that asked for an export
     threads::recent_thread::RecentThreadKey => Prefix, // one per thread of a user who is or was a service account
     threads::dormant_summary::DormantSummaryKey => Prefix, // one per dormant thread and device of a member, up to 8 devices
+    threads::changed_threads::ChangedThreadsKey => Prefix, // one per user who has had a dormant thread
+    threads::dormant_listing::DormantListingKey => Prefix, // one per dormant thread in a member's list
+    threads::dormant_unread::DormantUnreadKey => Prefix, // one per dormant thread that a member has not read
     devices::private_data::PrivateDataKey => Prefix, // one per entry that a user's devices keep for each other, 256 MiB of a user at most
     devices::private_data_size::PrivateDataSizeKey => Prefix, // one per user with such entries
     notifications::push_target::PushTargetKey => Prefix, // one per device that is reached without a connection, 64 of a user at most

@@ -64,6 +64,8 @@ messenger_proto::wire_struct! {
         11 => members_from: Bytes,
         /// The run and the timeline of the last change; see [`crate::history`].
         12 [Timelines] => history: Option<HistoryStamp>,
+        /// The key from which the copied rows of dormant threads may be from an earlier timeline, until all of those are deleted.
+        13 [Dormancy] => summaries_from: Option<Bytes>,
         /// Threads and versions count from above this number, because another timeline may have used the lower ones.
         95 => ahead: u64,
         /// The backup that the shard began with, if it did.
@@ -127,6 +129,7 @@ mod tests {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
                 members_from: usernames_from.clone(), usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
                 keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead, has_cold: ahead > 9,
+                summaries_from: has_webhooks.then_some(ALL_INDEXED),
                 history: has_webhooks.then_some(HistoryStamp { run: last, timeline: last, confirmed: last }),
             });
         }

@@ -29,6 +29,7 @@ use bytes::Bytes;
 use messenger_proto::activity::{ActivityItem, ActivityItems, ActivityItemsQuery, ActivityKind};
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId};
 use messenger_proto::limits::{PAGE_BYTES_MAX, PAGE_MAX};
+use messenger_proto::model::{Message, Reaction};
 use messenger_proto::weight;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -49,6 +50,13 @@ enum Source {
 struct Reader<'a> {
     view: View<'a>,
     read: Option<LastMessage>,
+}
+
+/// A message and, separately, its reactions. An item has only its own reaction, because a message can have a thousand.
+struct Reacted {
+    seq: Seq,
+    message: Message,
+    reactions: Vec<Reaction>,
 }
 
 /// The newest items found so far.
@@ -187,7 +195,7 @@ impl Page<'_> {
         if let Some(before) = self.query.before {
             range.to = key(before).encode();
         }
-        let scan_start = self.examined;
+        let (scan_start, mut reacted) = (self.examined, None);
         rows::scan::<ActivityKey>(view.tables, &range, Direction::Backward, |ActivityKey { id, .. }, row| {
             if self.is_below_floor(id) {
                 return Ok(Break(()));
@@ -195,10 +203,10 @@ impl Page<'_> {
             let listed = rows::decode::<ActivityKey>(Bytes::copy_from_slice(row))?;
             let key = MessageKey { thread, seq: listed.seq };
             if view.member.sees(key.seq) {
-                match (cold::optional(view.tables, rows::expect(view.tables, &key))?, feed) {
-                    (Some(row), Feed::Reactions(_)) => self.add_reaction(view, (id, listed), row)?,
-                    (Some(row), _) => self.add_message(reader, key, row)?,
-                    (None, _) => self.partial = true,
+                if matches!(feed, Feed::Reactions(_)) {
+                    self.add_reaction(view, (id, listed), &mut reacted)?;
+                } else if let Some(row) = self.read(view, key)? {
+                    self.add_message(reader, key, row)?;
                 }
             }
             Ok(self.count_row(scan_start, id))
@@ -272,20 +280,37 @@ impl Page<'_> {
         Ok(())
     }
 
-    /// Adds a reaction, if the viewer sees it on its message.
+    /// Reads a message. If its block of cold history is unavailable, the page becomes partial.
+    fn read(&mut self, view: &View<'_>, key: MessageKey) -> Result<Option<MessageRow>, TableError> {
+        let row = cold::optional(view.tables, rows::expect(view.tables, &key))?;
+        self.partial |= row.is_none();
+        Ok(row)
+    }
+
+    /// Adds a reaction, if the viewer sees it on its message. `last` keeps that message for the next reaction.
     fn add_reaction(
         &mut self,
         view: &View<'_>,
         (id, listed): (MessageId, ActivityRow),
-        row: MessageRow,
+        last: &mut Option<Reacted>,
     ) -> Result<(), TableError> {
         let ActivityRow { seq, by: Some(by), emoji: Some(emoji) } = listed else { return Ok(()) };
-        if disappear::is_over(row.expires_at, self.now) || view.visibility.hides(view.tables, &row.meta.sender, seq)? {
-            return Ok(());
+        if last.as_ref().is_none_or(|last| last.seq != seq) {
+            let key = MessageKey { thread: view.id, seq };
+            let Some(row) = self.read(view, key)? else { return Ok(()) };
+            if disappear::is_over(row.expires_at, self.now)
+                || view.visibility.hides(view.tables, &row.meta.sender, seq)?
+            {
+                return Ok(());
+            }
+            let mut message = view.message(Some(&self.query.device), key, row)?;
+            *last = Some(Reacted { seq, reactions: std::mem::take(&mut message.reactions), message });
         }
-        let message = view.message(Some(&self.query.device), MessageKey { thread: view.id, seq }, row)?;
-        if message.reactions.iter().any(|reaction| reaction.emoji == emoji && reaction.by.contains(&by)) {
-            let unread = self.query.seen < Some(id);
+        let Some(Reacted { message, reactions, .. }) = last else { return Ok(()) };
+        let mut users = reactions.iter().filter(|reaction| reaction.emoji == emoji).flat_map(Reaction::with_times);
+        if let Some((_, at)) = users.find(|(user, _)| **user == by) {
+            let reactions = vec![Reaction { emoji: emoji.clone(), by: vec![by.clone()], at: Vec::from_iter(at) }];
+            let (message, unread) = (Message { reactions, ..message.clone() }, self.query.seen < Some(id));
             self.insert(ActivityItem { id, kind: ActivityKind::Reaction, message, by, emoji: Some(emoji), unread });
         }
         Ok(())

@@ -8,21 +8,18 @@ use crate::cold::gaps;
 use crate::engine::memo::{self, ThreadReads};
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::memo::CaughtUp;
-use messenger_proto::ids::{MessageId, Millis, ThreadId};
+use messenger_proto::ids::{MessageId, Millis};
 use messenger_proto::query::{ResumeFrom, ResumeQuery, ResumedThread};
 use messenger_proto::slot::Slot;
 
 /// Stands for a device that presents no `last_seen`, and is later than any time.
-pub(crate) const NO_LAST_SEEN: Millis = Millis(u64::MAX);
+const NO_LAST_SEEN: Millis = Millis(u64::MAX);
 
 /// The time from which `last_seen` places the device in the thread. `None` if it may name an exact position.
-pub(crate) fn seen_at(last_seen: Option<MessageId>, thread: ThreadId) -> Option<Millis> {
-    let is_exact = last_seen.is_some_and(|id| id.slot() == Slot::of_thread(thread));
-    (!is_exact).then(|| last_seen.map_or(NO_LAST_SEEN, MessageId::created_at))
-}
-
 fn seen_at_of(query: &ResumeQuery, from: &ResumeFrom) -> Option<Millis> {
-    seen_at(query.last_seen, from.thread).filter(|_| from.position.is_none())
+    let is_exact =
+        from.position.is_some() || query.last_seen.is_some_and(|id| id.slot() == Slot::of_thread(from.thread));
+    (!is_exact).then(|| query.last_seen.map_or(NO_LAST_SEEN, MessageId::created_at))
 }
 
 /// Whether a resume was empty and complete, and stays so until a row of the thread is written.

@@ -223,3 +223,22 @@ fn the_unread_view_has_the_first_messages_that_count_and_keeps_its_order() {
     shard.run(read("bob", last)).unwrap();
     assert_eq!(places(&shard, None), [pair]);
 }
+
+#[test]
+fn the_message_of_a_reaction_has_only_that_reaction() {
+    let mut shard = world();
+    let [first, second] = [(); 2].map(|()| say(&mut shard, "bob", Audience::default()));
+    let added = [("ann", first, "a"), ("cid", first, "a"), ("cid", second, "b"), ("cid", first, "c")];
+    for (name, id, emoji) in added {
+        shard.run(react(name, id, emoji, true)).unwrap();
+    }
+    let found = items(&shard, ActivityFilter::default());
+    assert_eq!(found.len(), added.len());
+    for (item, (name, id, emoji)) in found.iter().rev().zip(added) {
+        let [reaction] = &item.message.reactions[..] else { panic!("{item:?} has other reactions") };
+        assert_eq!(
+            (item.message.id, reaction.emoji.as_str(), &reaction.by, reaction.at.len()),
+            (id, emoji, &users(&[name]), 1)
+        );
+    }
+}

@@ -6,10 +6,13 @@
 pub mod ban;
 pub mod ban_count;
 pub mod begun_thread;
+pub mod changed_threads;
 pub mod cluster_limits;
 pub mod departure;
+pub mod dormant_listing;
 pub mod dormant_member;
 pub mod dormant_summary;
+pub mod dormant_unread;
 pub mod former_thread;
 pub mod head;
 pub mod last_post;

@@ -7,7 +7,7 @@
 
 use crate::engine::rows::key::row_key;
 use messenger_proto::dormancy::{CaughtUpDevice, ThreadOverview};
-use messenger_proto::ids::{Millis, Seq, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, MessageId, Millis, Seq, ThreadId, UserId};
 
 row_key! {
     pub struct UserThreadKey[0x30, slot(user)] => UserThreadRow { user: UserId, thread: ThreadId }
@@ -50,10 +50,14 @@ impl UserThreadRow {
         !(self.requested || self.channel)
     }
 
-    /// The thread's state, if it is dormant in this history. The entries of a service account are also read from copies that no
-    /// mark updates, so its threads are never dormant.
+    /// The thread's state, if it is dormant in this history.
     pub(crate) fn dormant_in(&self, history: u64) -> Option<&DormantState> {
-        self.dormant.as_deref().filter(|state| state.history == history && self.active_at.is_none())
+        self.dormant.as_deref().filter(|state| state.history == history)
+    }
+
+    /// Whether a resume of the thread would return nothing to a device that presents `last_seen`.
+    pub(crate) fn is_caught_up(&self, history: u64, device: &DeviceId, last_seen: Option<MessageId>) -> bool {
+        self.dormant_in(history).is_some_and(|state| state.devices.iter().any(|known| known.covers(device, last_seen)))
     }
 }
 

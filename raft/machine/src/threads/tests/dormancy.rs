@@ -26,11 +26,11 @@ const HISTORY: u64 = 7;
 const LATEST: Millis = Millis(MessageId::MS_MAX);
 const ACTIVE_MS: u64 = 60_000;
 
-fn ask<Q: ShardQuery>(shard: &Shard, query: Q) -> Q::Answer {
+pub(super) fn ask<Q: ShardQuery>(shard: &Shard, query: Q) -> Q::Answer {
     Q::answer_in(shard.ask(&query.into()).unwrap()).unwrap()
 }
 
-fn new_shard() -> Shard {
+pub(super) fn new_shard() -> Shard {
     Shard { version: Feature::Dormancy.version(), ..Shard::new() }
 }
 
@@ -315,4 +315,17 @@ fn the_resume_after_a_mark_has_the_reply_threads_that_the_user_has_changed() {
             .collect()
     };
     assert_eq!((changed("bob"), changed("cid")), (vec![(root, true)], Vec::new()));
+}
+
+#[test]
+fn the_thread_of_the_last_seen_message_becomes_dormant_but_not_for_an_earlier_message() {
+    let mut shard = group();
+    let [earlier, last] = [2, 3].map(|client_seq| Some(shard.send(GROUP, "ann", client_seq).id));
+    let behind = prepare(&mut shard, "bob", "phone", earlier);
+    assert_eq!(behind, StoreDormant { history: HISTORY, copies: Vec::new() }.into());
+    let store = prepare(&mut shard, "bob", "phone", last);
+    shard.run(store).unwrap();
+    let visits = [earlier, last]
+        .map(|last_seen| is_visited(&shard, "bob", "phone", OmitDormant { history: HISTORY, last_seen }));
+    assert_eq!(visits, [true, false]);
 }

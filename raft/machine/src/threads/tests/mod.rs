@@ -1,5 +1,6 @@
 //! Tests of threads: creation, members, roles, invites and the thread list.
 
+pub(crate) mod changed_threads;
 mod dormancy;
 pub(crate) mod group_admin;
 pub(crate) mod inbox;

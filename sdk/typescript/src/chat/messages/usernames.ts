@@ -73,7 +73,8 @@ class Lookup {
     const { api, people } = this.engine;
     const unknown = [...this.members].filter((user) => !people.known.has(user));
     while (unknown.length > 0) {
-      const page = await api.get("/v1/users", { query: { ids: unknown.splice(0, PAGE).join(",") }, signal: this.signal });
+      const query = { ids: unknown.splice(0, PAGE).join(","), presence: false };
+      const page = await api.get("/v1/users", { query, signal: this.signal });
       await people.keep(page.users.map(personOf));
     }
   }

@@ -45,5 +45,5 @@ test("the profiles that are wanted during a hold are requested together", async 
   people.want(["ann", "ben"], true);
   release();
   await vi.runAllTimersAsync();
-  expect(get.mock.calls).toEqual([["/v1/users", { query: { ids: "ben,ann" } }]]);
+  expect(get.mock.calls).toEqual([["/v1/users", { query: { ids: "ben,ann", presence: false } }]]);
 });

@@ -340,7 +340,7 @@ impl Document {
     ) -> Result<(), Broken> {
         let new: Vec<UserId> = users.filter(|user| named.insert((*user).clone())).cloned().collect();
         for some in new.chunks(PROFILES_MAX) {
-            for SeenUser { user, profile, .. } in &profiles::several(source.actor(), some, source.state.now()).await? {
+            for SeenUser { user, profile, .. } in &profiles::without_presence(source.actor(), some).await? {
                 let [username, display_name] =
                     [&profile.username, &profile.display_name].map(|name| name.as_ref().map(|it| &*it.text));
                 if username.or(display_name).is_some() {

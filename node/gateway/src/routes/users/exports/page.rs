@@ -52,7 +52,7 @@ impl Names {
         let new: Vec<UserId> = users.into_iter().filter(|user| !self.0.contains_key(*user)).cloned().collect();
         self.0.extend(new.iter().map(|user| (user.clone(), user.to_string())));
         for some in new.chunks(PROFILES_MAX) {
-            for SeenUser { user, profile, .. } in profiles::several(state.actor(who), some, state.now()).await? {
+            for SeenUser { user, profile, .. } in profiles::without_presence(state.actor(who), some).await? {
                 if let Some(name) = profile.display_name.as_ref().or(profile.username.as_ref()) {
                     self.0.insert(user, name.text.clone());
                 }

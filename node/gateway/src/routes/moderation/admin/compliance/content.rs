@@ -135,7 +135,7 @@ impl Writer<'_> {
         }
         users.retain(|user| !self.names.contains_key(user));
         for some in users.chunks(PROFILES_MAX) {
-            let found = profiles::several(self.source.actor(), some, self.source.state.now()).await?;
+            let found = profiles::without_presence(self.source.actor(), some).await?;
             for SeenUser { user, profile, .. } in found {
                 let username = profile.username.map(|name| name.text);
                 let names = Names { username, display_name: profile.display_name.map(|name| name.text) };
