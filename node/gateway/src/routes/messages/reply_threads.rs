@@ -74,7 +74,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "listFollowedReplyThreads",
         tag: "messages",
         summary: "List the reply threads that you follow",
-        about: "Returns reply threads from all your threads, latest reply first. In each thread, only the 200 newest \
+        about: "Returns reply threads from all your threads, latest reply first. In each thread, only the 2,000 newest \
             roots that you have followed are considered.",
         query: &[LIMIT, parameter::<MessageId>("before", "The `last_reply_id` of the last item of the previous page.")],
         successes: &[success::<Page>(200, "A page of reply threads.")],
