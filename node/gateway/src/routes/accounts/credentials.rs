@@ -75,7 +75,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "changePassword",
         tag: "accounts",
         summary: "Change your password",
-        about: "Signs out all your other devices and revokes the access of apps. API keys stay valid.",
+        about: "Signs out all your other devices, and ends the access of apps and the credentials that your sessions created.",
         body: body::<PasswordChange>(
             || example!({ "current_password": "correct horse battery", "new_password": "staple battery horse" }),
         ),
