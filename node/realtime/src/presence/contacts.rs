@@ -60,9 +60,9 @@ impl Contacts {
 
     /// Ends the lookups that none of the watched threads needs.
     pub(crate) fn keep_for(&self, watched: &[ThreadId]) {
-        let (mut state, mut uncovered) = (self.lock(), BTreeSet::from_iter(watched));
+        let (mut state, mut uncovered) = (self.lock(), watched.iter().copied().collect::<BTreeSet<_>>());
         state.lookups.reverse();
-        state.lookups.retain(|found| found.threads.iter().filter(|thread| uncovered.remove(thread)).count() > 0);
+        state.lookups.retain(|found| found.threads.iter().filter(|thread| uncovered.remove(*thread)).count() > 0);
         state.lookups.reverse();
         self.unsubscribe_unused(&mut state);
     }
