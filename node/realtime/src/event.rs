@@ -128,7 +128,7 @@ pub struct EphemeralFrame {
     pub away: Vec<UserId>,
     /// Of [`EphemeralKind::Blocked`]: the version of the list of the session's own user that says so.
     pub version: u64,
-    /// Of [`EphemeralKind::Typing`]: the user stopped.
+    /// The user has stopped typing, or is offline.
     pub stops: bool,
 }
 

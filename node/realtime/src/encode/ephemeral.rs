@@ -7,7 +7,7 @@ use super::members;
 use crate::event::{EphemeralFrame, EphemeralKind};
 use messenger_base::api::frames::{PresenceFrame, TypingFrame};
 use messenger_base::api::view::PresenceView;
-use messenger_proto::ephemeral::{Presence, Typing};
+use messenger_proto::ephemeral::{Presence, PresenceStatus, Typing};
 use messenger_proto::limits::TYPING_TTL;
 
 /// A member types, or stopped.
@@ -25,5 +25,6 @@ pub fn typing(typing: &Typing) -> EphemeralFrame {
 pub fn presence(presence: &Presence) -> EphemeralFrame {
     let body = members(&PresenceFrame { user_id: &presence.user, presence: PresenceView::of(presence) });
     let (from, kind) = (presence.user.clone(), EphemeralKind::Presence);
-    EphemeralFrame { from, kind, body, away: Vec::new(), version: 0, stops: false }
+    let stops = presence.status == PresenceStatus::Offline;
+    EphemeralFrame { from, kind, body, away: Vec::new(), version: 0, stops }
 }

@@ -32,8 +32,9 @@ pub(crate) struct Lookup {
 
 #[derive(Default)]
 struct State {
-    /// Oldest first. Each has a watched thread that no later one covers, so there are no more than watched threads.
+    /// Oldest first. Each finished one has a watched thread that no later one covers, so there are no more than watched threads.
     lookups: Vec<Found>,
+    watched: Vec<ThreadId>,
     started: u64,
     subscribed: BTreeSet<UserId>,
 }
@@ -41,12 +42,14 @@ struct State {
 struct Found {
     number: u64,
     threads: Vec<ThreadId>,
-    users: Vec<UserId>,
+    /// `None` until the lookup has read the members.
+    users: Option<Vec<UserId>>,
 }
 
 impl Contacts {
-    pub(crate) fn new(hub: Hub, mailbox: Arc<Mailbox>) -> Arc<Self> {
-        Arc::new(Self { hub, mailbox, state: Mutex::default() })
+    pub(crate) fn new(hub: Hub, mailbox: Arc<Mailbox>, watched: &[ThreadId]) -> Arc<Self> {
+        let state = Mutex::new(State { watched: watched.to_vec(), ..State::default() });
+        Arc::new(Self { hub, mailbox, state })
     }
 
     /// Registers a lookup before it reads the members, so that a change of its threads from now on cancels it.
@@ -54,17 +57,25 @@ impl Contacts {
         let mut state = self.lock();
         state.started += 1;
         let number = state.started;
-        state.lookups.push(Found { number, threads: threads.to_vec(), users: Vec::new() });
+        state.lookups.push(Found { number, threads: threads.to_vec(), users: None });
         Lookup { contacts: Arc::clone(self), number }
     }
 
-    /// Ends the lookups that none of the watched threads needs.
-    pub(crate) fn keep_for(&self, watched: &[ThreadId]) {
-        let (mut state, mut uncovered) = (self.lock(), watched.iter().copied().collect::<BTreeSet<_>>());
+    /// Replaces the watched threads, and ends the lookups that none of them needs.
+    pub(crate) fn watch(&self, threads: &[ThreadId]) {
+        let mut state = self.lock();
+        state.watched = threads.to_vec();
+        self.end_unneeded(&mut state);
+    }
+
+    fn end_unneeded(&self, state: &mut State) {
+        let mut uncovered: BTreeSet<ThreadId> = state.watched.iter().copied().collect();
         state.lookups.reverse();
-        state.lookups.retain(|found| found.threads.iter().filter(|thread| uncovered.remove(*thread)).count() > 0);
+        state.lookups.retain(|found| {
+            found.users.is_none() || found.threads.iter().filter(|thread| uncovered.remove(*thread)).count() > 0
+        });
         state.lookups.reverse();
-        self.unsubscribe_unused(&mut state);
+        self.unsubscribe_unused(state);
     }
 
     /// Ends the lookups that cover any of these threads, and returns all of their threads.
@@ -77,7 +88,7 @@ impl Contacts {
     }
 
     fn unsubscribe_unused(&self, state: &mut State) {
-        let used: BTreeSet<&UserId> = state.lookups.iter().flat_map(|found| &found.users).collect();
+        let used: BTreeSet<&UserId> = state.lookups.iter().flat_map(|found| found.users.iter().flatten()).collect();
         let unused: Vec<UserId> = state.subscribed.extract_if(.., |user| !used.contains(user)).collect();
         self.hub.forget(unused.into_iter().map(Topic::Presence), &self.mailbox);
     }
@@ -106,10 +117,18 @@ impl Lookup {
         let found = state.lookups.iter_mut().find(|found| fits && found.number == self.number);
         let mut topics = Vec::new();
         if let Some(found) = found {
-            found.users = users.iter().cloned().collect();
+            found.users = Some(users.iter().cloned().collect());
             topics.extend(users.iter().cloned().map(Topic::Presence));
             state.subscribed.extend(users.iter().cloned());
         }
-        (topics.len() == users.len(), hub.subscribe(topics, mailbox))
+        let subscribed = (topics.len() == users.len(), hub.subscribe(topics, mailbox));
+        self.contacts.end_unneeded(&mut state);
+        subscribed
+    }
+}
+
+impl Drop for Lookup {
+    fn drop(&mut self) {
+        self.contacts.lock().lookups.retain(|found| found.number != self.number || found.users.is_some());
     }
 }

@@ -43,6 +43,9 @@ pub(crate) struct Found {
     /// Those who are online or away, among the members of its threads; `None` when the user hides, and so is shown nobody's
     /// presence.
     pub(crate) present: Option<Vec<Presence>>,
+    /// The other members whose shards have responded. It is set only if the connection subscribes to them, because it can miss a change
+    /// between two subscriptions.
+    pub(crate) absent: Vec<UserId>,
     /// Whether users may be missing because a shard did not respond.
     pub(crate) is_partial: bool,
 }
@@ -143,7 +146,7 @@ async fn look(
         None => Box::pin(own_settings(node, user)).await.map(|(hides, away)| (None, hides, away))?,
     };
     if hides {
-        return Ok(Found { away, present: None, is_partial: false });
+        return Ok(Found { away, present: None, absent: Vec::new(), is_partial: false });
     }
     let contacts = match contacts {
         Some(contacts) => contacts,
@@ -162,6 +165,8 @@ async fn look(
     let asked_at = Instant::now();
     let ask = AskPresence { users: shards.into_values().flatten().collect(), published: false, is_subscribed };
     let groups = node.router().presence_of(ask, asked_at + DEADLINE).await;
+    let responded = groups.iter().filter(|group| lookup.is_some() && group.result.is_ok());
+    let mut absent: BTreeSet<UserId> = responded.flat_map(|group| group.keys.clone()).collect();
     let answers = groups.into_iter().map(|group| (group.shard, group.result)).collect();
     let (mut online, mut users) = (Vec::new(), BTreeMap::<ShardId, Vec<UserId>>::new());
     let is_shown = |of: &Presence| of.status != PresenceStatus::Offline && away.users.binary_search(&of.user).is_err();
@@ -180,9 +185,10 @@ async fn look(
     let mut present = Vec::new();
     for (shard, leadership, presence) in online.into_iter().filter(|(.., presence)| !hidden.contains(&presence.user)) {
         node.shown_users().hear(shard, leadership, &presence, true);
+        absent.remove(&presence.user);
         present.push(presence);
     }
-    Ok(Found { away, present: Some(present), is_partial: !whole })
+    Ok(Found { away, present: Some(present), absent: Vec::from_iter(absent), is_partial: !whole })
 }
 
 /// Returns whether the connection receives the later changes of all `contacts`, whether or not their threads are dormant.

@@ -27,6 +27,7 @@ use messenger_proto::ephemeral::{Ephemeral, Presence, PresenceAnswer, PresenceCa
 use messenger_proto::ids::{DeviceId, NodeId, ShardId, Term, UserId};
 use messenger_proto::limits::CONNECTED_DEVICES_MAX;
 use messenger_proto::meta::ClusterState;
+use messenger_proto::privacy::PresencePart;
 use messenger_proto::query::BlocksAnswer;
 use messenger_proto::rpc::{RegisterConnection, SessionCall, SessionOutcome};
 use messenger_proto::slot::Slot;
@@ -347,7 +348,9 @@ impl Shared {
         let reached = lock(&self.table).reached(due.shard, user).filter(|_| may_withhold);
         match audience(&self.router, user, reached, until).await {
             Ok(audience) => {
-                let threads = audience.omits_dormant.then_some(&audience.threads[..]);
+                // A user who hides the online status has no publication whose age could end the short wake.
+                let is_hidden = audience.hidden_part == Some(PresencePart::OnlineStatus);
+                let threads = (audience.omits_dormant && !is_hidden).then_some(&audience.threads[..]);
                 lock(&self.table).note_reached(due.shard, user, threads);
                 Some(audience)
             }

@@ -25,6 +25,7 @@ impl Session {
         };
         if shown {
             self.push(frame.body.clone());
+            self.note_shown(frame);
         }
         shown
     }

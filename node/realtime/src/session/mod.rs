@@ -75,9 +75,8 @@ pub struct Session {
     /// `caught_up` also waits for a step outside the session.
     is_held: bool,
     is_replay_acked: bool,
-    omits_dormant: bool,
-    /// See [`Session::take_changed`].
-    changed: Vec<ThreadId>,
+    /// Set if the index omits the dormant threads.
+    partial: Option<Box<dormant::Partial>>,
 }
 
 impl Session {
@@ -102,8 +101,7 @@ impl Session {
             began: false,
             is_held: false,
             is_replay_acked: false,
-            omits_dormant: false,
-            changed: Vec::new(),
+            partial: None,
         }
     }
 
@@ -337,6 +335,7 @@ impl Session {
             let seq = self.window.stamp_thread(thread, covers, None);
             cursor.last_frame = seq.0;
             self.frames.push(Frame { seq, body: FrameBody::Gap { thread, gap: gap.clone() } });
+            self.note_changed(thread);
         }
         for event in &resumed.events {
             let Some(cursor) = self.threads.get_mut(&thread) else { return };
@@ -425,7 +424,7 @@ impl Session {
 
     /// Threads that are no longer to be listened to.
     pub fn take_forget(&mut self) -> Vec<ThreadId> {
-        self.changed.extend(self.forget.iter().filter(|_| self.omits_dormant));
+        self.note_forgotten();
         std::mem::take(&mut self.forget)
     }
 

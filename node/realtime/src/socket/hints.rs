@@ -12,7 +12,7 @@ use crate::presence::greeting::{Found, MEMBERS_MAX};
 use crate::presence::prefetch::Prefetch;
 use crate::session::Session;
 use crate::{Realtime, encode};
-use messenger_proto::ephemeral::{Ephemeral, Typing};
+use messenger_proto::ephemeral::{Ephemeral, Presence, Typing};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::limits::TYPING_INTERVAL;
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,6 +77,15 @@ impl Greeting {
             && shown.len() > 2 * MEMBERS_MAX
         {
             *self = Self::Open;
+        }
+    }
+}
+
+/// Sends an offline status for those of some absent users whom the device displays as present.
+fn retract<'a>(session: &mut Session, absent: impl Iterator<Item = &'a UserId>) {
+    for user in absent {
+        if session.displays(user) {
+            session.show(&encode::presence(&Presence::unknown(user.clone())));
         }
     }
 }
@@ -148,6 +157,7 @@ impl Hints {
         for presence in present.iter().filter(|presence| !held.contains_key(&presence.user)) {
             session.show(&encode::presence(presence));
         }
+        retract(session, found.absent.iter().filter(|user| !held.contains_key(*user)));
         for frame in held.values() {
             session.show(frame);
         }
@@ -169,6 +179,7 @@ impl Hints {
             for presence in found.present.iter().flatten().filter(|presence| !shown.contains(&presence.user)) {
                 session.show(&encode::presence(presence));
             }
+            retract(session, found.absent.iter().filter(|user| !shown.contains(*user)));
             self.greeting = Greeting::Open;
         }
     }
@@ -187,7 +198,7 @@ impl Hints {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::ephemeral::{Presence, PresenceStatus};
+    use messenger_proto::ephemeral::PresenceStatus;
     use messenger_proto::ids::DeviceId;
     use messenger_proto::query::BlocksAnswer;
 
@@ -206,7 +217,7 @@ mod tests {
     }
 
     fn found(present: Option<Vec<Presence>>) -> Found {
-        Found { away: BlocksAnswer { users: Vec::new(), version: 0 }, present, is_partial: false }
+        Found { away: BlocksAnswer { users: Vec::new(), version: 0 }, present, absent: Vec::new(), is_partial: false }
     }
 
     fn session() -> Session {
@@ -215,6 +226,23 @@ mod tests {
 
     fn shown(session: &mut Session) -> Vec<String> {
         std::iter::from_fn(|| session.next_frame()).map(|frame| encode::text(&frame)).collect()
+    }
+
+    #[test]
+    fn a_later_lookup_retracts_only_the_users_whom_the_device_displays() {
+        let (mut hints, mut session) = (Hints::default(), session());
+        session.omit_dormant();
+        let greeting = hints.begin_greeting().unwrap();
+        let online = ["ann", "bob"].map(|user| presence(user, PresenceStatus::Online));
+        hints.greet(&mut session, greeting, found(Some(online.into())));
+        session.show(&change("bob", PresenceStatus::Offline));
+        assert_eq!(shown(&mut session).len(), 3);
+
+        let (greeting, absent) =
+            (hints.greet_again(), ["ann", "bob", "cid"].map(|user| UserId::new(user).unwrap()).into());
+        hints.greet(&mut session, greeting, Found { absent, ..found(Some(Vec::new())) });
+        let frames = shown(&mut session);
+        assert!(matches!(&frames[..], [frame] if frame.contains("ann") && frame.contains("offline")), "{frames:?}");
     }
 
     #[test]

@@ -9,6 +9,8 @@
 
 use super::replay::deadline;
 use super::work::Done;
+use crate::hub::Hub;
+use crate::mailbox::Mailbox;
 use crate::presence::contacts::{Contacts, Lookup};
 use crate::session::Session;
 use crate::{Realtime, turns};
@@ -50,16 +52,14 @@ impl Watched {
         self.unchecked.extend(added);
         self.threads = threads.iter().copied().collect();
         if let Some(contacts) = &self.contacts {
-            contacts.keep_for(&self.threads);
+            contacts.watch(&self.threads);
         }
     }
 
     /// Starts a lookup that subscribes to the members of some watched threads.
-    pub(super) fn begin_lookup(&mut self, threads: &[ThreadId], create: impl FnOnce() -> Arc<Contacts>) -> Lookup {
-        let contacts = self.contacts.get_or_insert_with(create);
-        let lookup = contacts.begin(threads);
-        contacts.keep_for(&self.threads);
-        lookup
+    pub(super) fn begin_lookup(&mut self, threads: &[ThreadId], hub: &Hub, mailbox: &Arc<Mailbox>) -> Lookup {
+        let create = || Contacts::new(hub.clone(), Arc::clone(mailbox), &self.threads);
+        self.contacts.get_or_insert_with(create).begin(threads)
     }
 
     /// Ends the subscriptions that depend on threads whose members may have changed, and schedules new lookups.

@@ -21,7 +21,7 @@ use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use crate::threads;
 use messenger_proto::command::SetBlock;
-use messenger_proto::ephemeral::{BlockChange, Ephemeral, Presence, PrivacyChange};
+use messenger_proto::ephemeral::{AskPresence, BlockChange, Ephemeral, Presence, PrivacyChange};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{DeviceId, UserId};
 use messenger_proto::keys::{DeleteDevice, DeviceInfo, DevicesQuery};
@@ -67,7 +67,7 @@ pub async fn presence(actor: Actor<'_>, user: UserId) -> Result<Presence, Refusa
         hidden_part = theirs.partly_hidden.first().map(|hidden| hidden.part);
     }
     let published = hidden_part == Some(PresencePart::OnlineStatus);
-    let ask = messenger_proto::ephemeral::AskPresence { users: vec![user.clone()], published, is_subscribed: false };
+    let ask = AskPresence { users: vec![user.clone()], published, is_subscribed: false };
     let group = actor.router.presence_of(ask, actor.deadline).await.pop();
     let found = group.map(|group| group.result).transpose()?.and_then(|answer| answer.people.into_iter().next());
     let unknown = Presence::unknown(user);

@@ -34,7 +34,7 @@ pub struct Audience {
     pub away: BlocksAnswer,
 }
 
-/// Returns the recipients of a user's status changes. If `required` is set, the result omits the user's dormant threads, except those.
+/// Returns the recipients of a user's status changes. If `required` is set, the result omits the dormant threads that are not in it.
 ///
 /// # Errors
 /// The shard's refusal.

@@ -116,7 +116,6 @@ impl Directory {
         let References { users, channels, groups, has_broadcast } = references;
         let groups = handles(actor, groups).await?;
         let users: Vec<UserId> = users.into_iter().collect();
-        // The time affects only presence, which is not used.
         let seen = if users.is_empty() { Vec::new() } else { profiles::without_presence(actor, &users).await? };
         let mut lookups = Vec::new();
         for id in channels {

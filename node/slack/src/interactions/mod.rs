@@ -79,7 +79,6 @@ impl Slack {
 
 /// A user's username, or the user id if there is none.
 pub(crate) async fn username(bot: Actor<'_>, user: &UserId) -> Result<String, Refusal> {
-    // The time affects only presence, which is not used.
     let seen = profiles::without_presence(bot, std::slice::from_ref(user)).await?.pop();
     Ok(seen.and_then(|seen| seen.profile.username).map_or_else(|| user.to_string(), |name| name.text))
 }

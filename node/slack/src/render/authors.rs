@@ -112,7 +112,6 @@ impl<'a> Authors<'a> {
         let senders: BTreeSet<UserId> = rendered.values().map(|message| message.sender.clone()).collect();
         let senders: Vec<UserId> = senders.into_iter().collect();
         for some in senders.chunks(PROFILES_MAX) {
-            // The time affects only presence, which is not used.
             for seen in profiles::without_presence(actor, some).await? {
                 if seen.profile.is_bot {
                     let profile = bot_profile(app, base_url, &seen.user, Some(&seen.profile));

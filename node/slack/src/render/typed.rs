@@ -47,7 +47,6 @@ pub(crate) async fn command_text(
     should_escape: bool,
 ) -> Result<String, Refusal> {
     let users = mention_text::audience_of(arguments).mentions;
-    // The time affects only presence, which is not used.
     let seen = if users.is_empty() { Vec::new() } else { profiles::without_presence(bot, &users).await? };
     let usernames = seen.into_iter().filter_map(|seen| Some((seen.user, seen.profile.username?.text))).collect();
     let form = if should_escape { Form::EscapedCommand } else { Form::PlainCommand };

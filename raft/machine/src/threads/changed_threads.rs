@@ -18,9 +18,9 @@ use messenger_proto::dormancy::{CaughtUpDevice, DORMANT_DEVICES_MAX};
 use messenger_proto::ids::{DeviceId, MessageId, ThreadId, UserId};
 use std::ops::ControlFlow;
 
-/// The most threads in a list. It bounds the row that each mark rewrites. Logs rely on it, so a change requires a new version.
+/// The most threads in a list. It bounds the row that each mark rewrites. Log replay depends on this value.
 pub(crate) const CHANGED_MAX: usize = 256;
-/// The index entries that one command may read in order to rebuild lists. Logs rely on it too.
+/// The index entries that one command may read in order to rebuild lists. Log replay depends on this value.
 pub(super) const REBUILD_ROWS_MAX: usize = list::LIST_MAX;
 
 /// Returns the user's lists, if a copy was stored in this history.

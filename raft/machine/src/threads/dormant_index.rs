@@ -34,7 +34,7 @@ use messenger_proto::unread::UnreadThread;
 use messenger_proto::wire::Wire;
 use std::collections::BTreeMap;
 
-/// The summary rows that one command deletes after a change of timeline. Logs rely on it, so a change requires a new version.
+/// The summary rows that one command deletes after a change of timeline. Log replay depends on this value.
 pub(crate) const SWEPT_SUMMARIES: usize = 1_024;
 
 fn summary_key(key: &UserThreadKey, device: &DeviceId) -> DormantSummaryKey {

@@ -1817,7 +1817,7 @@ export interface paths {
         put?: never;
         /**
          * Change your password
-         * @description Signs out all your other devices and revokes the access of apps. API keys stay valid.
+         * @description Signs out all your other devices, and ends the access of apps and the credentials that your sessions created.
          */
         post: operations["changePassword"];
         delete?: never;
@@ -3011,7 +3011,7 @@ export interface paths {
         };
         /**
          * List the reply threads that you follow
-         * @description Returns reply threads from all your threads, latest reply first. In each thread, only the 200 newest roots that you have followed are considered.
+         * @description Returns reply threads from all your threads, latest reply first. In each thread, only the 2,000 newest roots that you have followed are considered.
          */
         get: operations["listFollowedReplyThreads"];
         put?: never;
@@ -6903,6 +6903,7 @@ export interface components {
             /** @description Identifies the item. Use `message.id` to refer to its message. */
             id: components["schemas"]["MessageId"];
             kind: components["schemas"]["InboxKind"];
+            /** @description In an item of the kind `reaction`, its `reactions` contain only that reaction. */
             message: components["schemas"]["Message"];
             thread_id: components["schemas"]["ThreadId"];
             unread: boolean;
@@ -17786,6 +17787,8 @@ export interface operations {
             query: {
                 /** @description Up to 100 user ids, separated by commas. */
                 ids: string;
+                /** @description If false, `last_active_at` is null, and the request costs much less. The default is true. */
+                presence?: boolean;
             };
             header?: {
                 /** @description One or more `ETag` values that the client has cached. If one matches, the response is 304. */

@@ -5,7 +5,6 @@
 //! Invariants: nothing starts before `caught_up`, so watching never delays it.
 
 use super::Connection;
-use crate::presence::contacts::Contacts;
 use crate::presence::greeting::Scope;
 use crate::socket::inbound::RequestId;
 use crate::socket::watched::{self, Watched};
@@ -13,7 +12,6 @@ use messenger_admission::rates::Class;
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId};
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 impl Connection {
     /// Limits the connection's activity to the threads that it watches, which lets it skip the dormant ones.
@@ -62,8 +60,8 @@ impl Connection {
     /// Prepares a lookup of the members of `threads`.
     pub(super) fn presence_scope(&mut self, threads: Vec<ThreadId>) -> Scope {
         let subscribes = !threads.is_empty() && self.node.router().has(Feature::Dormancy);
-        let create = || Contacts::new(self.node.hub().clone(), Arc::clone(&self.mailbox));
-        let lookup = self.watched.as_mut().filter(|_| subscribes).map(|watched| watched.begin_lookup(&threads, create));
+        let watched = self.watched.as_mut().filter(|_| subscribes);
+        let lookup = watched.map(|watched| watched.begin_lookup(&threads, self.node.hub(), &self.mailbox));
         Scope { threads, lookup }
     }
 
