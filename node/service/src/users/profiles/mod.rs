@@ -155,7 +155,7 @@ pub async fn without_presence(actor: Actor<'_>, users: &[UserId]) -> Result<Vec<
     let users = actor.visible(users).await?;
     let query = |users| ProfilesQuery { users, viewer: actor.identity.user.clone(), threads: Vec::new() };
     let mut found = HashMap::with_capacity(users.len());
-    for answer in actor.router.ask_grouped(users.to_vec(), Slot::of_user, query, actor.deadline).await {
+    for answer in actor.router.ask_grouped(users.clone(), Slot::of_user, query, actor.deadline).await {
         found.extend(answer?.users.into_iter().map(|shown| (shown.user, shown.profile)));
     }
     let seen = |user: &UserId| {
