@@ -94,10 +94,10 @@ test("a device can be removed and the password changed without the key store", a
   const { page, api } = await member(all, "Cleo Hart");
   await damage(page, false);
   await button(page, "Restore encrypted chats").waitFor();
-  for (const name of ["Settings", "Devices", "Sign out this device"]) await button(page, name).click();
+  for (const name of ["Settings", "Devices", /^Sign out ./]) await button(page, name).click();
   await button(page.getByRole("dialog", { name: /\?$/ }), "Sign out").click();
   await page.getByRole("dialog", { name: /\?$/ }).waitFor({ state: "detached" });
-  await button(page, "Sign out this device").waitFor({ state: "detached" });
+  await button(page, /^Sign out ./).waitFor({ state: "detached" });
   await assert.rejects(api("GET", "/v1/users/me/sessions"), /401/);
   await closeDialogs(page);
   for (const name of ["Settings", "Account", "Change password"]) await button(page, name).click();

@@ -96,10 +96,10 @@ test("a device that is signed out from another device loses its messages", async
   const other = await signIn(all, ann);
   await other.getByRole("button", { name: "Settings" }).click();
   await other.getByRole("button", { name: "Devices" }).click();
-  await other.getByRole("button", { name: "Sign out this device" }).click();
+  await other.getByRole("button", { name: /^Sign out ./ }).click();
   await other.getByRole("dialog", { name: /\?$/ }).getByRole("button", { name: "Sign out" }).click();
   await other.getByRole("dialog", { name: /\?$/ }).waitFor({ state: "detached" });
-  await other.getByRole("button", { name: "Sign out this device" }).waitFor({ state: "detached" });
+  await other.getByRole("button", { name: /^Sign out ./ }).waitFor({ state: "detached" });
   await ann.page.getByText("You were signed out.").waitFor();
   await signInHere(ann.page, ann);
   await ann.page.getByRole("button", { name: "Not now" }).click();

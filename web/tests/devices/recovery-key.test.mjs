@@ -71,7 +71,7 @@ test("signing out another device asks first, and that device does not promise it
   const other = await signIn(all, ann);
   let deletions = 0;
   other.on("request", (request) => request.method() === "DELETE" && deletions++);
-  for (const name of ["Settings", "Devices", "Sign out this device"]) await button(other, name).click();
+  for (const name of ["Settings", "Devices", "Sign out Chrome on Linux"]) await button(other, name).click();
   const asking = dialog(other, "Sign out Chrome on Linux?");
   await asking.getByText("You have no backup.").waitFor();
   await lookAtBoth(other, "end-session");
@@ -79,7 +79,7 @@ test("signing out another device asks first, and that device does not promise it
   await asking.waitFor({ state: "detached" });
   assert.equal(deletions, 0);
 
-  await button(other, "Sign out this device").click();
+  await button(other, "Sign out Chrome on Linux").click();
   await confirm(other, "Sign out");
   await ann.page.getByText("may have been signed out from another device").waitFor();
   await ann.page.getByText("the copy can’t be unlocked").waitFor();

@@ -63,7 +63,7 @@ test("one browser has several accounts, each tab its own, and one device signs o
 
   await ben.page.getByRole("button", { name: "Settings" }).click();
   await ben.page.getByRole("button", { name: "Devices" }).click();
-  await ben.page.getByRole("button", { name: "Sign out this device" }).click();
+  await ben.page.getByRole("button", { name: /^Sign out ./ }).click();
   await ben.page.getByRole("dialog", { name: /\?$/ }).getByRole("button", { name: "Sign out" }).click();
   await second.getByText("You were signed out. Sign in to continue.").waitFor();
   await ann.page.getByRole("link", { name: "Ben Okafor" }).waitFor();

@@ -243,7 +243,7 @@ function Sessions(): JSX.Element {
               <span class="quiet small">{session.kind === "app" && `${td().appDevice} · `}{session.kind === "api_key" && `${td().keyDevice} · `}{session.current ? td().thisDevice : td().lastUsed(when(Date.parse(session.last_used_at)))}</span>
               {unverified.value.some(({ device }) => device === session.device_id) && <span class="danger small">{td().unverifiedDevice}</span>}
             </span>
-            {!session.current && <IconButton icon="leave" label={td().endSession} onClick={() => openDialog(<EndSession session={session} name={nameOfSession(session)} onEnded={load} />)} />}
+            {!session.current && <IconButton icon="leave" label={td().endSession(nameOfSession(session))} onClick={() => openDialog(<EndSession session={session} name={nameOfSession(session)} onEnded={load} />)} />}
           </li>
         ))}
       </ul>
