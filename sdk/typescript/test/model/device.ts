@@ -44,8 +44,11 @@ export class Device {
     /** The device's id. */
     readonly name: string,
     readonly hasEncryption: boolean,
+    trace: (event: string) => void,
   ) {
-    this.line = new Line(node.url);
+    this.line = new Line(node.url, (event) => {
+      trace(`${name} ${event}`);
+    });
     this.#encryption = hasEncryption ? encryptionInMemory() : undefined;
     this.#start();
   }

@@ -10,6 +10,8 @@ import type { OpenSocket, Socket } from "../../src/websocket.js";
 
 const lines = new Map<string, Line>();
 let lastPort = 1000;
+/** The report of a failure has this many characters of each body. */
+const BODY_MAX = 1500;
 
 /** Sends a request with `node:http`, because the streams of `fetch` would take a quarter of the model's time. */
 async function exchange(url: string, { method, headers, body }: RequestInit): Promise<Response> {
@@ -51,7 +53,7 @@ export class Line {
   readonly url: string;
   readonly responses = new Gate();
   readonly frames = new Gate();
-  /** The requests and frames so far, for the report of a failure. */
+  /** The requests and frames so far. */
   readonly traffic: string[] = [];
   /** The requests and handshakes that the node has not responded to. */
   inFlight = 0;
@@ -59,7 +61,11 @@ export class Line {
   #isCut = false;
   readonly #sockets = new Set<WebSocket>();
 
-  constructor(private readonly node: string) {
+  constructor(
+    private readonly node: string,
+    /** Records an event for the report of a failure. */
+    private readonly trace: (event: string) => void,
+  ) {
     lastPort = lastPort === 65_535 ? 1001 : lastPort + 1;
     this.url = `http://127.0.0.1:${String(lastPort)}`;
     lines.set(String(lastPort), this);
@@ -88,15 +94,18 @@ export class Line {
   async fetch(path: string, init: RequestInit): Promise<Response> {
     this.#requireOpen();
     this.inFlight++;
+    const name = `${init.method ?? "GET"} ${path}`;
+    this.trace(`-> ${name} ${typeof init.body === "string" ? init.body.slice(0, BODY_MAX) : ""}`);
     const response = await exchange(this.node + path, init).finally(() => {
       this.inFlight--;
       this.activeAt = Date.now();
     });
+    const body = (await response.text()).slice(0, BODY_MAX);
     await new Promise<void>((resolve) => {
       this.responses.pass(resolve);
     });
     this.#requireOpen();
-    this.#record(`${init.method ?? "GET"} ${path} ${String(response.status)}`);
+    this.#record(`${name} ${String(response.status)} ${body}`);
     return response;
   }
 
@@ -106,6 +115,7 @@ export class Line {
       ...{ onopen: null, onmessage: null, onclose: null, onerror: null },
       send: (text) => {
         this.activeAt = Date.now();
+        this.trace(`-> ${text}`);
         real.send(text);
       },
       close: real.close.bind(real),
@@ -136,6 +146,7 @@ export class Line {
   #record(event: string): void {
     this.activeAt = Date.now();
     this.traffic.push(event);
+    this.trace(`<- ${event}`);
   }
 }
 

@@ -51,11 +51,10 @@ test.concurrent.for(seeds)("a running chat equals a new one: seed %i", async (se
   } catch (error) {
     const report = [`Repeat with MODEL_SEED=${String(seed)} MODEL_SEQUENCES=1. The steps were:`, ...world.steps].join("\n");
     const { message, actual, expected } = error as Error & { actual?: unknown; expected?: unknown };
-    const traffic = world.devices.flatMap(({ name, line }) => line.traffic.map((event) => `${name} ${event}`));
     if (MODEL_TRAFFIC)
       await writeFile(
         join(MODEL_TRAFFIC, `${String(seed)}.txt`),
-        [JSON.stringify({ message, actual, expected }), report, ...traffic].join("\n"),
+        [JSON.stringify({ message, actual, expected }), report, ...world.trace].join("\n"),
       );
     else console.log(report);
     throw error;

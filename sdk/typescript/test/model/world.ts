@@ -24,7 +24,10 @@ const plain = (value: object): unknown => JSON.parse(JSON.stringify(value));
 
 export class World {
   readonly steps: string[] = [];
+  /** The steps and the traffic of all devices in order, each with its time in milliseconds. */
+  readonly trace: string[] = [];
   readonly devices: Device[];
+  readonly #startedAt = Date.now();
   readonly #random: () => number;
   #running: Promise<unknown>[] = [];
 
@@ -35,18 +38,18 @@ export class World {
   ) {
     this.#random = randomOf(seed);
     const suffix = randomBytes(4).toString("hex");
-    this.devices = DEVICES.map((name) => new Device(node, name.replace(/\d$/, suffix), name, hasEncryption));
+    this.devices = DEVICES.map((name) => new Device(node, name.replace(/\d$/, suffix), name, hasEncryption, this.#trace));
   }
 
   async run(): Promise<void> {
     await this.#createThreads();
     for (let count = 0; count < ACTIONS; count++) {
-      this.#start(act(() => new Turn(this.devices, this.#random, (step) => this.steps.push(step)), this.#random));
+      this.#start(act(() => new Turn(this.devices, this.#random, this.#step), this.#random));
       // Otherwise the next action races with this one.
       if (this.#random() < 0.7) await this.#idle(this.devices);
     }
     await this.#settle();
-    this.steps.push("compare");
+    this.#step("compare");
     await this.#compareWithNewDevices();
     if (this.hasEncryption) await this.#compareWarnings();
   }
@@ -54,6 +57,15 @@ export class World {
   async close(): Promise<void> {
     await Promise.all(this.devices.map((device) => device.close()));
   }
+
+  readonly #trace = (event: string): void => {
+    this.trace.push(`${String(Date.now() - this.#startedAt)} ${event}`);
+  };
+
+  readonly #step = (step: string): void => {
+    this.steps.push(step);
+    this.#trace(`# ${step}`);
+  };
 
   async #createThreads(): Promise<void> {
     const [ann, , ben, , cleo] = this.devices as [Device, Device, Device, Device, Device];
@@ -79,7 +91,7 @@ export class World {
     const checked = Promise.resolve(action).catch((error: unknown) => {
       if (error instanceof Inapplicable) return;
       const { code, message } = failureOf(error);
-      this.steps.push(`rejected: ${code} (${message})`);
+      this.#step(`rejected: ${code} (${message})`);
       if (code === "internal") throw error;
     });
     checked.catch(() => undefined);
@@ -124,7 +136,7 @@ export class World {
 
   /** Runs `use` with a device that has just signed in and loaded its lists. */
   async #withNewDevice<T>(user: string, use: (fresh: Device) => Promise<T>): Promise<T> {
-    const fresh = new Device(this.node, user, `new-${randomBytes(4).toString("hex")}`, false);
+    const fresh = new Device(this.node, user, `new-${randomBytes(4).toString("hex")}`, false, this.#trace);
     try {
       const hasLoaded = (path: string): boolean => fresh.line.traffic.some((event) => event.startsWith(`GET ${path}`));
       await until("a new device has loaded", () => fresh.isOnline && hasLoaded("/v1/reply-threads") && hasLoaded("/v1/users/me/blocks"));
@@ -174,7 +186,7 @@ export class World {
       return { [device.name]: [published, { keyNews, unverified }] };
     });
     const before = warningsOf(device);
-    this.steps.push(`${device.name}: reload`);
+    this.#step(`${device.name}: reload`);
     await device.reload(false);
     await this.#settle();
     await this.#converge("the warnings", () => Promise.resolve({ [device.name]: [before, warningsOf(device)] }));
