@@ -33,3 +33,21 @@ test("a new connection starts without watched threads", () => {
   vi.runAllTimers();
   expect(second.send.mock.calls).toEqual([[{ t: "watch", thread_ids: ["b"] }]]);
 });
+
+test("an open conversation stays watched while a long list is displayed", () => {
+  const { live, send } = connected();
+  const rows = Array.from({ length: 150 }, (_, index) => String(index));
+  watchThread(live, "open", true);
+  for (const thread of ["open", ...rows]) watchThread(live, thread);
+  vi.runAllTimers();
+  expect(send.mock.calls).toEqual([[{ t: "watch", thread_ids: ["open", ...rows.slice(-99)] }]]);
+});
+
+test("only the 20 most recently opened conversations take precedence over the list", () => {
+  const { live, send } = connected();
+  const named = (prefix: string): string[] => Array.from({ length: 100 }, (_, index) => prefix + String(index));
+  for (const thread of named("opened ")) watchThread(live, thread, true);
+  for (const thread of named("row ")) watchThread(live, thread);
+  vi.runAllTimers();
+  expect(send.mock.calls).toEqual([[{ t: "watch", thread_ids: [...named("opened ").slice(-20), ...named("row ").slice(-80)] }]]);
+});

@@ -17,7 +17,6 @@ import type { Intake } from "./intake.js";
 import type { NewMessage } from "../files/uploads.js";
 import { withSettings } from "../threads/threads.js";
 import type { HistoryFilter } from "../../messages/cleartext.js";
-import { watchThread } from "../../realtime/watching.js";
 import { takeFetched } from "./fetched.js";
 
 const PAGE = 100;
@@ -82,10 +81,6 @@ export function messagingHandlers(engine: Engine): Pick<Handlers, MessagingCall>
   }
 
   return {
-    watch({ thread }) {
-      if (engine.core.live) watchThread(engine.core.live, thread);
-      return null;
-    },
     async sendNow({ thread, id }) {
       await (await engine.files()).sendNow(thread, id);
       return null;

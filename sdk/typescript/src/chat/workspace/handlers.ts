@@ -1,4 +1,4 @@
-// Handles the calls for the sidebar, the people directory, the user's status and a thread's members, receipts and limits.
+// Handles the calls for the sidebar, the people directory, the user's status and a thread's members, receipts, limits and activity.
 // Loaded on demand.
 //
 // Owns: the device's copy of the user's sections.
@@ -6,6 +6,7 @@
 // Invariant: requests for the sections run one at a time, so an older response never replaces a newer one.
 
 import type { Api, Call, Sidebar } from "../../index.js";
+import { watchThread } from "../../realtime/watching.js";
 import type { Engine } from "../engine.js";
 import { failureOf } from "../failure.js";
 import { Turns } from "../files/turns.js";
@@ -85,7 +86,15 @@ export function workspaceHandlers(engine: Engine): Pick<Handlers, WorkspaceCall>
       await people.keep([personOf(saved)]);
       return null;
     },
-    members: ({ thread }) => loadDetails(engine, thread),
+    watch({ thread }) {
+      if (engine.core.live) watchThread(engine.core.live, thread);
+      return null;
+    },
+    members({ thread }) {
+      // A timeline makes this call when it is opened, and on each connection.
+      if (engine.core.live) watchThread(engine.core.live, thread, true);
+      return loadDetails(engine, thread);
+    },
     recipients: ({ thread, id }) => loadRecipients(engine, thread, id),
     async loadLimits({ thread, ifChanged }) {
       const before = engine.thread(thread);
