@@ -235,11 +235,15 @@ export class Frames {
       return engine.save();
     }
     const noted = withNotes(before, frame);
-    const isKnown = frame.seq <= before.seq && frame.op !== "pinned" && frame.op !== "unpinned";
+    const isPin = frame.op.endsWith("pinned");
+    // No list has the pins. The server omits those of the messages that the user has deleted for themselves, but still sends their frames.
+    const isIgnored = isPin
+      ? engine.hidden.has({ id: frame.message_id ?? "", threadId: before.id, seq: frame.seq })
+      : frame.seq <= before.seq;
     // The server's list orders a thread by its last change too.
-    const isActivity = before.readable && !frame.op.endsWith("pinned") && !frame.imported;
+    const isActivity = before.readable && !isPin && !frame.imported;
     const active = Math.max(before.active, isActivity ? Date.parse(frame.at) : 0);
-    engine.set(isKnown ? noted : { ...withFrame(noted, frame, user), active });
+    engine.set(isIgnored ? noted : { ...withFrame(noted, frame, user), active });
     if (before.channel === undefined || noted !== before)
       engine.people.want([frame.by, frame.participant?.user_id, frame.user_id].filter((other) => other !== undefined));
     // A channel's member who becomes an admin may not be listed yet.
