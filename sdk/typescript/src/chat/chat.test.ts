@@ -18,6 +18,7 @@ function scripted() {
   const handlers = {
     snapshot: () => ({ me: { id: "me" }, threads: [], people: [], presence: [] }),
     history: vi.fn<Handlers["history"]>(() => ({ messages: [message("5")], more: true })),
+    members: vi.fn<Handlers["members"]>(() => []),
     replies: vi.fn<Handlers["replies"]>(() => ({ messages: [message("2", { rootId: "1" })], cursor: null })),
   };
   const stop = vi.fn(() => Promise.resolve());
@@ -54,6 +55,17 @@ test("a page that failed is loaded after the next connection", async () => {
   push({ t: "connection", state: "online" });
   await settle();
   expect([texts(chat.timeline("t")), chat.timeline("t").peek().error]).toEqual([["5"], undefined]);
+});
+
+test("an open conversation requests its pins again when its history has changed without frames", async () => {
+  const { chat, members, push } = scripted();
+  chat.open();
+  chat.timeline("t").subscribe(vi.fn());
+  await settle();
+  members.mockClear();
+  push({ t: "imported", thread: "t" });
+  await settle();
+  expect(members.mock.calls).toEqual([[{ thread: "t" }]]);
 });
 
 test("a timeline without subscribers keeps only its latest messages", async () => {

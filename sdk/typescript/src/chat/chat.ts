@@ -376,7 +376,7 @@ export class Chat {
 
   #updateTimelines(change: Change, before: State): void {
     if (change.t === "message_gone") this.#timelines.get(change.thread)?.update((timeline) => without(timeline, change.id));
-    else if (change.t === "imported") this.#timelines.get(change.thread)?.reload();
+    else if (change.t === "imported") void this.#timelines.get(change.thread)?.resume(true);
     else if (change.t === "restored") void this.#refresh();
     else if (change.t === "connection" && change.state === "online")
       for (const timeline of this.#timelines.values()) void timeline.resume();

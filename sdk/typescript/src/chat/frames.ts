@@ -232,6 +232,8 @@ export class Frames {
       if (isReturn && before) engine.lists.outdateFollowed();
       if (met === undefined) this.#keepUnapplied(frame);
       else engine.set(withDoubt(frame.seq > met.seq ? withFrame(withNotes(met, frame), frame, user) : withNotes(met, frame)));
+      // No frame has reported the changes of the pins during the user's absence.
+      if (isReturn) engine.push({ t: "imported", thread: frame.thread_id });
       return engine.save();
     }
     const noted = withNotes(before, frame);

@@ -502,6 +502,7 @@ export type Change =
   | { t: "reload"; branchedAt: Millis | null }
   /** The engine must be replaced, so that it opens its stores again. */
   | { t: "restart" }
+  /** A thread's messages or pins have changed without frames, for example by an import. */
   | { t: "imported"; thread: string }
   /** A collection changed on the server. Use `onChanged`, which also covers reconnects. */
   | { t: "changed"; what: Collection }

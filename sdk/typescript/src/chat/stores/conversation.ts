@@ -48,11 +48,14 @@ export class ConversationTimeline {
     this.store.value = this.#isWatched || this.#missed ? timeline : trimmed(timeline, KEPT);
   }
 
-  /** Loads what a subscriber lacks: the first page, and the receipts, pins, limits, presence and streamed text that no frame has reported. */
-  async resume(): Promise<void> {
+  /**
+   * Loads what a subscriber lacks: the first page, and the receipts, pins, limits, presence and streamed text that no frame has reported.
+   * With `isOutdated`, it also reads the loaded messages again.
+   */
+  async resume(isOutdated = this.#isWatched && this.#isStale): Promise<void> {
     const { chat } = this;
+    if (isOutdated) this.reload();
     if (!this.#isWatched) return;
-    if (this.#isStale) this.reload();
     if (!this.store.peek().ready || this.store.peek().error) await this.store.loadOlder();
     const thread = chat.threads.peek().get(this.thread);
     const user = thread && partnerOf(thread, chat.me.peek()?.id);

@@ -38,3 +38,12 @@ test("the late frame of a pin does not survive the clearing of the history", asy
   await take({ op: "pinned", message_id: id });
   expect(device.engine.thread(thread).pins).toEqual([]);
 });
+
+test("a user who is added again reloads the conversation, whose pins may have changed in the meantime", async () => {
+  const { device, thread, take } = await synced();
+  await take({ op: "participant_removed", user_id: "me" });
+  device.changes.length = 0;
+  await take({ op: "participant_added", seq: 12, participant: { user_id: "me", role: "member", joined_at: new Date().toISOString() } });
+  device.engine.flush();
+  expect(device.changes).toContainEqual({ t: "imported", thread });
+});
