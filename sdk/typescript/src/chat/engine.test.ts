@@ -170,7 +170,7 @@ test("a warning of changed keys is there until it is dismissed, whatever restart
   await first.close();
   const [second, warnings] = await shown();
   expect(warnings).toEqual(["ann new_keys", "bob new_device"]);
-  await second.dismissKeys("ann");
+  await second.keys?.dismiss("ann");
   expect((await shown())[1]).toEqual(["bob new_device"]);
 });
 

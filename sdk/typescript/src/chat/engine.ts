@@ -27,7 +27,7 @@ import { LostMessages } from "./history/lost.js";
 import { display } from "./messages/display.js";
 import { HiddenMessages } from "./messages/hidden.js";
 import { END, UNKNOWN } from "./messages/holes.js";
-import { messageOf } from "./messages/messages.js";
+import { messageOf, type Outgoing } from "./messages/messages.js";
 import { Pending } from "./messages/pending.js";
 import type { Reactions } from "./messages/reactions.js";
 import { may, type Change, type Connection, type Durability, type KeyNews, type Message, type OwnSection, type Snapshot, type Thread } from "./model.js";
@@ -150,7 +150,7 @@ export class Engine {
       kinds: this.kinds,
       notes: this.hidden.notes,
       members: { of: (thread) => this.recipients(thread) },
-      deliver: (message) => this.pending.deliver(message),
+      deliver: (message) => ((message as Outgoing).attempt = this.pending.deliver(message)),
       onFailed: (message, error) => this.pending.failed(message, error),
       onFrame: (frame) => this.take(frame),
       resumeId: () => this.revisions.resumeId ?? "new",
@@ -513,10 +513,6 @@ export class Engine {
 
   get keyNews(): KeyNews[] {
     return this.keys?.news ?? [];
-  }
-
-  async dismissKeys(user: string, ids?: readonly string[]): Promise<void> {
-    await this.keys?.dismiss(user, ids);
   }
 
   /** Retries the work that waits for a contact's keys to be accepted, or for a member to be approved. */

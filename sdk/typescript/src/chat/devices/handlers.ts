@@ -40,7 +40,7 @@ export function deviceHandlers(engine: Engine): Pick<Handlers, DeviceCall> {
       engine.core.upkeep?.recover();
       return null;
     },
-    dismissKeys: async ({ user: other, ids }) => (await engine.dismissKeys(other, ids), null),
+    dismissKeys: async ({ user: other, ids }) => (await engine.keys?.dismiss(other, ids), null),
     backup: () => backup.info(),
     beginBackup: ({ remind = false }) => backup.begin(remind),
     keySaved: async () => (await backup.keySaved(), null),

@@ -72,7 +72,7 @@ test.each([{ ids: ["seen"] }, {}])("dismissing %o accepts no later warning, and 
 test("a message is sent at once if the keys are accepted during its attempt", async () => {
   const { engine } = await start([warning("a")]);
   const deliver = vi.spyOn(engine.pending, "deliver").mockResolvedValue(null);
-  deliver.mockImplementationOnce(() => engine.dismissKeys("ann").then(() => Promise.reject(HELD)));
+  deliver.mockImplementationOnce(() => engine.keys!.dismiss("ann").then(() => Promise.reject(HELD)));
   engine.core.outbox.add({ clientSeq: 1, threadId: "t", text: "" });
   await settle();
   expect(deliver).toHaveBeenCalledTimes(2);

@@ -90,6 +90,8 @@ export interface Outgoing extends QueuedMessage {
   reason?: string | undefined;
   /** Why the last attempt failed, if it will be retried and the server was reachable. */
   delay?: string | undefined;
+  /** The latest attempt to send it, which may be in progress. */
+  attempt?: Promise<unknown>;
   /** Its key, if it was displayed before it had a number. */
   as?: string | undefined;
 }

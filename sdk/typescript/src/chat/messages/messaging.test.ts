@@ -2,7 +2,7 @@
 
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 import { MessengerError, type KeptMessage, type LiveFrame } from "../../index.js";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { takeFetched } from "./fetched.js";
 import { may } from "../model.js";
 import { setFollowed, syncReplyThread } from "../threads/followed.js";
@@ -269,6 +269,38 @@ test("a text does not overtake the messages that are moved from an encrypted cha
   vi.spyOn(engine.core.outbox, "add").mockReturnValue();
   const send = (thread: string, text: string) => calls.send({ thread, key: text, text, replyTo: null });
   await Promise.all([send("secret", "1"), send("secret", "2")]);
+  engine.pending.find("secret", engine.toSend("secret")[0]!.id)!.delay = "nobody";
   await Promise.all([send("secret", "3"), calls.moveWaiting({ from: "secret", to: "town" }), send("town", "4")]);
   expect(["secret", "town"].map((thread) => engine.toSend(thread).map(({ text }) => text))).toEqual([[], ["1", "2", "3", "4"]]);
+});
+
+/** Returns a device whose message "1" in `secret` is being sent, with a function that ends the attempt. */
+async function sending() {
+  const attempts: { resolve: (kept: null) => void; reject: (error: Error) => void }[] = [];
+  const giveUp = vi.fn(() => Promise.resolve());
+  const { engine, calls } = await start({ queue: () => Promise.resolve(1), giveUp });
+  onTestFinished(() => engine.close());
+  vi.spyOn(engine.contents, "deliver").mockImplementation(() => new Promise((resolve, reject) => attempts.push({ resolve, reject })));
+  await calls.send({ thread: "secret", key: "1", text: "1", replyTo: null });
+  await vi.waitFor(() => expect(attempts).toHaveLength(1));
+  const prepareSend = vi.spyOn(engine, "prepareSend");
+  const moving = calls.moveWaiting({ from: "secret", to: "town" });
+  await vi.waitFor(() => expect(prepareSend).toHaveResolved());
+  const end = async (code: string | null): Promise<string[][]> => {
+    if (code === null) attempts[0]?.resolve(null);
+    else attempts[0]?.reject(new MessengerError("not now", { code, retryable: true }));
+    await moving;
+    return ["secret", "town"].map((thread) => engine.toSend(thread).map(({ text }) => text));
+  };
+  return { end, giveUp };
+}
+
+test.each([
+  ["is committed", null, [[], []]],
+  ["may be committed", "unreachable", [["1"], []]],
+  ["has no recipient", "nobody", [[], ["1"]]],
+])("a message that is being sent is moved only if it cannot have arrived: it %s", async (_, code, expected) => {
+  const { end, giveUp } = await sending();
+  expect(await end(code)).toEqual(expected);
+  expect(giveUp).toHaveBeenCalledTimes(code === "nobody" ? 1 : 0);
 });

@@ -6,7 +6,7 @@
 // encrypted thread sends no request.
 
 import type { OwnThreadSettings, SettingsChange } from "../../generated/schema.js";
-import { isSaid, type Message } from "../model.js";
+import { isSaid, pendingId, type Message } from "../model.js";
 import { CallError, type Args, type FileToSend, type Handlers } from "../tabs/calls.js";
 import { applyAccepted } from "../accepted.js";
 import type { Engine } from "../engine.js";
@@ -14,6 +14,7 @@ import { syncReplyThread } from "../threads/followed.js";
 import type { MessagingCall } from "../tabs/handlers.js";
 import { eraseMessages } from "./erasing.js";
 import type { Intake } from "./intake.js";
+import { messageToSend, type Outgoing } from "./messages.js";
 import type { NewMessage } from "../files/uploads.js";
 import { withSettings } from "../threads/threads.js";
 import type { HistoryFilter } from "../../messages/cleartext.js";
@@ -48,18 +49,44 @@ export async function forwardOf(engine: Engine, { from, id, to, key }: Args<"for
   return isShared ? { ...copy, files: [], attached } : { ...copy, files: () => copiesOf(engine, message) };
 }
 
+/**
+ * Stops sending the messages of a thread that has no recipient, and returns them. It returns none if an attempt may have succeeded: that
+ * message would be sent twice, and this device would lose the text of its encrypted copy.
+ */
+async function withhold({ pending }: Engine, thread: string): Promise<Outgoing[]> {
+  const ended = new Set<unknown>([undefined]);
+  for (;;) {
+    const waiting = pending.of(thread).flatMap(({ id }) => pending.find(thread, id) ?? []).filter(({ error }) => error === null);
+    const attempt = waiting.find(({ attempt }) => !ended.has(attempt))?.attempt;
+    if (attempt === undefined) {
+      // The outbox attempts only the first message of a thread, and skips one that has an error.
+      const movable = waiting.some(({ delay }) => delay === "nobody") ? waiting.filter(({ files = [] }) => files.length === 0) : [];
+      for (const outgoing of movable) outgoing.error = "nobody";
+      return movable;
+    }
+    await Promise.allSettled([attempt]);
+    ended.add(attempt);
+  }
+}
+
 /** Call it during a turn of the thread `to`. */
 export async function moveWaiting(engine: Engine, intake: Intake, { from, to }: Args<"moveWaiting">): Promise<null> {
   const { pending } = engine;
   await engine.prepareSend(to);
-  for (const { id, key, text, files, outgoing, forwarded } of pending.of(from)) {
-    const queued = pending.find(from, id);
-    if (!queued || outgoing !== "waiting" || files.length > 0) continue;
-    const ttl = await pending.lifetime(queued);
-    // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
-    const copy = { thread: to, key: `moved ${key}`, text, replyTo: null, files: [], ttl, extras: forwarded ? { forwarded } : {} };
-    await (await intake.place(copy))?.stored;
-    await pending.discard(from, id);
+  const withheld = await withhold(engine, from);
+  const isQueued = ({ clientSeq }: Outgoing): boolean => pending.find(from, pendingId(clientSeq)) !== undefined;
+  try {
+    for (const outgoing of withheld) {
+      if (!isQueued(outgoing)) continue;
+      const { id, key, text, forwarded } = messageToSend(outgoing, engine.user, engine.device);
+      const ttl = await pending.lifetime(outgoing);
+      // The copy is queued first, so an interruption loses nothing, and its key prevents a second copy.
+      const copy = { thread: to, key: `moved ${key}`, text, replyTo: null, files: [], ttl, extras: forwarded ? { forwarded } : {} };
+      await (await intake.place(copy))?.stored;
+      await pending.discard(from, id);
+    }
+  } finally {
+    for (const outgoing of withheld.filter(isQueued)) pending.resend(outgoing);
   }
   return null;
 }

@@ -155,7 +155,7 @@ export interface Calls {
   /** Lets a message with the error `behind_upload`, and all others in its thread, overtake the unfinished uploads before it. */
   sendNow(args: { thread: string; id: string }): null;
   forward(args: { from: string; id: string; to: string; key: string }): null;
-  /** Sends the waiting messages of a thread in another one instead, except those with files. */
+  /** Sends the waiting messages of a thread in another one instead, except those with files. It has no effect unless they wait with `nobody`. */
   moveWaiting(args: { from: string; to: string }): null;
   /** Deletes up to 100 messages on all of this user's devices. */
   deleteForMe(args: { thread: string; ids: string[] }): null;
