@@ -138,7 +138,7 @@ export class Engine {
     this.encryption = encryption;
     this.people = new People(api, database, push);
     this.groups = new OwnGroups(api, userId, () => this.people.known.get(userId)?.guest);
-    this.ownDevices = encryption && classes && new classes.OwnDevices(api, database, encryption, push);
+    this.ownDevices = encryption && classes && new classes.OwnDevices(this, encryption);
     this.keys = classes && new classes.KeyWarnings(this, encryption);
     this.ownKeys = encryption && classes && new classes.OwnKeys(this);
     this.#pinning = encryption && classes && new classes.Pinning(encryption);

@@ -71,8 +71,8 @@ export class Backup {
   private awaitsConversation = false;
   /** The number of messages that were restored since the link request started. */
   private came: number | null = null;
-  /** Restores run one at a time, so that each reports its own count. */
-  private readonly restores = new Turns(1);
+  /** Creations, restores and deletions run one at a time, so that none leaves a part of a backup, and each restore reports its own count. */
+  private readonly turns = new Turns(1);
   /** A restore has failed after it had stored some messages. */
   private isIncomplete = false;
   private readonly completing = new Retry(async () => {
@@ -220,7 +220,7 @@ export class Backup {
 
   /** Continues an interrupted restore, or calls `otherwise`. Returns whether there was one. */
   private resume(otherwise?: () => Promise<void>): Promise<boolean> {
-    return this.restores.take(async () => {
+    return this.turns.take(async () => {
       const messages = await this.keep.resumeRestore().catch((error: unknown) => this.interrupted(error));
       this.isIncomplete = false;
       await (messages === null ? otherwise?.() : this.restored(messages));
@@ -297,13 +297,15 @@ export class Backup {
     if (!(await this.exists())) await this.custody.obtained();
   }
 
-  async begin(remind: boolean): Promise<string> {
-    if (remind) await this.expectNewKey();
-    const key = await this.keep.beginBackup();
-    this.begun();
-    if (!remind) await this.keySaved();
-    else await this.checkKey().catch(() => this.suggest());
-    return key;
+  begin(remind: boolean): Promise<string> {
+    return this.turns.take(async () => {
+      if (remind) await this.expectNewKey();
+      const key = await this.keep.beginBackup();
+      this.begun();
+      if (!remind) await this.keySaved();
+      else await this.checkKey().catch(() => this.suggest());
+      return key;
+    });
   }
 
   async keySaved(): Promise<void> {
@@ -312,19 +314,23 @@ export class Backup {
   }
 
   private async delete(): Promise<void> {
+    // If the deletion is interrupted, the next check of the keys deletes the backup device.
+    this.engine.checkedKeys = undefined;
     await this.keep.endBackup();
     // An entry that remains is ignored, and is deleted when the next passkey is added.
     await removeStalePasskeys(this.api).catch(() => undefined);
   }
 
-  async end(): Promise<void> {
-    await this.delete();
-    await this.postponeSuggestion();
-    this.setOffer(null);
+  end(): Promise<void> {
+    return this.turns.take(async () => {
+      await this.delete();
+      await this.postponeSuggestion();
+      this.setOffer(null);
+    });
   }
 
   startOver(): Promise<void> {
-    return this.restores.take(async () => {
+    return this.turns.take(async () => {
       // The deletion cannot be undone, so it must not happen if the reset fails.
       this.engine.checkedKeys = undefined;
       await this.keep.resetAccountKey();
@@ -336,7 +342,7 @@ export class Backup {
   }
 
   restore(key: string, remind: boolean): Promise<number> {
-    return this.restores.take(async () => {
+    return this.turns.take(async () => {
       const messages = await this.keep.restoreBackup(key).catch((error: unknown) => this.interrupted(error));
       await this.restored(messages, !remind);
       return messages;
@@ -353,7 +359,7 @@ export class Backup {
   }
 
   ask(wantsReceipt: boolean): Promise<void> {
-    return this.restores.take(() => {
+    return this.turns.take(() => {
       this.came = null;
       return this.linkRequest.start(wantsReceipt);
     });
@@ -361,7 +367,7 @@ export class Backup {
 
   asked(): Promise<KeyRequest> {
     if (this.offer === "new") this.pauseResends();
-    return this.restores.take(async () => {
+    return this.turns.take(async () => {
       if (this.came !== null) return { state: "restored", messages: this.came };
       const request = await this.linkRequest.poll().catch((error: unknown) => this.interrupted(error));
       if (request.state === "restored") await this.restored(request.messages);
@@ -370,21 +376,23 @@ export class Backup {
   }
 
   confirm(code: string, accepted: boolean): Promise<void> {
-    return this.restores.take(() => this.linkRequest.confirm(code, accepted));
+    return this.turns.take(() => this.linkRequest.confirm(code, accepted));
   }
 
   cancel(): Promise<void> {
-    return this.restores.take(() => this.linkRequest.cancel());
+    return this.turns.take(() => this.linkRequest.cancel());
   }
 
   /** Linking transfers the history through the backup, and creates one if there is none. */
-  async give(code: string): Promise<boolean> {
-    await this.expectNewKey();
-    await this.custody.share().catch(() => undefined);
-    if (!(await this.linkOffer.give(code))) return false;
-    this.begun();
-    await this.checkKey().catch(() => undefined);
-    return true;
+  give(code: string): Promise<boolean> {
+    return this.turns.take(async () => {
+      await this.expectNewKey();
+      await this.custody.share().catch(() => undefined);
+      if (!(await this.linkOffer.give(code))) return false;
+      this.begun();
+      await this.checkKey().catch(() => undefined);
+      return true;
+    });
   }
 
   /** This person's devices are others now: one that is new may ask soon. */

@@ -4,9 +4,10 @@
 // Must not know: how a device is verified, and what the warning looks like.
 // Invariant: only a successful check removes a device from the list, so the warning survives a reload without a connection.
 
-import type { Api, DeviceNews, FullEncryption } from "../../index.js";
-import type { Change, UnverifiedDevice } from "../model.js";
-import type { Database } from "../storage/database.js";
+import { BACKUP_DEVICE } from "../../encryption/backup-device.js";
+import type { DeviceNews, FullEncryption } from "../../index.js";
+import type { Engine } from "../engine.js";
+import type { UnverifiedDevice } from "../model.js";
 import { Retry } from "../retry.js";
 
 const UNVERIFIED = "unverified_devices";
@@ -21,20 +22,26 @@ export class OwnDevices {
   /** The news since the running check began. It is `null` between checks. */
   #news: Set<string> | null = null;
   #newsOfLastCheck = new Set<string>();
+  /** Whether anything but a check of the keys has requested the next check. */
+  #mayHaveChanged = false;
 
   constructor(
-    private readonly api: Api,
-    private readonly database: Database,
+    private readonly engine: Engine,
     private readonly keep: FullEncryption,
-    private readonly push: (change: Change) => void,
   ) {}
 
   async load(): Promise<void> {
-    this.unverified = (await this.database.value<UnverifiedDevice[]>(UNVERIFIED)) ?? [];
+    this.unverified = (await this.engine.database.value<UnverifiedDevice[]>(UNVERIFIED)) ?? [];
   }
 
   /** Checks in the background, and retries until the server responds. */
   check(): void {
+    this.#mayHaveChanged = true;
+    this.#checking.start();
+  }
+
+  /** Like {@link check}, after a check of the keys. */
+  keysChecked(): void {
     this.#checking.start();
   }
 
@@ -47,24 +54,34 @@ export class OwnDevices {
 
   async #refresh(): Promise<void> {
     const news = (this.#news = new Set<string>());
-    const ids = await this.keep.unverifiedDevices().finally(() => {
-      this.#newsOfLastCheck = news;
-      this.#news = null;
-    });
+    const mayHaveChanged = this.#mayHaveChanged;
+    this.#mayHaveChanged = false;
+    const ids = await this.keep
+      .unverifiedDevices()
+      .catch((error: unknown) => {
+        this.#mayHaveChanged ||= mayHaveChanged;
+        throw error;
+      })
+      .finally(() => {
+        this.#newsOfLastCheck = news;
+        this.#news = null;
+      });
+    // A check of the keys deletes a backup device that was published while its backup was being deleted.
+    if (ids.includes(BACKUP_DEVICE) && (mayHaveChanged || !this.unverified.some(({ device }) => device === BACKUP_DEVICE))) this.engine.core.upkeep?.connected();
     // The warning does not wait for the descriptions.
     const known = ids.map((device) => descriptionIn(this.unverified, device));
     await this.#set(known);
     if (known.every(({ signedIn }) => signedIn !== null)) return;
     const { describeDevices } = await import("./backup.js");
-    await this.#set(await describeDevices(this.api, ids, known));
+    await this.#set(await describeDevices(this.engine.api, ids, known));
   }
 
   async #set(devices: UnverifiedDevice[]): Promise<void> {
     if (JSON.stringify(devices) === JSON.stringify(this.unverified)) return;
     this.unverified = devices;
-    this.push({ t: "unverified", devices });
+    this.engine.push({ t: "unverified", devices });
     // If the browser cannot store the list, the first check after the next start finds the devices again.
-    await this.database.setValue(UNVERIFIED, devices).catch(() => undefined);
+    await this.engine.database.setValue(UNVERIFIED, devices).catch(() => undefined);
   }
 
   close(): void {

@@ -43,7 +43,7 @@ export class OwnKeys {
     const { database, encryption, ownDevices, pending } = this.engine;
     this.isPublished = true;
     [this.engine.checkedKeys, this.#checking] = [this.#checking, undefined];
-    ownDevices?.check();
+    ownDevices?.keysChecked();
     if ((await database.value(PUBLISHED)) === undefined) await (await this.loadBackup())?.arrived();
     await database.setValue(PUBLISHED, encryption?.isPersistent);
     pending.run();
