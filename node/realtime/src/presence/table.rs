@@ -287,7 +287,7 @@ impl PresenceTable {
         if let Some(person) = self.shards.get_mut(&shard).and_then(|shard| shard.people.get_mut(user)) {
             let both =
                 person.reached.take().zip(threads).map(|(known, new)| known.into_iter().chain(new.iter().copied()));
-            person.reached = both.map(|threads| BTreeSet::from_iter(threads).into_iter().collect());
+            person.reached = both.map(|threads| threads.collect::<BTreeSet<_>>().into_iter().collect());
         }
     }
 

@@ -48,7 +48,6 @@ const CONTRADICTIONS_MAX: u8 = 8;
 
 /// One connection of a device.
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Session {
     user: UserId,
     device: DeviceId,
