@@ -102,6 +102,15 @@ test("what was read without a connection is told once there is one, after a rest
   expect(next.post.mock.calls).toEqual([mark]);
 });
 
+test("a marker stops being due although another device moves it while it is being sent", async () => {
+  const { engine, post } = place();
+  engine.threads.set("t1", threadOf(WIRE, undefined));
+  post.mockImplementationOnce(() => engine.reading.move("t1", "m5"));
+  await engine.reading.read("t1", "m4");
+  await vi.advanceTimersByTimeAsync(0);
+  expect(engine.thread("t1")).toMatchObject({ read: "m5", isReadUntold: false });
+});
+
 test("a list shows what waits to be sent, until something newer is there or it was given up", async () => {
   const { engine } = place();
   const last = (): string | undefined => engine.snapshot().threads[0]?.last?.text;

@@ -93,6 +93,8 @@ export class Reading {
       }
       const thread = engine.thread(id);
       if (thread.read === read) engine.set({ ...thread, read: upTo, isReadUntold: false });
+      // A read on another device moves the marker without starting this again, and a due marker postpones the thread's doubts.
+      else this.sending.start();
     }
     await engine.save();
     // The server's figures were of no use while it had an older marker.
