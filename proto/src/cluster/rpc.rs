@@ -10,6 +10,7 @@ mod gossip;
 mod leases;
 mod notices;
 mod revocations;
+mod streams;
 mod witness;
 
 pub use self::backoff::Backoff;
@@ -18,18 +19,17 @@ pub use self::gossip::{GossipExchange, LedShard, NodeReport, Overload, ReportVer
 pub use self::leases::{LeaseOutcome, LeaseUpdate};
 pub use self::notices::{KnownPresence, NoticeCall, Notices, NumberedNotice, ReplayNotices};
 pub use self::revocations::{ForgetDevice, ForgetUser, Holders, HoldersQuery};
+pub use self::streams::{InForce, InterestChange, Reset, StreamItem};
 pub use self::witness::{Witness, WitnessAnswer, WitnessQuery};
 
 use crate::audit::{AuditQuery, SendersQuery};
 use crate::command::{Command, CommandResult, Reply};
 use crate::ephemeral::{EphemeralItems, PresenceAnswer, PresenceCall};
 use crate::error::Refusal;
-use crate::event::Event;
-use crate::ids::{ConnectionId, DeviceId, Leadership, LogIndex, Millis, NodeId, ShardId, Term, ThreadId, UserId};
+use crate::ids::{ConnectionId, DeviceId, Leadership, LogIndex, Millis, NodeId, ShardId, Term, UserId};
 use crate::node_settings::NodeSettingsQuery;
 use crate::node_stats::NodeStatsQuery;
 use crate::query::{Answer, Query};
-use std::sync::Arc;
 
 /// The generated tonic service and its frames.
 #[allow(clippy::all, clippy::pedantic, missing_docs)]
@@ -412,41 +412,4 @@ crate::wire_struct! {
         /// Its replicas that have stopped because their groups have two histories.
         92 [Compatible] => halted: Vec<crate::timeline::HaltedReplica>,
     }
-}
-
-crate::wire_struct! {
-    /// A change to what a subscriber wants to hear of a shard.
-    #[derive(Default)]
-    pub struct InterestChange {
-        /// Echoed by [`StreamItem::InForce`] once the change is in force.
-        1 => version: u64,
-        2 => add_threads: Vec<ThreadId>,
-        3 => remove_threads: Vec<ThreadId>,
-        4 => add_users: Vec<UserId>,
-        5 => remove_users: Vec<UserId>,
-        /// The users whose changes of presence the replica forwards to the subscriber. They select no event.
-        6 [Dormancy] => add_presences: Vec<UserId>,
-        7 [Dormancy] => remove_presences: Vec<UserId>,
-    }
-}
-
-crate::wire_enum! {
-    /// One item of a shard's stream to a subscriber.
-    pub enum StreamItem {
-        1 => Event(Arc<Event>),
-        /// Every event applied after this item is filtered by at least this version of the interest.
-        2 => InForce(InForce),
-        /// Events were lost: the subscriber resumes its threads from storage.
-        3 => Reset(Reset),
-    }
-}
-
-crate::wire_struct! {
-    /// See [`StreamItem::InForce`].
-    pub struct InForce { 1 => version: u64 }
-}
-
-crate::wire_struct! {
-    /// See [`StreamItem::Reset`].
-    pub struct Reset {}
 }
