@@ -49,8 +49,9 @@ fn without_dormant(
         changed.as_ref().and_then(|row| device.map_or_else(|| row.active(), |it| row.of_device(it, last_seen)));
     let known = changed_threads::entries(tables, &query.user, listed)?;
     let index = list::user_threads(tables, query, known, |(_, entry)| match device {
+        _ if changed.is_none() => true,
         Some(device) => !entry.is_caught_up(history, device, last_seen),
-        None => changed.is_none() || entry.dormant_in(history).is_none(),
+        None => entry.dormant_in(history).is_none(),
     })?;
     Ok((index, device.is_some() || changed.is_some()))
 }

@@ -23,7 +23,7 @@ pub(crate) const CHANGED_MAX: usize = 256;
 /// The index entries that one command may read in order to rebuild lists. Log replay depends on this value.
 pub(super) const REBUILD_ROWS_MAX: usize = list::LIST_MAX;
 
-/// Returns the user's lists, if a copy was stored in this history.
+/// Returns the user's lists, if the latest copy was stored in this history. Otherwise, queries treat every thread as active.
 pub(crate) fn read(tables: &dyn Tables, user: &UserId, history: u64) -> Result<Option<ChangedThreadsRow>, TableError> {
     Ok(rows::get(tables, &ChangedThreadsKey { user: user.clone() })?.filter(|row| row.history == history))
 }
@@ -52,15 +52,6 @@ pub(crate) fn entries(
         entries.extend(rows::get(tables, &UserThreadKey { user: user.clone(), thread })?.map(|entry| (thread, entry)));
     }
     Ok(Some(entries))
-}
-
-/// Returns entries that include all of the user's active threads, or `None` if the whole index has to be read.
-pub(super) fn active_entries(
-    tables: &dyn Tables,
-    user: &UserId,
-    history: u64,
-) -> Result<Option<Vec<Entry>>, TableError> {
-    entries(tables, user, read(tables, user, history)?.as_ref().and_then(ChangedThreadsRow::active))
 }
 
 fn is_changed(entry: &UserThreadRow, history: u64, caught_up: &CaughtUpDevice) -> bool {

@@ -200,10 +200,11 @@ pub(super) fn page(
 impl Lookup for DormantUnreadQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<DormantUnread, Stop> {
         let query = UserThreadsQuery { user: self.user.clone(), left_since: None, accepted: false };
-        let Some(history) = self.history else {
+        let changed = self.history.map(|history| changed_threads::read(tables, &self.user, history)).transpose()?;
+        let Some(changed) = changed.flatten() else {
             return Ok(DormantUnread { active: query.look_up(tables, now)?, unread: Vec::new() });
         };
-        let known = changed_threads::active_entries(tables, &self.user, history)?;
+        let (history, known) = (changed.history, changed_threads::entries(tables, &self.user, changed.active())?);
         let active = list::user_threads(tables, &query, known, |(_, entry)| entry.dormant_in(history).is_none())?;
         let range = KeyWriter::of::<DormantUnreadKey>().slotted_user(&self.user).part(&history).range();
         let found = rows::collect::<DormantUnreadKey>(tables, &range, Direction::Forward, list::LIST_MAX)?;

@@ -12,6 +12,7 @@
 use super::changed_threads;
 use super::dormant_index;
 use super::list;
+use super::rows::changed_threads::ChangedThreadsRow;
 use super::rows::recent_thread::RecentThreadKey;
 use super::rows::user_thread::{UserThreadKey, UserThreadRow};
 use crate::engine::rows;
@@ -22,6 +23,7 @@ use crate::engine::tables::{Direction, TableError, Tables};
 use crate::users::rows::user::{UserKey, UserRow};
 use bytes::Bytes;
 use messenger_proto::command::IndexMembership;
+use messenger_proto::dormancy::{DormantPage, DormantPageRequest};
 use messenger_proto::event::{Event, UserEvent};
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::inbox::ThreadList;
@@ -141,13 +143,16 @@ fn most_recent(tables: &dyn Tables, user: &UserId, limit: usize) -> Result<Vec<E
 
 impl Lookup for ListedThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ListedThreads, Stop> {
-        let known = match &self.dormant {
-            Some(request) => changed_threads::active_entries(tables, &self.user, request.history)?,
-            None => None,
-        };
+        let read = |request: &DormantPageRequest| changed_threads::read(tables, &self.user, request.history);
+        let changed = self.dormant.as_ref().map(read).transpose()?.flatten();
+        let known = changed_threads::entries(tables, &self.user, changed.as_ref().and_then(ChangedThreadsRow::active))?;
         if let Some(entries) = if known.is_some() { known } else { index_unless(tables, &self.user, is_large)? } {
             if let Some(request) = &self.dormant {
-                return Ok(ListedThreads::Divided(dormant_index::page(tables, &entries, (self, request))?));
+                let page = match changed {
+                    Some(_) => dormant_index::page(tables, &entries, (self, request))?,
+                    None => DormantPage { active: entries.iter().map(|it| it.0).collect(), ..DormantPage::default() },
+                };
+                return Ok(ListedThreads::Divided(page));
             }
             let threads = entries.into_iter().map(|(thread, row)| UserThread { thread, source_seq: row.source_seq });
             let all = UserThreadsAnswer { threads: threads.collect(), left: Vec::new(), is_partial: false };

@@ -56,7 +56,7 @@ async function start() {
   }
   /** Checks the requests since the last call, in any order. A last round trip gives unexpected ones time to arrive. */
   async function expectRequests(...expected: string[]): Promise<void> {
-    const sorted = (path: string) => decodeURIComponent(path).replace(/(?<=ids=).*/, (ids) => ids.split(",").sort().join());
+    const sorted = (path: string) => decodeURIComponent(path).replace(/(?<=ids=)[^&]*/, (ids) => ids.split(",").sort().join());
     const received = () => server.requests.flatMap(({ method, path }) => (path === LAST ? [] : `${method} ${sorted(path)}`));
     await vi.waitFor(() => expect(received()).toEqual(expect.arrayContaining(expected)));
     await chat.api.get(LAST);

@@ -234,7 +234,8 @@ fn the_message_of_a_reaction_has_only_that_reaction() {
     }
     let found = items(&shard, ActivityFilter::default());
     assert_eq!(found.len(), added.len());
-    for (item, (name, id, emoji)) in found.iter().rev().zip(added) {
+    for (name, id, emoji) in added {
+        let item = found.iter().find(|item| item.by == user(name) && item.emoji == Emoji::new(emoji).ok()).unwrap();
         let [reaction] = &item.message.reactions[..] else { panic!("{item:?} has other reactions") };
         assert_eq!(
             (item.message.id, reaction.emoji.as_str(), &reaction.by, reaction.at.len()),

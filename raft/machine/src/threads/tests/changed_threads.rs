@@ -62,7 +62,13 @@ fn visited(shard: &Shard, history: u64, phone: Option<&str>, last_seen: Option<u
 
 /// Compares every query with a calculation from the index entries alone.
 fn check(shard: &Shard, history: u64) {
-    let entries = family::<UserThreadKey>(&shard.tables);
+    let mut entries = family::<UserThreadKey>(&shard.tables);
+    // Only the history of the latest copy counts.
+    if family::<ChangedThreadsKey>(&shard.tables).iter().all(|(_, row)| row.history != history) {
+        for (_, entry) in &mut entries {
+            entry.dormant = None;
+        }
+    }
     for phone in ["phone", "laptop"] {
         for last_seen in [None, Some(0), Some(1), Some(2)] {
             let behind = entries.iter().filter(|(_, it)| !it.is_caught_up(history, &device(phone), seen(last_seen)));

@@ -81,8 +81,7 @@ export class Reading {
 
   async #send(): Promise<void> {
     const { engine } = this;
-    for (const id of [...engine.threads.keys()]) {
-      const { read, isReadUntold, unchecked } = engine.thread(id);
+    for (const { id, read, isReadUntold, unchecked } of engine.threads.values()) {
       // The marker of an unchecked thread may name a lost message. It is sent after the comparison.
       if (!isReadUntold || unchecked) continue;
       const upTo = await engine.lost.surviving(id, read);

@@ -82,7 +82,7 @@ export class People {
       const before = new Map(ids.map((id) => [id, this.known.get(id)]));
       const current = this.#current;
       try {
-        const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(","), presence: false } });
+        const { users } = await this.api.get("/v1/users", { query: { ids: ids.join(), presence: false } });
         // A profile that changed during the request may be newer than the response, so it is requested again.
         const changed = ids.filter((id) => this.known.get(id) !== before.get(id));
         for (const id of changed) this.#wanted.add(id);
