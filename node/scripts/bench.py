@@ -254,8 +254,8 @@ def waking(run: Run) -> None:
         return Side(run.options.binary, command, nodes, shards)
 
     usual = run.size(100, 20)
-    sizes = {"small": side(600, usual), "large": side(600, usual, run.size(9, 3), run.size(bench_tables.LARGE_SHARDS, 6))}
-    threads = {"few": side(160, 10), "many": side(160, run.size(1000, 20))}
+    sizes = {"small": side(120, usual), "large": side(120, usual, run.size(9, 3), run.size(bench_tables.LARGE_SHARDS, 6))}
+    threads = {"few": side(40, 10), "many": side(40, run.size(1000, 20))}
     run.results["waking"] = last(together(run, sizes)) | last(together(run, threads))
 
 
