@@ -137,6 +137,8 @@ macro_rules! define_commands {
             pub enum Op { $($tag [$feature] => $variant($op)),* }
         }
 
+        $crate::targets!(Op: $($variant $key)*);
+
         impl Op {
             /// About how many bytes it takes.
             #[must_use]
@@ -234,6 +236,8 @@ crate::wire_struct! {
         620 => name_permit: Option<Box<crate::channel_names::NamePermit>>,
         /// The first entry of a signed group's membership log.
         860 => membership: Option<Box<crate::membership_log::MembershipEntry>>,
+        /// Set exactly if the creator is a backend, which does not become a member.
+        2600 [Tenants] => managed: Option<Box<crate::backend::ManagedThread>>,
     }
 }
 
@@ -245,6 +249,8 @@ crate::wire_struct! {
         3 => users: Vec<UserId>,
         /// As in [`CreateThread`].
         4 => requests: Vec<UserId>,
+        /// The new members of a server-readable group also see its earlier messages.
+        5 [SharedHistory] => shares_history: bool,
     }
 }
 

@@ -107,6 +107,8 @@ crate::wire_struct! {
         2 => user: UserId,
         3 => promoted: Option<UserId>,
         4 [LargeChannels] => count: Option<MemberCount>,
+        /// The member is removed because the thread was deleted.
+        5 [ThreadDeletion] => is_deletion: bool,
     }
 }
 

@@ -74,6 +74,9 @@ features! {
         Dormancy: "A user's shard stores the state of the user's idle threads, so a reconnect, the thread list and the unread counts skip their shards.",
         LargeChannels: "A channel can have 1,000,000 members and can hide them, and a large one announces only their number.",
         ReplyRuns: "Unread counts skip long runs of replies that mention no one.",
+        Tenants: "A token or a key can name a tenant, whose users, threads and files are isolated. A key with the `backend` scope manages them, and a user's role can restrict the user.",
+        ThreadDeletion: "A thread can be deleted, and is erased a day later unless it is restored or under a legal hold.",
+        SharedHistory: "A new member of a server-readable group can be given its earlier messages.",
     }
 }
 

@@ -5,8 +5,11 @@
 //! Invariants: a value of these types is always well-formed; ordering of [`MessageId`] is the order of its ULID text.
 
 mod name_text;
+mod tenant;
 
-use crate::wire::{Field, WireError, read_delimited, read_varint, write_delimited, write_varint};
+use crate::feature::Feature;
+use crate::version::Version;
+use crate::wire::{Field, UserTest, WireError, read_delimited, read_varint, write_delimited, write_varint};
 use bytes::Bytes;
 use name_text::NameText;
 use prost::encoding::WireType;
@@ -27,7 +30,7 @@ fn is_name(text: &str) -> bool {
 }
 
 macro_rules! name_id {
-    ($(#[$meta:meta])* $name:ident, $kind:literal) => {
+    ($(#[$meta:meta])* $name:ident, $kind:literal, $decode:ident $(, $method:item)*) => {
         $(#[$meta])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub struct $name(NameText);
@@ -69,9 +72,10 @@ macro_rules! name_id {
             fn merge(slot: &mut Option<Self>, wire_type: WireType, buf: &mut Bytes) -> Result<(), WireError> {
                 let bytes = read_delimited(wire_type, buf)?;
                 let text = std::str::from_utf8(&bytes).map_err(|_| WireError::Invalid($kind))?;
-                *slot = Some(Self::new(text).map_err(|_| WireError::Invalid($kind))?);
+                *slot = Some(Self::$decode(text).map_err(|_| WireError::Invalid($kind))?);
                 Ok(())
             }
+            $($method)*
             fn missing() -> Option<Self> {
                 None
             }
@@ -80,12 +84,30 @@ macro_rules! name_id {
 }
 
 name_id!(
-    /// A user, as the operator's identity provider names it; opaque here.
-    UserId, "user id"
+    /// A user's internal id, which includes the user's tenant, if any. [`Self::as_str`] and `Display` return that form. Clients
+    /// receive [`Self::local`], and send a [`LocalUserId`].
+    UserId, "user id", from_internal,
+    fn requires(&self) -> Version {
+        if self.is_plain() { Version::FIRST } else { Feature::Tenants.version() }
+    },
+    fn holds_user(&self, test: UserTest<'_>) -> bool {
+        test(self)
+    }
+);
+name_id!(
+    /// A user's id as a client sends it. It names a user only within a tenant; see [`UserId::peer`].
+    LocalUserId, "user id", new
+);
+name_id!(
+    /// A customer of the application. Users, threads and files of different tenants never meet.
+    TenantId, "tenant id", new,
+    fn requires(&self) -> Version {
+        Feature::Tenants.version()
+    }
 );
 name_id!(
     /// One device of a user; unique within the user only.
-    DeviceId, "device id"
+    DeviceId, "device id", new
 );
 
 macro_rules! integer_id {

@@ -11,7 +11,9 @@ use crate::emoji::Emoji;
 use crate::ephemeral::PresenceStatus;
 use crate::error::ErrorCode;
 use crate::export::TaskId;
-use crate::ids::{ClientSeq, DeviceId, KeyId, MessageId, RegistrationId, ReportId, Seq, ThreadId, UserId};
+use crate::ids::{
+    ClientSeq, DeviceId, KeyId, LocalUserId, MessageId, RegistrationId, ReportId, Seq, TenantId, ThreadId, UserId,
+};
 use crate::inbox::{Contacts, ThreadList, ThreadState};
 use crate::leaving::LeftMessages;
 use crate::limits::EMOJI_MAX;
@@ -115,7 +117,27 @@ fn exact() -> Schema {
     json_schema!({ "type": "integer", "format": "int64", "minimum": 0, "maximum": ClientSeq::MAX })
 }
 
-held_text!(UserId, name("An opaque user id."));
+impl Serialize for UserId {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.local())
+    }
+}
+schema!(UserId, inline: false, name("An opaque user id."));
+
+/// Both are the same type to a client.
+impl JsonSchema for LocalUserId {
+    fn schema_name() -> Cow<'static, str> {
+        UserId::schema_name()
+    }
+    fn schema_id() -> Cow<'static, str> {
+        UserId::schema_id()
+    }
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        UserId::json_schema(generator)
+    }
+}
+
+held_text!(TenantId, name("The application's own id of one of its customers."));
 held_text!(DeviceId, name("An opaque id of one of a user's devices."));
 held_text!(
     Emoji,
@@ -199,6 +221,8 @@ word!(crate::thread_policy::Audience, inline: true);
 word!(crate::thread_policy::JoinRequestState, inline: true);
 word!(crate::thread_invite::JoinStatus, inline: true);
 word!(ServerRole, inline: true);
+word!(crate::user_roles::UserRole, inline: true);
+word!(crate::backend::ProfileField, inline: true);
 word!(ThreadKind, inline: true);
 word!(crate::channel::ChannelVisibility, inline: true);
 word!(crate::model::Encryption, inline: true);

@@ -35,6 +35,7 @@ pub mod query;
 pub mod reach;
 pub mod request;
 mod search;
+mod tenants;
 mod threads;
 pub mod trace;
 mod users;
@@ -72,7 +73,9 @@ pub use organization::{access_changes, link_requests, repair};
 pub use organization::{deactivation, people};
 pub use organization::{group_sync, user_groups};
 pub use search::message_search;
+pub use tenants::{backend, user_roles};
 use threads::encryption;
+pub use threads::thread_deletion;
 pub use threads::{
     dormancy, inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy,
     thread_update,

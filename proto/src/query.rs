@@ -50,6 +50,8 @@ macro_rules! define_queries {
             pub enum Answer { $($tag => $answer($content)),* }
         }
 
+        $crate::targets!(Query: $($variant $key)*);
+
         impl Query {
             /// About how many bytes it takes.
             #[must_use]

@@ -44,6 +44,16 @@ impl Reach for message_search::SearchMessages {
     }
 }
 
+impl Reach for crate::backend::BackendThreadsQuery {
+    fn slots(&self) -> impl Iterator<Item = Slot> {
+        self.among.iter().flatten().copied().map(Slot::of_thread)
+    }
+
+    fn is_shard_wide(&self) -> bool {
+        self.among.is_none()
+    }
+}
+
 macro_rules! names_slots {
     ($($request:ty => |$this:pat_param| $slots:expr;)*) => {
         $(impl Reach for $request {
@@ -128,6 +138,7 @@ macro_rules! shard_wide {
 }
 
 shard_wide! {
+    crate::thread_deletion::DeletedThreadsQuery,
     crate::channel::ChannelsQuery,
     crate::channel::DefaultChannelsQuery,
     moderation::ReportsQuery,

@@ -36,6 +36,9 @@ impl From<prost::DecodeError> for WireError {
     }
 }
 
+/// A condition on the users in a value.
+pub type UserTest<'a> = &'a dyn Fn(&crate::ids::UserId) -> bool;
+
 /// A value with a protobuf message encoding.
 pub trait Wire: Sized {
     /// Appends the message's fields to `buf`, without a length.
@@ -49,6 +52,11 @@ pub trait Wire: Sized {
     /// See [`Field::requires`].
     fn required_version(&self) -> Version {
         Version::FIRST
+    }
+
+    /// See [`Field::holds_user`].
+    fn names_user(&self, _: UserTest<'_>) -> bool {
+        false
     }
 
     /// The message as bytes.
@@ -82,6 +90,11 @@ pub trait Field: Sized {
     /// The highest version that a field, variant or code in this value requires.
     fn requires(&self) -> Version {
         Version::FIRST
+    }
+
+    /// Whether the value contains, at any depth, a user id that passes a test.
+    fn holds_user(&self, _: UserTest<'_>) -> bool {
+        false
     }
 }
 
@@ -306,6 +319,9 @@ impl<T: Field> Field for Option<T> {
     fn requires(&self) -> Version {
         if let Some(value) = self { value.requires() } else { Version::FIRST }
     }
+    fn holds_user(&self, test: UserTest<'_>) -> bool {
+        if let Some(value) = self { value.holds_user(test) } else { false }
+    }
 }
 
 /// Each element is wrapped in a message of one field, so that default elements keep their place.
@@ -329,11 +345,17 @@ impl<T: Field> Field for Vec<T> {
     fn requires(&self) -> Version {
         self.iter().fold(Version::FIRST, |version, value| version.max(value.requires()))
     }
+    fn holds_user(&self, test: UserTest<'_>) -> bool {
+        self.iter().any(|value| value.holds_user(test))
+    }
 }
 
 impl<T: Wire> Field for Box<T> {
     fn requires(&self) -> Version {
         self.required_version()
+    }
+    fn holds_user(&self, test: UserTest<'_>) -> bool {
+        self.names_user(test)
     }
     fn write(&self, tag: u32, buf: &mut Vec<u8>) {
         write_message(tag, buf, &**self);
@@ -350,6 +372,9 @@ impl<T: Wire> Field for Box<T> {
 impl<T: Wire> Field for Arc<T> {
     fn requires(&self) -> Version {
         self.required_version()
+    }
+    fn holds_user(&self, test: UserTest<'_>) -> bool {
+        self.names_user(test)
     }
     fn write(&self, tag: u32, buf: &mut Vec<u8>) {
         write_message(tag, buf, &**self);
@@ -373,6 +398,9 @@ impl<T: Wire> Wire for Arc<T> {
     }
     fn required_version(&self) -> Version {
         T::required_version(self)
+    }
+    fn names_user(&self, test: UserTest<'_>) -> bool {
+        T::names_user(self, test)
     }
 }
 

@@ -18,5 +18,6 @@ pub mod notifications;
 pub mod organization;
 pub mod search;
 pub mod tasks;
+pub mod tenants;
 pub mod threads;
 pub mod users;

@@ -170,6 +170,8 @@ crate::wire_struct! {
         110 => unknown: bool,
         /// Its user was deleted, and counts as suspended, too.
         140 => deleted: bool,
+        /// The role in its user's profile.
+        2600 [Tenants] => role: Option<crate::user_roles::UserRole>,
     }
 }
 

@@ -39,6 +39,8 @@ crate::wire_code! {
         5 => Scim = "scim",
         /// Post, edit and delete system messages in any server-readable thread.
         40 => System = "system",
+        /// Manage the threads and users of the key's tenant, or of all tenants if it has none. It includes every scope except `scim`.
+        46 [Tenants] => Backend = "backend",
     }
 }
 

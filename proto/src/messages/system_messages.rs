@@ -32,7 +32,7 @@ impl<'a> Author<'a> {
     #[must_use]
     pub fn id(self) -> Option<&'a str> {
         match self {
-            Self::User(user) => Some(user.as_str()),
+            Self::User(user) => Some(user.local()),
             Self::System => None,
             Self::IncomingWebhook(webhook) => Some(webhook.id.as_str()),
         }

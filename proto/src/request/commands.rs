@@ -12,6 +12,10 @@ macro_rules! command_table {
             1 => CreateThread(CreateThread) -> ThreadReply, Core, thread, of_new_thread;
             2 => AddParticipants(AddParticipants) -> ThreadReply, Core, thread, |op| (op.users.len() + op.requests.len()) * ITEM;
             3 => RemoveParticipant(RemoveParticipant) -> Done, Core, thread;
+            2600 => DeleteThread($crate::thread_deletion::DeleteThread) -> Done, ThreadDeletion, thread;
+            2601 => RestoreThread($crate::thread_deletion::RestoreThread) -> Done, ThreadDeletion, thread;
+            2602 => ContinueThreadDeletion($crate::thread_deletion::ContinueThreadDeletion) -> $crate::retention::RetentionProgress, ThreadDeletion, thread;
+            2603 => ManageUser($crate::backend::ManageUser) -> ProfileReply, Tenants, user, |op| op.change.as_deref().map_or(0, of_profile_change);
             4 => SendMessage(SendMessage) -> MessageReply, Core, thread, of_sent;
             5 => MarkRead(MarkRead) -> Done, Core, thread;
             6 => Acknowledge(Acknowledge) -> Done, Core, for_shard, |op| op.items.len() * (ITEM + BASE);

@@ -12,14 +12,18 @@
 
 mod commands;
 mod queries;
+mod target;
+
+pub use target::Target;
 
 use crate::command::{Bearer, Command, Op, ReplyBody, Retention};
 use crate::ids::CommandId;
 use crate::query::{Answer, Query};
 use crate::slot::Slot;
+use crate::wire::Wire;
 
 /// A question to one shard, and the type of its answer.
-pub trait ShardQuery: Into<Query> {
+pub trait ShardQuery: Into<Query> + Wire {
     /// What it is answered with.
     type Answer;
     /// Takes that out of an answer; `None` if it is of another kind.
@@ -27,7 +31,7 @@ pub trait ShardQuery: Into<Query> {
 }
 
 /// What a command does, and the type of its reply.
-pub trait Operation: Into<Op> {
+pub trait Operation: Into<Op> + Wire {
     /// What it is replied to with.
     type Reply: ReplyType;
 }

@@ -10,6 +10,10 @@ macro_rules! query_table {
     ($then:ident) => {
         $then! {
             1 => Thread(ThreadQuery) -> Thread(Thread), Core, thread;
+            2600 => ThreadDeletion($crate::thread_deletion::ThreadDeletionQuery) -> ThreadDeletion($crate::thread_deletion::ThreadDeletionState), ThreadDeletion, thread;
+            2601 => DeletedThreads($crate::thread_deletion::DeletedThreadsQuery) -> DeletedThreads($crate::thread_deletion::DeletedThreads), ThreadDeletion, for_shard;
+            2602 => UserHold($crate::thread_deletion::UserHoldQuery) -> UserHold($crate::thread_deletion::UserHoldState), ThreadDeletion, user;
+            2603 => BackendThreads($crate::backend::BackendThreadsQuery) -> BackendThreads($crate::backend::BackendThreads), Tenants, for_shard, |query| query.among.as_ref().map_or(0, Vec::len) * ITEM;
             2 => Message(MessageQuery) -> Message(Message), Core, message;
             245 => Edits($crate::edit_history::EditsQuery) -> Edits($crate::edit_history::EditsAnswer), Core, message;
             2100 => SystemMessage($crate::system_messages::SystemMessageQuery) -> SystemMessage($crate::system_messages::SystemMessageAnswer), Core, message;

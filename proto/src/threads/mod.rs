@@ -8,6 +8,7 @@ pub(crate) mod encryption;
 pub mod inbox;
 pub mod member_snapshot;
 pub mod membership_log;
+pub mod thread_deletion;
 pub mod thread_id;
 pub mod thread_invite;
 pub mod thread_limits;

@@ -4,7 +4,7 @@
 //! thread without a lock, a retried creation finds its first try, and nobody can guess an id.
 //! Must not know: whether the thread exists.
 
-use crate::ids::{CommandId, ThreadId, UserId};
+use crate::ids::{CommandId, TenantId, ThreadId, UserId};
 use crate::model::Encryption;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
@@ -48,6 +48,12 @@ impl ClusterSecret {
         let (low, high) = if a <= b { (a, b) } else { (b, a) };
         let label: &[u8] = if encryption.is_readable() { b"READABLE_1_TO_1" } else { b"1_TO_1" };
         self.derive(label, &[low.as_str().as_bytes(), high.as_str().as_bytes()])
+    }
+
+    /// The thread that has an application's own id in a tenant.
+    #[must_use]
+    pub fn external(&self, tenant: Option<&TenantId>, external_id: &str) -> ThreadId {
+        self.derive(b"EXTERNAL", &[tenant.map_or("", TenantId::as_str).as_bytes(), external_id.as_bytes()])
     }
 
     /// The group that a creation makes: the same for every retry of one command.

@@ -88,6 +88,10 @@ crate::wire_struct! {
         700 => deactivated_at: Option<Millis>,
         /// The user is a service account. The shard sets it.
         50 => is_service: bool,
+        /// Set unless the user has the default role.
+        2600 [Tenants] => role: Option<crate::user_roles::UserRole>,
+        /// The fields that only the backend can change, in order.
+        2601 [Tenants] => locked: Vec<crate::backend::ProfileField>,
     }
 }
 

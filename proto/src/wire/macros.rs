@@ -15,6 +15,10 @@ macro_rules! wire_field {
             fn requires(&self) -> $crate::version::Version {
                 $crate::wire::Wire::required_version(self)
             }
+            #[inline]
+            fn holds_user(&self, test: $crate::wire::UserTest<'_>) -> bool {
+                $crate::wire::Wire::names_user(self, test)
+            }
             fn write(&self, tag: u32, buf: &mut Vec<u8>) {
                 $crate::wire::write_message(tag, buf, self);
             }
@@ -59,6 +63,13 @@ macro_rules! wire_struct {
                     $($crate::wire::added::if_set(&self.$field, $crate::feature::Feature::$feature),)?
                 )*])
             }
+            #[inline]
+            fn names_user(&self, _test: $crate::wire::UserTest<'_>) -> bool {
+                $(if $crate::wire::Field::holds_user(&self.$field, _test) {
+                    return true;
+                })*
+                false
+            }
             fn encode_to(&self, _buf: &mut Vec<u8>) {
                 $($crate::wire::Field::write(&self.$field, $tag, _buf);)*
             }
@@ -95,6 +106,12 @@ macro_rules! wire_enum {
                     $(Self::$variant(value) => {
                         <$ty as $crate::wire::Wire>::required_version(value)$(.max($crate::feature::Feature::$feature.version()))?
                     })*
+                }
+            }
+            #[inline]
+            fn names_user(&self, test: $crate::wire::UserTest<'_>) -> bool {
+                match self {
+                    $(Self::$variant(value) => <$ty as $crate::wire::Wire>::names_user(value, test),)*
                 }
             }
             fn encode_to(&self, buf: &mut Vec<u8>) {

@@ -24,6 +24,7 @@ mod moderation;
 mod notifications;
 mod organization;
 mod search;
+mod tenants;
 mod threads;
 mod users;
 
@@ -45,5 +46,6 @@ pub use messages::changes::says_again;
 pub use messages::disappear::due_messages;
 pub use migrations::backfill::{Backfill, backfill, status_backfill};
 pub use moderation::retention_delay::pending_ages;
+pub use threads::deletion::places_of_thread;
 pub use threads::list::threads_of;
 pub use threads::member_snapshot::{member_snapshot_of, member_snapshots_due, threads_told};

@@ -17,7 +17,7 @@ const SOURCE_EXTENSIONS: [&str; 11] = ["rs", "ts", "tsx", "js", "mjs", "css", "p
 pub const LAYERS: [&str; 4] = ["proto/src", "raft/machine/src", "node/gateway/src/routes", "tests/tests"];
 
 /// The names of the feature folders.
-pub const FEATURES: [&str; 14] = [
+pub const FEATURES: [&str; 15] = [
     "accounts",
     "channels",
     "cluster",
@@ -30,6 +30,7 @@ pub const FEATURES: [&str; 14] = [
     "notifications",
     "organization",
     "search",
+    "tenants",
     "threads",
     "users",
 ];

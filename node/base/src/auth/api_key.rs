@@ -17,7 +17,7 @@ const PREFIX: &str = "mk_";
 /// Bytes of a secret.
 const SECRET: usize = 32;
 /// Characters of a key at most: of the longest ids.
-const LENGTH_MAX: usize = 256;
+const LENGTH_MAX: usize = 384;
 
 messenger_proto::wire_struct! {
     struct Content { 1 => user: UserId, 2 => device: DeviceId, 3 => secret: Bytes }

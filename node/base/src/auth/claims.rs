@@ -7,7 +7,8 @@
 use super::{KeySet, PersonClaims, Scopes};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::app::AppId;
-use messenger_proto::ids::{DeviceId, MessageId, Millis, UserId};
+use messenger_proto::ids::{DeviceId, MessageId, Millis, TenantId, UserId};
+use messenger_proto::user_roles::UserRole;
 use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::fmt;
@@ -18,6 +19,10 @@ pub(super) const ROLE: &str = "role";
 
 /// The claim that names the app that a token is for (RFC 9068, section 2.2).
 pub(super) const CLIENT: &str = "client_id";
+/// The claim that names the user's tenant. Identity providers use shorter names for their own purposes.
+pub(super) const TENANT: &str = "messenger_tenant";
+/// The claim that names the user's [`UserRole`].
+pub(super) const USER_ROLE: &str = "messenger_role";
 
 /// A claim that is missing or wrong.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,13 +89,24 @@ impl Claims {
         let scope = if given("scope") { reader.text("scope") } else { Some("") };
         let (issued_at, expires_at) = (reader.time("iat"), reader.time("exp"));
         let not_before = if given("nbf") { reader.time("nbf") } else { None };
+        // A tenant that is null or empty is an error, because ignoring it would place the user among other customers' users.
+        let tenant = claims.contains_key(TENANT).then(|| {
+            let what = "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not me";
+            reader.take(TENANT, |value| TenantId::new(value.as_str()?).ok(), what)
+        });
+        let user = user.map(|user| user.local_id().within(tenant.flatten().as_ref()));
+        let user_role = claims.contains_key(USER_ROLE).then(|| {
+            let what = "must be member, collaborator, contact or participant";
+            reader.take(USER_ROLE, |value| UserRole::parse(value.as_str()?), what)
+        });
         match (user, device, scope, issued_at, expires_at) {
             (Some(user), Some(device), Some(scope), Some(issued_at), Some(expires_at)) if reader.bad.is_empty() => {
                 // Elsewhere the word may mean anything.
                 let own = |name| claims.get(name).and_then(Value::as_str).filter(|_| keys.gives_roles);
                 let role = own(ROLE).and_then(ServerRole::parse).unwrap_or_default();
                 let app = own(CLIENT).and_then(|app| app.parse().ok());
-                Ok(Self { user, device, scopes: Scopes::parse(scope), issued_at, not_before, expires_at, role, app })
+                let scopes = Scopes::parse(scope).with_role(user_role.flatten());
+                Ok(Self { user, device, scopes, issued_at, not_before, expires_at, role, app })
             }
             _ => Err(BadClaims(reader.bad.into())),
         }

@@ -3,7 +3,7 @@
 //! Owns: minting HS256 tokens, for development and for tests.
 //! Must not know: where the secret is kept.
 
-use super::claims::{CLIENT, ROLE};
+use super::claims::{CLIENT, ROLE, TENANT, USER_ROLE};
 use super::subject::SUBJECT;
 use super::{KeyAlgorithm, KeyConfig, Scopes, SecretText, UserRule};
 use base64::Engine;
@@ -61,7 +61,7 @@ impl SigningKey {
     /// # Errors
     /// [`SignError`] when the library refuses the key.
     pub fn mint(&self, grant: &Grant, issued_at: Millis) -> Result<String, SignError> {
-        self.mint_as(grant.user.as_str(), grant, issued_at)
+        self.mint_as(grant.user.local(), grant, issued_at)
     }
 
     /// The same, saying what the user may do on the whole cluster.
@@ -69,7 +69,7 @@ impl SigningKey {
     /// # Errors
     /// [`SignError`] when the library refuses the key.
     pub fn mint_with_role(&self, grant: &Grant, issued_at: Millis, role: ServerRole) -> Result<String, SignError> {
-        let mut claims = self.claims(grant.user.as_str(), grant, issued_at);
+        let mut claims = self.claims(grant.user.local(), grant, issued_at);
         claims[ROLE] = json!(role.as_str());
         self.sign(&claims)
     }
@@ -85,7 +85,7 @@ impl SigningKey {
         app: AppId,
         name: Option<&str>,
     ) -> Result<String, SignError> {
-        let mut claims = self.claims(grant.user.as_str(), grant, issued_at);
+        let mut claims = self.claims(grant.user.local(), grant, issued_at);
         claims[CLIENT] = json!(app.to_string());
         if let Some(name) = name {
             claims["name"] = json!(name);
@@ -115,6 +115,12 @@ impl SigningKey {
             "exp": (issued_at.0 / 1000).saturating_add(grant.lifetime.as_secs()),
         });
         claims[&self.users.claim] = json!(subject);
+        if let Some(tenant) = grant.user.tenant_name() {
+            claims[TENANT] = json!(tenant);
+        }
+        if let Some(role) = grant.scopes.role() {
+            claims[USER_ROLE] = json!(role.as_str());
+        }
         claims
     }
 

@@ -35,6 +35,7 @@ use messenger_proto::app::AppId;
 use messenger_proto::command::Bearer;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::user_roles::UserRole;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -65,6 +66,8 @@ pub enum Scope {
     System,
     /// Provision users and groups. Only an API key can have it.
     Scim,
+    /// Manage the threads and users of a tenant. Only an API key can have it.
+    Backend,
 }
 
 impl Scope {
@@ -78,6 +81,7 @@ impl Scope {
             Self::Moderation => "moderation",
             Self::System => "system",
             Self::Scim => "scim",
+            Self::Backend => "backend",
         }
     }
 }
@@ -92,12 +96,24 @@ pub struct Scopes {
     moderation: bool,
     system: bool,
     scim: bool,
+    backend: bool,
+    role: Option<UserRole>,
 }
 
 impl Scopes {
     /// Everything that a token can have.
-    pub const ALL: Self =
-        Self { read: true, write: true, webhooks: false, moderation: false, system: false, scim: false };
+    pub const ALL: Self = Self {
+        read: true,
+        write: true,
+        webhooks: false,
+        moderation: false,
+        system: false,
+        scim: false,
+        backend: false,
+        role: None,
+    };
+    /// What a key with [`Scope::Backend`] has.
+    pub const BACKEND: Self = Self { webhooks: true, moderation: true, system: true, backend: true, ..Self::ALL };
 
     /// These alone.
     #[must_use]
@@ -129,6 +145,18 @@ impl Scopes {
         Self { scim, ..self }
     }
 
+    /// The same scopes, with the role that a token claims.
+    #[must_use]
+    pub fn with_role(self, role: Option<UserRole>) -> Self {
+        Self { role, ..self }
+    }
+
+    /// The role that the token claims. It takes precedence over the one in the user's profile.
+    #[must_use]
+    pub fn role(self) -> Option<UserRole> {
+        self.role
+    }
+
     /// Reads a space-separated list (RFC 8693, section 4.2); names of other services are passed over.
     #[must_use]
     pub fn parse(text: &str) -> Self {
@@ -150,6 +178,7 @@ impl Scopes {
             Scope::Moderation => self.moderation,
             Scope::System => self.system,
             Scope::Scim => self.scim,
+            Scope::Backend => self.backend,
         }
     }
 
@@ -197,6 +226,9 @@ pub enum Holder {
     },
     /// A program that acts for the user, by an API key of this one's.
     ActsBy(UserId),
+    /// An application's backend, by a key of this user with [`Scope::Backend`]. The identity's user is a
+    /// [backend](UserId::is_backend) in the request's tenant.
+    Backend(UserId),
     /// A third party's app that the user let in, or that acts for itself.
     App(AppId),
 }
@@ -235,7 +267,17 @@ impl Identity {
     /// Whether it is an API key with the `system` scope that acts for its own user.
     #[must_use]
     pub fn is_system_key(&self) -> bool {
-        self.scopes.system && matches!(self.holder, Holder::Key { .. })
+        self.scopes.system && self.key_owner().is_some()
+    }
+
+    /// The user whose API key this is, unless the key acts for another user. Its device is the key.
+    #[must_use]
+    pub fn key_owner(&self) -> Option<&UserId> {
+        match &self.holder {
+            Holder::Key { .. } => Some(&self.user),
+            Holder::Backend(owner) => Some(owner),
+            Holder::Device | Holder::ActsBy(_) | Holder::App(_) => None,
+        }
     }
 
     /// What a command says of it.
@@ -248,7 +290,7 @@ impl Identity {
     /// cluster's own clock set its expiry.
     #[must_use]
     pub fn valid_until(&self) -> Millis {
-        let is_key = matches!(self.holder, Holder::Key { .. } | Holder::ActsBy(_));
+        let is_key = matches!(self.holder, Holder::Key { .. } | Holder::ActsBy(_) | Holder::Backend(_));
         Millis(self.expires_at.0.saturating_add(if is_key { 0 } else { leeway_ms() }))
     }
 }
@@ -314,6 +356,12 @@ pub enum AuthError {
     /// It is not said for whom an API key acts.
     #[error("Messenger-User must be a single user id")]
     NoSuchUser,
+    /// The tenant that a backend key acts in is malformed, or is not the key's.
+    #[error("Messenger-Tenant must be a single tenant id, and a key of one tenant can name only that tenant")]
+    NoSuchTenant,
+    /// It names a tenant or a role, which the active version does not support.
+    #[error("tenants and user roles are unavailable until the cluster's upgrade has been finalized")]
+    TenantsInactive,
     /// An operator suspended its user or device.
     #[error("the user or the device is suspended")]
     Suspended,
@@ -345,7 +393,7 @@ impl AuthError {
             Self::Revoked => ErrorCode::DeviceRevoked,
             Self::Suspended => ErrorCode::Suspended,
             Self::Deleted => ErrorCode::AccountDeleted,
-            Self::Unconfirmed | Self::UnconfirmedTimeline => ErrorCode::Unavailable,
+            Self::Unconfirmed | Self::UnconfirmedTimeline | Self::TenantsInactive => ErrorCode::Unavailable,
             Self::Missing
             | Self::Repeated
             | Self::Malformed
@@ -361,6 +409,7 @@ impl AuthError {
             | Self::UnknownApiKey
             | Self::ForeignAddress
             | Self::NoSuchUser
+            | Self::NoSuchTenant
             | Self::NoOperator
             | Self::NobodyYet => ErrorCode::Unauthenticated,
         }

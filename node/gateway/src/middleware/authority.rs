@@ -54,12 +54,13 @@ pub(crate) struct CheckAfterBody {
 impl CheckAfterBody {
     /// Returns `None` if a shard checks every credential of the request.
     pub(super) fn of(identity: &Arc<Identity>, decides: Decides) -> Option<Self> {
-        let is_needed = decides == Decides::Gateway || matches!(identity.holder, Holder::ActsBy(_));
+        let is_needed =
+            decides == Decides::Gateway || matches!(identity.holder, Holder::ActsBy(_) | Holder::Backend(_));
         is_needed.then(|| Self { identity: Arc::clone(identity), decides })
     }
 
     pub(crate) async fn run(self, state: &GatewayState) -> Result<(), AuthError> {
-        if let Holder::ActsBy(owner) = &self.identity.holder {
+        if let Holder::ActsBy(owner) | Holder::Backend(owner) = &self.identity.holder {
             let key = Identity { user: owner.clone(), ..(*self.identity).clone() };
             state.revocations().check(&key, Decides::Gateway).await?;
         }

@@ -17,6 +17,7 @@ use crate::parse::extract::bearer_of;
 use crate::routes::guest_access::GuestAccess;
 use crate::routes::operation::{Access, Operation};
 use crate::routes::respond::REPLAYED;
+use crate::routes::tenants::access as tenant_access;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -118,6 +119,7 @@ pub(super) async fn limit_address(state: &GatewayState, endpoint: &Endpoint, req
 
 /// Checks that the token's scopes and holder allow the operation.
 pub(crate) fn check_scope(identity: &Identity, operation: &Operation) -> Result<(), ApiError> {
+    tenant_access::check(identity, operation)?;
     if programs::check(identity, operation.programs)? == ChatScope::Waived {
         return Ok(());
     }

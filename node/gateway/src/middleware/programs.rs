@@ -1,6 +1,6 @@
 //! Requests of programs: whom they act for, and what they may not do.
 //!
-//! Owns: the header by which an API key acts for another user, and enforcing the [`Programs`] of an operation.
+//! Owns: the headers by which an API key acts for another user or in a tenant, and enforcing the [`Programs`] of an operation.
 //! Must not know: how a credential is verified, or any route.
 
 use crate::GatewayState;
@@ -10,14 +10,19 @@ use messenger_admission::budgets::Claimant;
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::{AuthError, Holder, Identity, Scope};
 use messenger_proto::api_key::KeyScope;
-use messenger_proto::ids::UserId;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::ids::{LocalUserId, TenantId, UserId};
 use messenger_service::access::revocations::Decides;
+use std::str::FromStr;
 use std::sync::Arc;
 
 /// Names the user that an API key acts for.
 pub const ACTS_FOR: &str = "Messenger-User";
 /// A lookup by a string would parse the name for every request.
-pub(super) static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
+static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
+
+/// Names the tenant that a backend key for all tenants acts in.
+static TENANT_NAME: HeaderName = HeaderName::from_static("messenger-tenant");
 
 /// Whether an admitted caller also needs `chat.read` or `chat.write`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,6 +37,13 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
         if identity.scopes.contains(scope) { Ok(then) } else { Err(ApiError::missing_scope(scope.as_str())) }
     };
     let is_admitted = match (programs, &identity.holder) {
+        // The table in `routes::tenants::access` lists what a backend may call.
+        (_, Holder::Backend(_)) => true,
+        (Programs::BackendKeys, Holder::ActsBy(_)) if identity.scopes.contains(Scope::Backend) => {
+            let detail = "The backend calls this operation in its own name. Omit the Messenger-User header.";
+            return Err(ApiError::new(ErrorCode::MissingScope, detail));
+        }
+        (Programs::BackendKeys, _) => return Err(ApiError::missing_scope(Scope::Backend.as_str())),
         (Programs::None, _) => false,
         // The handler of a moderation route checks a person's role.
         (Programs::All, _) | (Programs::ModerationKeys, Holder::Device) => true,
@@ -55,12 +67,17 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
 
 /// Whether the caller is an API key with the `moderation` scope that acts for its own user.
 pub(crate) fn is_moderation_key(identity: &Identity) -> bool {
-    matches!(identity.holder, Holder::Key { .. }) && identity.scopes.contains(Scope::Moderation)
+    identity.key_owner().is_some() && identity.scopes.contains(Scope::Moderation)
 }
 
 /// Refuses whoever is no person on a device of its own.
 pub(crate) fn check_person(identity: &Identity) -> Result<(), ApiError> {
     if identity.holder == Holder::Device { Ok(()) } else { Err(ApiError::missing_scope("account")) }
+}
+
+/// Whether a request names a user or a tenant to act for.
+pub(super) fn names_other_caller(headers: &HeaderMap) -> bool {
+    headers.contains_key(&ACTS_FOR_NAME) || headers.contains_key(&TENANT_NAME)
 }
 
 /// Who is acted for, if the request says so, and its credential lets it.
@@ -69,11 +86,19 @@ pub(crate) async fn acting(
     identity: Arc<Identity>,
     headers: &HeaderMap,
 ) -> Result<Arc<Identity>, ApiError> {
-    if !headers.contains_key(&ACTS_FOR_NAME) {
+    if !identity.scopes.contains(Scope::Backend) && !names_other_caller(headers) {
         return Ok(identity);
     }
     // Boxed, so that the future of every other request does not grow.
     Box::pin(act_for_named_user(state, identity, headers)).await.inspect(|acting| Claimant::identify(&acting.user))
+}
+
+/// Reads a header that may be absent, but must not be malformed or repeated.
+fn single_header<T: FromStr>(headers: &HeaderMap, name: &HeaderName, error: AuthError) -> Result<Option<T>, AuthError> {
+    let mut values = headers.get_all(name).iter();
+    let Some(value) = values.next() else { return Ok(None) };
+    let parsed = value.to_str().ok().and_then(|text| text.parse().ok());
+    parsed.filter(|_| values.next().is_none()).map(Some).ok_or(error)
 }
 
 async fn act_for_named_user(
@@ -81,23 +106,31 @@ async fn act_for_named_user(
     identity: Arc<Identity>,
     headers: &HeaderMap,
 ) -> Result<Arc<Identity>, ApiError> {
-    let Holder::Key { acts: true } = identity.holder else {
-        return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
+    let is_backend = identity.scopes.contains(Scope::Backend);
+    let tenant = match single_header::<TenantId>(headers, &TENANT_NAME, AuthError::NoSuchTenant)? {
+        None => identity.user.tenant(),
+        Some(named) if identity.user.is_in(Some(&named)) => Some(named),
+        Some(_) if identity.user.tenant_name().is_some() => return Err(AuthError::NoSuchTenant.into()),
+        Some(named) if is_backend => Some(named),
+        Some(_) => return Err(ApiError::missing_scope(Scope::Backend.as_str())),
     };
-    let mut named = headers.get_all(&ACTS_FOR_NAME).iter();
-    let user = named.next().and_then(|user| user.to_str().ok()).and_then(|user| user.parse::<UserId>().ok());
-    let user = user.filter(|_| named.next().is_none());
-    let user = user.ok_or(AuthError::NoSuchUser)?;
-    if user == identity.user {
-        return Ok(identity);
+    if headers.contains_key(&ACTS_FOR_NAME) && identity.holder != (Holder::Key { acts: true }) {
+        return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
     }
+    let named = single_header::<LocalUserId>(headers, &ACTS_FOR_NAME, AuthError::NoSuchUser)?;
+    let (user, holder): (UserId, _) = match named.map(|named| named.within(tenant.as_ref())) {
+        Some(user) if user != identity.user => (user, Holder::ActsBy(identity.user.clone())),
+        None if is_backend => {
+            (identity.user.local_id().within(tenant.as_ref()).to_backend(), Holder::Backend(identity.user.clone()))
+        }
+        _ => return Ok(identity),
+    };
     // Shards hold what is written against the devices of who is acted for, and the key is none of them.
     state.revocations().check(&identity, Decides::Gateway).await?;
     // A guest would otherwise see everything that the other user sees.
     if state.actor(&identity).is_guest().await? {
         return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
     }
-    let holder = Holder::ActsBy(identity.user.clone());
     // The key is not one of the user's credentials, so a past deactivation must not end it. Each request is a new grant, which a
     // current deactivation rejects as a suspension.
     let issued_at = state.now().max(identity.issued_at);

@@ -99,7 +99,7 @@ impl Rejected {
 
 /// A hash of the credential, unless it acts for another user.
 fn credential(headers: &HeaderMap) -> Option<u128> {
-    let value = headers.get(header::AUTHORIZATION).filter(|_| !headers.contains_key(&programs::ACTS_FOR_NAME))?;
+    let value = headers.get(header::AUTHORIZATION).filter(|_| !programs::names_other_caller(headers))?;
     Some(xxh3_128(value.as_bytes()))
 }
 

@@ -58,9 +58,10 @@ pub(super) const OPERATIONS: &[Operation] = &[
 ];
 
 /// Groups of operations.
-const TAGS: [(&str, &str); 12] = [
+const TAGS: [(&str, &str); 13] = [
     ("accounts", "Registration, sign-in and sign-out, on clusters with built-in accounts."),
     ("threads", "One-to-one threads, groups and channels, and their participants."),
+    ("backend", "What an application's backend does for its tenants, with a key that has the `backend` scope."),
     ("channels", "The directory of channels, previews, joining and archiving."),
     ("messages", "Sending, listing, editing, deleting, pinning and reacting to messages."),
     ("users", "Profiles, presence, privacy settings, devices and prekeys."),

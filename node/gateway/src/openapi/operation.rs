@@ -9,6 +9,7 @@ use crate::parse::extract::IDEMPOTENCY_KEY;
 use crate::routes::events;
 use crate::routes::guest_access::GuestAccess;
 use crate::routes::operation::{Access, Key, Operation, Programs, Shape, Verb};
+use crate::routes::tenants::backend_threads::ExternalId;
 use messenger_base::api::error::{ConflictProblem, MismatchProblem, Problem};
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::ErrorCode;
@@ -126,6 +127,8 @@ impl Operation {
             "parameters": self.parameters(),
             "responses": self.responses(),
             "x-guests": self.guest_access().as_str(),
+            "x-tenants": self.tenant_access().as_str(),
+            "x-backend": self.admits_backend(),
         });
         match self.access {
             Access::Open | Access::Anyone => described["security"] = json!([]),
@@ -140,6 +143,8 @@ impl Operation {
             described["x-alternative-scope"] = json!("chat.write");
         } else if SYSTEM_WRITES.contains(&self.id) {
             described["x-alternative-scope"] = json!("system");
+        } else if self.programs == Programs::BackendKeys {
+            described["x-required-scope"] = json!("backend");
         } else if self.programs == Programs::WebhookKeys {
             described["x-alternative-scope"] = json!("webhooks");
         } else if self.programs == Programs::ModerationKeys {
@@ -200,6 +205,8 @@ impl Operation {
             "user_id" if self.path.contains("/bans/") || self.path.contains("/join-requests/") => {
                 ("The user id. `me` is not accepted.", Shape::of::<UserId>())
             }
+            "user_id" if self.programs == Programs::BackendKeys => ("The user id.", Shape::of::<UserId>()),
+            "external_id" => ("The application's own id of the thread.", Shape::of::<ExternalId>()),
             "user_id" if self.tag == "threads" => (
                 "The user id of the participant. To leave, use your own user id; `me` is not accepted.",
                 Shape::of::<UserId>(),

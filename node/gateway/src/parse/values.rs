@@ -12,9 +12,12 @@ use messenger_base::api::schema;
 use messenger_base::api::schema::inline_schema;
 use messenger_base::api::time;
 use messenger_proto::asset::AssetId;
+use messenger_proto::backend::ProfileField;
 use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::decision::Level;
-use messenger_proto::ids::{ClientSeq, DeviceId, KeyId, MessageId, Millis, RegistrationId, ThreadId, UserId};
+use messenger_proto::ids::{
+    ClientSeq, DeviceId, KeyId, LocalUserId, MessageId, Millis, RegistrationId, ThreadId, UserId,
+};
 use messenger_proto::inbox::{Contacts, ThreadState};
 use messenger_proto::leaving::LeftMessages;
 use messenger_proto::limits::PICTURE_MAX;
@@ -22,6 +25,7 @@ use messenger_proto::model::{ContentType, Encryption, PresenceAudience, Role, Se
 use messenger_proto::moderation::ReportReason;
 use messenger_proto::push::PushPlatform;
 use messenger_proto::thread_policy::Audience;
+use messenger_proto::user_roles::UserRole;
 use messenger_proto::wake::Notify;
 use messenger_service::users::profiles;
 use schemars::{JsonSchema, json_schema};
@@ -40,6 +44,7 @@ macro_rules! of_text {
 
 of_text!(
     UserId: "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"",
+    LocalUserId: "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"",
     DeviceId: "must be a device id",
     ThreadId: "must be a thread id",
     MessageId: "must be a message id",
@@ -89,7 +94,9 @@ of_word!(
     ReportReason,
     SearchAudience,
     ThreadKind,
-    ThreadState
+    ThreadState,
+    ProfileField,
+    UserRole
 );
 
 impl FromJson for bool {

@@ -27,6 +27,7 @@ pub(crate) mod organization;
 pub(crate) mod pages;
 pub(crate) mod respond;
 pub(crate) mod search;
+pub(crate) mod tenants;
 pub(crate) mod threads;
 pub(crate) mod users;
 
@@ -77,6 +78,7 @@ const FEATURES: &[&[Operation]] = &[
     threads::thread_limits::OPERATIONS,
     threads::thread_invites::OPERATIONS,
     threads::membership_log::OPERATIONS,
+    threads::deletion::OPERATIONS,
     devices::device_list::OPERATIONS,
     channels::OPERATIONS,
     messages::OPERATIONS,
@@ -153,6 +155,8 @@ const FEATURES: &[&[Operation]] = &[
     organization::ldap::OPERATIONS,
     moderation::admin::compliance::OPERATIONS,
     messages::custom_emoji::OPERATIONS,
+    tenants::backend_threads::OPERATIONS,
+    tenants::backend_users::OPERATIONS,
     webhooks::OPERATIONS,
     webhooks::deliveries::OPERATIONS,
     connect::OPERATIONS,

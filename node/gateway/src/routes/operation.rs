@@ -81,6 +81,8 @@ pub(crate) enum Programs {
     ModerationKeys,
     /// Only a key with the `scim` scope, and no person. It needs no other scope.
     ScimKeys,
+    /// Only a key with the `backend` scope that acts for no user.
+    BackendKeys,
 }
 
 /// Whether an `Idempotency-Key` is taken.

@@ -85,8 +85,13 @@ async fn a_member_hears_nothing_of_what_it_may_not_see() {
     let cluster = Cluster::start(1).await;
     let thread = cluster.group("alice", &["bob"]).await;
     let old = cluster.say(thread.id, "alice", 1, 8).await;
-    let add =
-        AddParticipants { thread: thread.id, actor: user("alice"), users: vec![user("carol")], requests: Vec::new() };
+    let add = AddParticipants {
+        thread: thread.id,
+        actor: user("alice"),
+        users: vec![user("carol")],
+        requests: Vec::new(),
+        shares_history: false,
+    };
     run(&cluster, thread.id, [Op::AddParticipants(add)]).await;
     let new = cluster.say(thread.id, "alice", 2, 8).await;
     let (mut carol, mut bob) = (cluster.online(1, "carol", "d").await, cluster.online(1, "bob", "d").await);

@@ -219,8 +219,13 @@ async fn joining_and_leaving_show_at_once() {
     cluster.say(thread.id, "alice", 1, 10).await;
     bob.expect("msg").await;
 
-    let add =
-        AddParticipants { thread: thread.id, actor: user("alice"), users: vec![user("carol")], requests: Vec::new() };
+    let add = AddParticipants {
+        thread: thread.id,
+        actor: user("alice"),
+        users: vec![user("carol")],
+        requests: Vec::new(),
+        shares_history: false,
+    };
     cluster.command(slot, Op::AddParticipants(add)).await.unwrap();
     let added = carol.expect("thread").await;
     assert_eq!((&added["op"], &added["participant"]["user_id"]), (&json!("participant_added"), &json!("carol")));
@@ -235,8 +240,13 @@ async fn joining_and_leaving_show_at_once() {
     cluster.say(thread.id, "alice", 3, 10).await;
     bob.expect("thread").await;
     // She hears nothing of it: the next thing she hears is what comes after she is back.
-    let add =
-        AddParticipants { thread: thread.id, actor: user("alice"), users: vec![user("carol")], requests: Vec::new() };
+    let add = AddParticipants {
+        thread: thread.id,
+        actor: user("alice"),
+        users: vec![user("carol")],
+        requests: Vec::new(),
+        shares_history: false,
+    };
     cluster.command(slot, Op::AddParticipants(add)).await.unwrap();
     assert_eq!(carol.next().await["op"], "participant_added");
     let last = cluster.say(thread.id, "bob", 4, 10).await;

@@ -469,6 +469,7 @@ impl Cluster {
             metadata: None,
             name_permit: None,
             membership: None,
+            managed: None,
         });
         match self.command(Slot::of_thread(thread), op).await.unwrap().body {
             ReplyBody::Thread(reply) => reply.thread,

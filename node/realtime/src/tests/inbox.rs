@@ -77,6 +77,7 @@ async fn a_request_shows_neither_of_the_two_to_the_other_before_it_is_accepted()
         metadata: None,
         name_permit: None,
         membership: None,
+        managed: None,
     });
     cluster.command(Slot::of_thread(thread), op).await.unwrap();
     let known = cluster.group("ann", &["bob", "eve"]).await;

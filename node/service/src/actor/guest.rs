@@ -25,12 +25,7 @@ impl Actor<'_> {
     /// # Errors
     /// [`ErrorCode::Unavailable`] if the user's shard has not confirmed the status recently; the reason why the token has ended.
     pub async fn is_guest(&self) -> Result<bool, Refusal> {
-        let Some(revocations) = self.revocations else { return Ok(false) };
-        match Box::pin(timeout_at(self.deadline, revocations.is_guest(self.identity, Decides::Gateway))).await {
-            Ok(Ok(Some(is_guest))) => Ok(is_guest),
-            Ok(Err(error)) => Err(Refusal::new(error.code(), error.to_string())),
-            Ok(Ok(None)) | Err(_) => Err(Refusal::new(ErrorCode::Unavailable, "the user's shard did not respond")),
-        }
+        Ok(self.restrictions().await?.is_guest)
     }
 
     /// Rejects a guest.
@@ -55,8 +50,8 @@ impl Actor<'_> {
             let Some(revocations) = self.revocations.filter(|_| is_revealing) else { return refusal };
             // A write must not wait for the user's shard, so this accepts an older status.
             let is_guest =
-                match timeout_at(self.deadline, revocations.is_guest(self.identity, Decides::ThreadShard)).await {
-                    Ok(Ok(Some(is_guest))) => Ok(is_guest),
+                match timeout_at(self.deadline, revocations.restrictions(self.identity, Decides::ThreadShard)).await {
+                    Ok(Ok(Some(restrictions))) => Ok(restrictions.is_guest),
                     _ => self.is_guest().await,
                 };
             match is_guest {
@@ -75,13 +70,13 @@ impl Actor<'_> {
         }
     }
 
-    /// Those of `users` whom the actor sees, in the same order. A guest sees only the current members of the guest's threads.
+    /// Those of `users` whom the actor sees, in the same order. See [`Self::sees_only_members`].
     ///
     /// # Errors
     /// A shard's refusal.
     pub async fn visible(&self, users: &[UserId]) -> Result<Vec<UserId>, Refusal> {
         let own = &self.identity.user;
-        if users.iter().all(|user| user == own) || !self.is_guest().await? {
+        if users.iter().all(|user| user == own) || !self.sees_only_members().await? {
             return Ok(users.to_vec());
         }
         let sharing = Box::pin(self.sharing(users.to_vec())).await?;

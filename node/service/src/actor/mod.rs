@@ -7,14 +7,18 @@
 
 mod guest;
 pub mod idempotency;
+mod roles;
 mod write_only;
+
+pub use roles::Restrictions;
 
 use crate::access::revocations::Revocations;
 use idempotency::Origin;
 use messenger_base::auth::Identity;
-use messenger_proto::error::Refusal;
+use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::request::{CommandHeader, Operation, Replied, Routed, ShardQuery};
+use messenger_proto::wire::Wire;
 use messenger_router::Router;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -68,6 +72,7 @@ impl<'a> Actor<'a> {
     /// # Errors
     /// A shard's refusal.
     pub async fn ask<Q: ShardQuery + Routed>(&self, query: Q) -> Result<Q::Answer, Refusal> {
+        self.check_tenant(&query)?;
         let refusal = match self.router.ask(query, self.deadline).await {
             Ok(answer) => return Ok(answer),
             Err(refusal) => refusal,
@@ -82,6 +87,7 @@ impl<'a> Actor<'a> {
         body_hash: u64,
         op: O,
     ) -> Result<Replied<O::Reply>, Refusal> {
+        self.check_tenant(&op)?;
         let refusal = match self.router.run(self.header(origin, body_hash), op, self.deadline).await {
             Ok(replied) => return Ok(replied),
             Err(refusal) => refusal,
@@ -95,6 +101,14 @@ impl<'a> Actor<'a> {
     /// A shard's refusal.
     pub async fn do_once<O: Operation + Routed>(&self, op: O) -> Result<O::Reply, Refusal> {
         Ok(self.run(Origin::minted(), 0, op).await?.body)
+    }
+
+    /// Rejects a request that names a user of another tenant. The APIs cannot express such a user, so this catches only a mistake.
+    fn check_tenant(&self, request: &impl Wire) -> Result<(), Refusal> {
+        if request.names_user(&|user| !user.shares_tenant(&self.identity.user)) {
+            return Err(Refusal::new(ErrorCode::Internal, "the request names a user of another tenant"));
+        }
+        Ok(())
     }
 
     pub(crate) fn header(&self, origin: Origin, body_hash: u64) -> CommandHeader {

@@ -112,6 +112,9 @@ pub async fn update(
     as_server_admin: bool,
 ) -> Result<ChannelEntry, Refusal> {
     actor.refuse_guest().await?;
+    if change.visibility == Some(messenger_proto::channel::ChannelVisibility::Public) {
+        actor.permit(messenger_proto::user_roles::Permission::PublishChannels).await?;
+    }
     if as_server_admin && change.is_default == Some(true) {
         check_default_limit(actor, thread).await?;
     }

@@ -4,4 +4,5 @@
 //! Must not know: HTTP, JSON or frames.
 
 pub mod bulk;
+pub(crate) mod pages;
 pub mod splits;

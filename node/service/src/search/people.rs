@@ -86,7 +86,7 @@ pub async fn directory(
     now: Millis,
 ) -> Result<(Vec<SeenUser>, Option<NamePlace>), Refusal> {
     let query = PeopleDirectoryQuery { viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
-    let answers = if actor.is_guest().await? {
+    let answers = if actor.sees_only_members().await? {
         let PeopleDirectoryQuery { viewer, after, limit } = query;
         let unfiltered = SearchUsers { words: Vec::new(), terms: Vec::new(), viewer, after, limit };
         Box::pin(search_own_threads(actor, &unfiltered)).await?
@@ -113,7 +113,7 @@ async fn find(actor: Actor<'_>, search: Search) -> Result<(Vec<UserId>, Option<N
     // One more than the page holds, so that a full page is known to be the last one.
     let query =
         SearchUsers { words, terms, viewer: actor.identity.user.clone(), after, limit: limit.saturating_add(1) };
-    let answers = if actor.is_guest().await? {
+    let answers = if actor.sees_only_members().await? {
         Box::pin(search_own_threads(actor, &query)).await?
     } else {
         let answers = actor.router.ask_all(&query, actor.deadline).await;

@@ -5,13 +5,14 @@
 //! Invariants: nothing is created or revealed before the creator's status is confirmed. A request that a check rejects leaves its
 //! idempotency key free.
 
-use super::{AsksConsent, NewThread, begin, check_encryption, check_thread_capacity};
+use super::{AsksConsent, NewThread, begin, check_encryption, check_thread_capacity, pair_exists};
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
 use crate::channels;
 use crate::users::{contacts, mistaken_names};
 use messenger_base::config::ThreadsConfig;
 use messenger_erased::boxed;
+use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::command::{ClaimKey, ReleaseKey};
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{ThreadId, UserId};
@@ -19,6 +20,7 @@ use messenger_proto::member_snapshot::KnownAccess;
 use messenger_proto::query::ThreadCapacityQuery;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
+use messenger_proto::user_roles::Permission;
 
 /// The idempotency key of a 1:1 or a signed group, whose shard depends on the body. It is recorded in the slot of the plain group
 /// with that key, where it conflicts with every other body.
@@ -76,10 +78,22 @@ impl Creation<'_> {
     async fn authorize(&self) -> Result<(), Refusal> {
         let Self { actor, thread, new, .. } = *self;
         actor.confirm().await?;
-        match new.partner() {
-            Some(other) if !actor.sees(other).await? => return Err(Actor::missing()),
-            Some(_) => {}
-            None => actor.refuse_guest().await?,
+        match (new.partner(), new.channel) {
+            (Some(other), _) if !actor.sees(other).await? => return Err(Actor::missing()),
+            // Clients open an existing 1:1 by creating it again.
+            (Some(_), _) => match actor.permit(Permission::StartChats).await {
+                Err(refusal) if !boxed(pair_exists(actor, thread)).await? => return Err(refusal),
+                _ => {}
+            },
+            (None, channel) => {
+                actor.refuse_guest().await?;
+                let permission = match channel.map(|channel| channel.visibility) {
+                    None => Permission::Invite,
+                    Some(ChannelVisibility::Private) => Permission::CreateChannels,
+                    Some(ChannelVisibility::Public) => Permission::PublishChannels,
+                };
+                actor.permit(permission).await?;
+            }
         }
         check_encryption(actor, self.allowed, new.encryption, new.partner().map(|_| thread)).await?;
         if new.channel.is_some_and(|channel| channel.is_default) {

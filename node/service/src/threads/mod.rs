@@ -4,6 +4,7 @@
 //! Must not know: how a thread is shown.
 
 mod creation;
+pub mod deletion;
 pub mod dormancy;
 pub mod groups;
 pub mod inbox;
@@ -39,6 +40,7 @@ use messenger_proto::service_accounts::SERVICE_THREADS_MAX;
 use messenger_proto::slot::Slot;
 use messenger_proto::thread_id::ClusterSecret;
 use messenger_proto::thread_update::UpdateThread;
+use messenger_proto::user_roles::Permission;
 
 /// Whether what a stranger brings somebody into is a request, until that one accepts it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -114,7 +116,7 @@ pub fn creatable(allowed: ThreadsConfig) -> Vec<Encryption> {
 
 /// Rejects a kind of thread that cannot be created. Clients open an existing 1:1 by creating it again, so `pair` is accepted
 /// if it exists.
-async fn check_encryption(
+pub(crate) async fn check_encryption(
     actor: Actor<'_>,
     allowed: ThreadsConfig,
     encryption: Encryption,
@@ -199,6 +201,7 @@ pub async fn create(
         metadata,
         name_permit: None,
         membership,
+        managed: None,
     };
     let run = |name_permit| actor.run(origin, body_hash, CreateThread { name_permit, ..op.clone() });
     let Replied { replayed, body } =
@@ -227,7 +230,10 @@ pub async fn prepare_join(actor: Actor<'_>, thread: ThreadId) -> Result<KnownAcc
 }
 
 /// Asks the users' shards whether they can be in one more thread, and names who cannot; gives what else they say.
-async fn check_thread_capacity(actor: Actor<'_>, room: ThreadCapacityQuery) -> Result<ThreadCapacityAnswer, Refusal> {
+pub(crate) async fn check_thread_capacity(
+    actor: Actor<'_>,
+    room: ThreadCapacityQuery,
+) -> Result<ThreadCapacityAnswer, Refusal> {
     let query = |users| ThreadCapacityQuery { users, ..room.clone() };
     let mut said = ThreadCapacityAnswer { full: Vec::new(), closed: Vec::new(), wary: Vec::new(), deleted: Vec::new() };
     for answer in actor.router.ask_grouped(room.users.clone(), Slot::of_user, query, actor.deadline).await {
@@ -238,13 +244,13 @@ async fn check_thread_capacity(actor: Actor<'_>, room: ThreadCapacityQuery) -> R
         said.deleted.extend(deleted);
     }
     if !said.deleted.is_empty() {
-        let names: Vec<_> = said.deleted.iter().map(UserId::as_str).collect();
+        let names: Vec<_> = said.deleted.iter().map(UserId::local).collect();
         return Err(Refusal::new(ErrorCode::UserDeleted, format!("These users were deleted: {}.", names.join(", "))));
     }
     if said.full.is_empty() {
         return Ok(said);
     }
-    let names: Vec<_> = said.full.iter().map(UserId::as_str).collect();
+    let names: Vec<_> = said.full.iter().map(UserId::local).collect();
     let most = if room.pair { USER_THREADS_MAX_FOR_PAIRS } else { USER_THREADS_MAX };
     let detail = format!(
         "These users have reached the limit of {most} threads, or {SERVICE_THREADS_MAX} for a service account: {}.",
@@ -318,20 +324,32 @@ pub async fn add_participants(
     actor: Actor<'_>,
     (asks, has_usernames): (AsksConsent, bool),
     key: Option<&IdempotencyKey>,
-    thread: ThreadId,
+    (thread, shares_history): (ThreadId, bool),
     named: &[UserId],
     users: Vec<UserId>,
 ) -> Result<Replied<Thread>, Refusal> {
     actor.refuse_guest().await?;
+    actor.permit(Permission::Invite).await?;
     let mut hash = BodyHash::new("participants");
     hash.list(named.iter().map(UserId::as_str));
+    if shares_history {
+        hash.bytes(b"history");
+    }
     let by = &actor.identity.user;
     let origin = Origin::of(by, PostPath::Participants(thread), key);
     let room = ThreadCapacityQuery { users: users.clone(), thread, creates: false, pair: false };
     let checked = boxed(mistaken_names::reject(actor, "user_ids", if has_usernames { &users } else { &[] }));
-    let requests = boxed(contacts::requests(actor, asks.0, &users, boxed(check_thread_capacity(actor, room))));
+    let requests = boxed(async {
+        let capacity = boxed(check_thread_capacity(actor, room));
+        // The privacy settings of users do not apply to their application's backend.
+        if by.is_backend() {
+            capacity.await.map(|_| Vec::new())
+        } else {
+            contacts::requests(actor, asks.0, &users, capacity).await
+        }
+    });
     let ((), requests) = tokio::try_join!(checked, requests)?;
-    let op = AddParticipants { thread, actor: by.clone(), users, requests };
+    let op = AddParticipants { thread, actor: by.clone(), users, requests, shares_history };
     let Replied { replayed, body } = actor.run(origin, hash.finish(), op).await?;
     Ok(Replied { replayed, body: actor.redact_thread(body.thread, named, [false; 3]) })
 }

@@ -23,6 +23,7 @@ use messenger_proto::thread_invite::{
     AcceptThreadInvite, CreateThreadInvite, DecideJoinRequest, InvitePreview, InvitePreviewQuery, JoinRequest,
     JoinRequestsQuery, RevokeThreadInvite, ThreadInvite, ThreadInviteId, ThreadInvitesQuery,
 };
+use messenger_proto::user_roles::Permission;
 use sha2::{Digest, Sha256};
 
 /// The beginning of every code, by which clients distinguish it from an invitation to create an account.
@@ -78,6 +79,7 @@ pub async fn create(
     now: Millis,
 ) -> Result<(ThreadInvite, InviteCode), Refusal> {
     actor.refuse_guest().await?;
+    actor.permit(Permission::Invite).await?;
     let code = InviteCode { thread, random: rand::random() };
     let api_key = matches!(actor.identity.holder, Holder::Key { .. }).then(|| actor.identity.bearer());
     // The thread's shard does not know when a key expires.
@@ -173,6 +175,9 @@ pub async fn requests(actor: Actor<'_>, thread: ThreadId) -> Result<Vec<JoinRequ
 /// [`ErrorCode::UserDeleted`]; [`ErrorCode::Conflict`] if the user is in too many threads; the shard's refusal.
 pub async fn decide(actor: Actor<'_>, thread: ThreadId, user: UserId, approve: bool) -> Result<(), Refusal> {
     actor.refuse_guest().await?;
+    if approve {
+        actor.permit(Permission::Invite).await?;
+    }
     if approve {
         // The user asked to join, so the user's settings about who may add them do not apply.
         let query = ThreadCapacityQuery { users: vec![user.clone()], thread, creates: false, pair: false };

@@ -131,7 +131,8 @@ pub(super) async fn invite(call: Call<'_>) -> Outcome {
         return Err(SlackError::new("already_in_channel"));
     }
     let asks = slack_api::asks_consent(call.gateway());
-    let added = threads::add_participants(call.actor(), (asks, false), None, thread.id, &users, users.clone()).await?;
+    let added =
+        threads::add_participants(call.actor(), (asks, false), None, (thread.id, false), &users, users.clone()).await?;
     Ok(described(call, &added.body))
 }
 

@@ -106,7 +106,13 @@ impl Rule for JoinChannel {
                 }
                 JoinBasis::NewAccount | JoinBasis::Public => return missing(),
             };
-            let op = AddParticipants { thread, actor: user.clone(), users: vec![user.clone()], requests: Vec::new() };
+            let op = AddParticipants {
+                thread,
+                actor: user.clone(),
+                users: vec![user.clone()],
+                requests: Vec::new(),
+                shares_history: false,
+            };
             membership::enroll(step, &op, role)?;
         }
         let view = View::open(&step.rows, thread, user)?;
@@ -155,7 +161,7 @@ fn authorize(step: &Step<'_>, op: &UpdateChannel, settings: ChannelSettings) -> 
     if settings.visibility == ChannelVisibility::Private && View::find(&step.rows, op.thread, &op.actor)?.is_none() {
         return missing();
     }
-    if membership::present(step, op.thread, &op.actor)?.role != Role::Admin {
+    if membership::manager(step, op.thread, &op.actor)?.role != Role::Admin {
         return refuse(ErrorCode::Forbidden, "only admins of the channel may change it");
     }
     if op.change.is_default.is_some_and(|is_default| is_default != settings.is_default) {

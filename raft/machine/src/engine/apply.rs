@@ -16,6 +16,7 @@ use crate::cluster::{restore, split};
 use crate::devices::access;
 use crate::integrations::webhooks;
 use crate::messages::disappear;
+use crate::tenants::{self, gate};
 use crate::threads::dormancy;
 use messenger_proto::command::{
     ClaimKey, Command, CommandBatch, CommandResult, Done, Op, OutboxBarrier, Reply, ReplyBody, Retention,
@@ -175,7 +176,15 @@ fn carry_out(step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
     if restore::is_loading(step) && !matches!(command.op, Op::LoadRows(_)) {
         return refuse(ErrorCode::Overloaded, "a backup is being restored");
     }
-    dispatch(step, &command.op, command)
+    if let Some(replacement) = gate::replace_op(&step.rows, &command.op)? {
+        let outcome = dispatch(step, &replacement, command)?;
+        // Nothing may be stored under the replacement's id.
+        let is_harmless = step.rows.writes().is_empty() && step.events().is_empty();
+        return if is_harmless { Ok(outcome) } else { refuse(ErrorCode::NotFound, "there is no such thread") };
+    }
+    let outcome = dispatch(step, &command.op, command)?;
+    tenants::list_user(step, &command.op)?;
+    Ok(outcome)
 }
 
 macro_rules! define_dispatch {

@@ -55,7 +55,8 @@ pub fn answer_with(
     }
     // What happened at the shard's time has happened, whatever the clock says.
     let now = shard.map_or(clock, |shard| shard.last.max(clock));
-    let result = read(tables, index, query, now);
+    let replacement = crate::tenants::gate::replace_query(tables, query).map_err(Stop::from);
+    let result = replacement.and_then(|replacement| read(tables, index, replacement.as_ref().unwrap_or(query), now));
     if let Some(refusal) = reads.refusal_of_query() {
         return Ok(Some(Err(refusal)));
     }

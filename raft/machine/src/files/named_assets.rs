@@ -117,7 +117,11 @@ impl Lookup for NamesAssetQuery {
         let row = rows::get(tables, &ThreadAssetKey { thread: self.thread, asset: self.asset })?;
         let Some(row) = row.filter(ThreadAssetRow::is_needed) else { return Ok(NamesAssetAnswer { is_named: false }) };
         let Some(viewer) = &self.viewer else { return Ok(NamesAssetAnswer { is_named: true }) };
-        let member = rows::get(tables, &MemberKey { thread: self.thread, user: viewer.clone() })?;
+        let member = if viewer.is_backend() {
+            Some(MemberRow::of_backend())
+        } else {
+            rows::get(tables, &MemberKey { thread: self.thread, user: viewer.clone() })?
+        };
         // Everybody there may have the picture, whenever it was set.
         let sees = |member: MemberRow| member.present() && (row.is_picture || member.sees(row.last));
         Ok(NamesAssetAnswer { is_named: row.is_visible() && member.is_some_and(sees) })

@@ -51,7 +51,7 @@ use messenger_proto::profile::Profile;
 use std::collections::BTreeSet;
 
 /// The settings of a channel until it is published.
-const UNPUBLISHED: ChannelSettings = ChannelSettings {
+pub(crate) const UNPUBLISHED: ChannelSettings = ChannelSettings {
     visibility: ChannelVisibility::Private,
     is_default: false,
     archived: false,
@@ -93,6 +93,7 @@ impl Rule for CreateImportedThread {
         (head.channel, head.awaits_members) = (is_channel, is_channel);
         let (seq, rev) = head.next_event()?;
         head.changes_hidden_from = Some(seq);
+        crate::tenants::adopt_thread(step, (thread, &mut head), &self.creator);
         check_metadata(self.metadata.as_deref())?;
         thread_policy::created(step, (thread, &mut head), &self.creator, self.metadata.as_deref())?;
         let at = self.created_at.min(step.now);
@@ -110,6 +111,7 @@ impl Rule for CreateImportedThread {
             pictured: None,
             channel: is_channel.then_some(UNPUBLISHED),
             vacant_after: None,
+            external_id: None,
         };
         let mut created = Thread {
             id: thread,
@@ -155,6 +157,7 @@ fn join(step: &mut Step<'_>, head: &mut HeadRow, created: &mut Thread, users: &B
             look_up_to: access::ALL_TOKENS,
             settings: None,
             sees_history: head.channel,
+            has_history: false,
         };
         step.put(&MemberKey { thread, user: user.clone() }, &row);
         roster::insert(step, thread, user, &row);

@@ -189,7 +189,7 @@ impl Rule for EraseOldMessages {
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
             let mut next_batch = now;
-            match crate::cold::paced(step, thread, command.id, |step| erase(step, &messages, max_age_s)) {
+            match crate::cold::paced(step, thread, command.id, |step| erase(step, &messages, Some(max_age_s))) {
                 // A refusal would make the thread's job back off.
                 Err(Stop::Refused(refusal)) if refusal.code == ErrorCode::RateLimited && self.run.is_some() => {
                     (more, next_batch) = (true, after(now, 1_000));
@@ -209,11 +209,20 @@ impl Rule for EraseOldMessages {
     }
 }
 
-fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)], max_age_s: u32) -> Result<(), Stop> {
+/// Erases a batch of a thread's oldest messages, whatever their age. Returns whether there were any.
+pub(crate) fn erase_oldest(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<bool, Stop> {
+    let messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX)?;
+    if !messages.is_empty() {
+        crate::cold::paced(step, thread, command, |step| erase(step, &messages, None))?;
+    }
+    Ok(!messages.is_empty())
+}
+
+fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)], max_age_s: Option<u32>) -> Result<(), Stop> {
     for (key, meta) in messages.iter().filter(|(_, meta)| !meta.deleted) {
         let mut row = rows::expect(&step.rows, key)?;
         // A control message for a device list may carry the key of later messages, which an offline device has yet to receive.
-        let needed_until = after(due_at(meta, max_age_s), KEY_MESSAGE_GRACE_MS);
+        let needed_until = max_age_s.map_or(Millis(0), |age_s| after(due_at(meta, age_s), KEY_MESSAGE_GRACE_MS));
         let may_carry_key = meta.control && row.ciphertext.is_some() && row.expires_at.is_none();
         if may_carry_key && step.now < needed_until && step.has(Feature::KeyDelivery) {
             row.expires_at = Some(needed_until);

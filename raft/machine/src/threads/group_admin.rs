@@ -82,7 +82,9 @@ impl Rule for SetRole {
             return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
         };
         if member.role != role {
-            if member.role == Role::Admin && membership::admin_count(&step.rows, thread)? <= 1 {
+            // A backend can appoint an admin at any time.
+            let needs_admin = !actor.is_backend();
+            if needs_admin && member.role == Role::Admin && membership::admin_count(&step.rows, thread)? <= 1 {
                 return refuse(ErrorCode::LastAdmin, "appoint another admin first");
             }
             membership::set_role(step, thread, user, role)?;
@@ -91,7 +93,7 @@ impl Rule for SetRole {
             let deactivated = succession::is_deactivated(&step.rows, thread, user, member)?;
             let participant = Participant { user: user.clone(), role, joined_at, requested, deactivated };
             thread_policy::announce(step, thread, actor, PolicyUpdate::Role(participant))?;
-            if role != Role::Admin {
+            if needs_admin && role != Role::Admin {
                 succession::after_dismissal(step, thread, user)?;
             }
         }

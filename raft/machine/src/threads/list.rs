@@ -319,7 +319,10 @@ pub(crate) struct UnreadScan {
 pub(crate) fn ranges_after(view: &View<'_>, after: Seq) -> Result<Vec<SeqRange>, TableError> {
     // The events after the last message have no message rows, so a thread that has been read needs no scan.
     let last = view.head.last.as_ref().map_or(Seq(0), |last| last.seq);
-    let ranges = quiet::exclude(&view.head, view.member.visible(after, last));
+    // The history that a member of a group was given is not unread.
+    let ranges =
+        if view.member.has_history { view.member.followed(after, last) } else { view.member.visible(after, last) };
+    let ranges = quiet::exclude(&view.head, ranges);
     crate::messages::reply_runs::exclude(view.tables, (view.id, &view.head), ranges)
 }
 

@@ -6,10 +6,11 @@
 //! row is never deleted, since visibility and recipients of old messages rest on it.
 
 use super::rows::head::{HeadKey, HeadRow};
-use super::rows::member::{MemberKey, MemberRow, Span, SpanEnd};
+use super::rows::member::{MemberKey, MemberRow, SeqRange, Span, SpanEnd};
 use super::rows::thread::ThreadKey;
 use super::{inbox, member_snapshot, succession};
 use crate::channels::{self, member_count, roster};
+use crate::cold::Outlines;
 use crate::devices::access;
 use crate::engine::apply::Outcome;
 use crate::engine::outbox;
@@ -18,9 +19,10 @@ use crate::engine::rows;
 use crate::engine::rows::dedupe::Reference;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Replay, Rule, reused};
-use crate::engine::step::{Step, Stop, refuse};
+use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::rows::event::{EventKey, EventRow};
+use crate::messages::rows::message::{self, MessageKey};
 use crate::threads;
 use crate::threads::view::View;
 use crate::users::blocks;
@@ -33,6 +35,7 @@ use messenger_proto::ids::{Rev, Seq, ThreadId, UserId};
 use messenger_proto::limits::{THREAD_MEMBERS_MAX, THREAD_NAMES_MAX, THREAD_STAYS_MAX};
 use messenger_proto::model::{Participant, Role, ThreadKind};
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 /// Up to so many stays are looked up one by one: to scan all that the thread has in its outbox costs more than that.
@@ -61,6 +64,11 @@ pub(crate) fn present_shared(step: &Step<'_>, thread: ThreadId, user: &UserId) -
     }
 }
 
+/// As [`present`], for a command that manages the thread. A backend acts as an admin.
+pub(crate) fn manager(step: &Step<'_>, thread: ThreadId, actor: &UserId) -> Result<MemberRow, Stop> {
+    if actor.is_backend() { Ok(MemberRow::of_backend()) } else { present(step, thread, actor) }
+}
+
 /// Whether the user's shard is yet to answer that the user joined the thread, in whichever of its stays.
 pub(crate) fn is_arriving(tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<bool, TableError> {
     let row = rows::get(tables, &MemberKey { thread, user: user.clone() })?;
@@ -80,7 +88,7 @@ pub(crate) fn is_arriving(tables: &dyn Tables, thread: ThreadId, user: &UserId) 
 /// The counters of a group or a channel and its actor's row, or a refusal.
 pub(crate) fn group(step: &Step<'_>, thread: ThreadId, actor: &UserId) -> Result<(HeadRow, MemberRow), Stop> {
     let head = step.head(thread)?;
-    let actor = present(step, thread, actor)?;
+    let actor = manager(step, thread, actor)?;
     if rows::expect(&step.rows, &ThreadKey { thread })?.kind == ThreadKind::OneToOne {
         return refuse(ErrorCode::NotAGroup, "a 1_TO_1 thread cannot be changed");
     }
@@ -102,8 +110,11 @@ impl Rule for AddParticipants {
 
 /// Adds members.
 fn add(step: &mut Step<'_>, op: &AddParticipants) -> Result<Outcome, Stop> {
-    let (_, actor) = group(step, op.thread, &op.actor)?;
+    let (head, actor) = group(step, op.thread, &op.actor)?;
     super::thread_policy::permits(step, op.thread, &actor, super::thread_policy::Action::AddMembers)?;
+    if op.shares_history && !head.channel {
+        check_sharing(step, op, &head, &actor)?;
+    }
     blocks::hidden::show(step, op.thread, &op.actor, Some(&op.users))?;
     enroll(step, op, Role::Member)?;
     let view = View::open(&step.rows, op.thread, &op.actor)?;
@@ -111,9 +122,34 @@ fn add(step: &mut Step<'_>, op: &AddParticipants) -> Result<Outcome, Stop> {
     Ok(threads::answer(view.thread()?, false, view.head.seq, &op.users))
 }
 
+/// Rejects sharing a group's history unless the actor sees all of it. Otherwise a member could read more through an accomplice.
+fn check_sharing(step: &Step<'_>, op: &AddParticipants, head: &HeadRow, actor: &MemberRow) -> Result<(), Stop> {
+    if !head.readable {
+        return refuse_field("history", "can be shared only in a server-readable thread");
+    }
+    let messages = message::messages(op.thread, SeqRange { first: Seq(0), last: head.seq });
+    let mut first = None;
+    rows::scan::<MessageKey>(&Outlines(&step.rows), &messages, Direction::Forward, |key, _| {
+        first = Some(key.seq);
+        Ok(ControlFlow::Break(()))
+    })?;
+    let has_seen_all = first.is_none_or(|first| actor.current().is_some_and(|stay| stay.joined_seq <= first));
+    if has_seen_all || actor.has_history {
+        Ok(())
+    } else {
+        refuse(ErrorCode::Forbidden, "only a participant who sees the whole history may share it")
+    }
+}
+
 /// Adds one member to a group or a channel within all limits, without checking the permissions of `by`.
 pub(crate) fn admit(step: &mut Step<'_>, thread: ThreadId, by: &UserId, user: &UserId) -> Result<(), Stop> {
-    let op = AddParticipants { thread, actor: by.clone(), users: vec![user.clone()], requests: Vec::new() };
+    let op = AddParticipants {
+        thread,
+        actor: by.clone(),
+        users: vec![user.clone()],
+        requests: Vec::new(),
+        shares_history: false,
+    };
     enroll(step, &op, Role::Member)
 }
 
@@ -158,6 +194,7 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
     for user in op.users.iter().collect::<BTreeSet<&UserId>>() {
         let row = step.get(&MemberKey { thread: op.thread, user: user.clone() })?;
         if !row.as_ref().is_some_and(MemberRow::present) {
+            crate::tenants::check_member(&head, user)?;
             super::bans::check(step, op.thread, user)?;
             new.push((user, row.map_or_else(Vec::new, |row| row.spans)));
         }
@@ -169,27 +206,58 @@ pub(crate) fn enroll(step: &mut Step<'_>, op: &AddParticipants, role: Role) -> R
     head.members = head.members.saturating_add(u32::try_from(new.len()).unwrap_or(u32::MAX));
     let count = member_count::of_change(step, op.thread, &head, role == Role::Admin)?;
     let (changed, mut joined) = (!new.is_empty(), Vec::new());
-    for (user, mut spans) in new {
-        let (seq, rev) = head.next_event()?;
-        spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
+    for (user, spans) in new {
         let settings = inbox::of_newcomer(&op.requests, user);
-        let requested = settings.is_some();
         let settings = inbox::with_former_deletions(step, (op.thread, &head), user, settings)?;
-        let row = MemberRow { role, spans, look_up_to: access::ALL_TOKENS, settings, sees_history: head.channel };
-        step.put(&MemberKey { thread: op.thread, user: user.clone() }, &row);
-        roster::insert(step, op.thread, user, &row);
+        let (sees_history, has_history) = (head.channel, op.shares_history && !head.channel);
+        let row = MemberRow { role, spans, look_up_to: access::ALL_TOKENS, settings, sees_history, has_history };
+        joined.push((user.clone(), begin_stay(step, (op.thread, &mut head), &op.actor, (user, row), count)?));
         channels::reads::start(step, op.thread, &head, user);
-        let participant = Participant { user: user.clone(), role, joined_at: step.now, requested, deactivated: false };
-        let added = ParticipantAdded { by: op.actor.clone(), participant, thread: None, count };
-        let body = ThreadEventBody::ParticipantAdded(added);
-        record(step, op.thread, (seq, rev), user, Word::Joined { requested }, body);
-        joined.push((user.clone(), seq));
     }
     if changed {
         blocks::thread::joined(step, op.thread, &mut head, &joined)?;
         save(step, op.thread, &head, count)?;
     }
     Ok(())
+}
+
+/// Stores a member's row with a new stay, and announces it. Returns the event's number. The caller counts the member and stores `head`.
+pub(super) fn begin_stay(
+    step: &mut Step<'_>,
+    (thread, head): (ThreadId, &mut HeadRow),
+    by: &UserId,
+    (user, mut row): (&UserId, MemberRow),
+    count: Option<MemberCount>,
+) -> Result<Seq, Stop> {
+    let (seq, rev) = head.next_event()?;
+    row.spans.push(Span { joined_seq: seq, joined_rev: rev, joined_at: step.now, end: None });
+    step.put(&MemberKey { thread, user: user.clone() }, &row);
+    roster::insert(step, thread, user, &row);
+    let (role, requested) = (row.role, row.is_request());
+    let participant = Participant { user: user.clone(), role, joined_at: step.now, requested, deactivated: false };
+    let added = ParticipantAdded { by: by.clone(), participant, thread: None, count };
+    record(step, thread, (seq, rev), user, Word::Joined { requested }, ThreadEventBody::ParticipantAdded(added));
+    Ok(seq)
+}
+
+/// Ends a member's stay, and returns the numbers for its event. The caller records that event and stores `head`.
+pub(super) fn end_stay(
+    step: &mut Step<'_>,
+    (thread, head): (ThreadId, &mut HeadRow),
+    user: &UserId,
+    mut row: MemberRow,
+) -> Result<(Seq, Rev), Stop> {
+    let (seq, rev) = head.next_event()?;
+    roster::remove(step, thread, user, &row);
+    if let Some(span) = row.spans.last_mut() {
+        span.end = Some(SpanEnd { left_seq: seq.next(), rev });
+    }
+    row.role = Role::Member;
+    step.put(&MemberKey { thread, user: user.clone() }, &row);
+    member_snapshot::leave(step, thread, head, user)?;
+    blocks::thread::left(step, thread, head, user, seq.next())?;
+    head.members = head.members.saturating_sub(1);
+    Ok((seq, rev))
 }
 
 /// Changes the role of a current member, without an event.
@@ -240,24 +308,16 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     if let Some(seq) = removal {
         return done(seq);
     }
-    let Some(mut row) = row else {
+    let Some(row) = row else {
         return refuse(ErrorCode::NotFound, "the user is not a participant of the thread");
     };
-    let (seq, rev) = head.next_event()?;
-    roster::remove(step, op.thread, &op.user, &row);
-    if let Some(span) = row.spans.last_mut() {
-        span.end = Some(SpanEnd { left_seq: seq.next(), rev });
-    }
-    let was_admin = std::mem::replace(&mut row.role, Role::Member) == Role::Admin;
-    step.put(&key, &row);
-    member_snapshot::leave(step, op.thread, &mut head, &op.user)?;
+    let was_admin = row.role == Role::Admin;
+    let (seq, rev) = end_stay(step, (op.thread, &mut head), &op.user, row)?;
     crate::integrations::incoming_webhooks::delete_of_sender(step, op.thread, &op.user)?;
     super::invites::member_left(step, op.thread, &op.user)?;
-    blocks::thread::left(step, op.thread, &mut head, &op.user, seq.next())?;
     let promoted = succession::after_removal(step, op.thread)?;
-    head.members = head.members.saturating_sub(1);
     let count = member_count::of_change(step, op.thread, &head, was_admin || promoted.is_some())?;
-    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted, count };
+    let body = ParticipantRemoved { by: op.actor.clone(), user: op.user.clone(), promoted, count, is_deletion: false };
     record(step, op.thread, (seq, rev), &op.user, Word::Left, ThreadEventBody::ParticipantRemoved(body));
     save(step, op.thread, &head, count)?;
     if head.members == 0 && !head.channel {
@@ -266,7 +326,7 @@ pub(crate) fn remove(step: &mut Step<'_>, op: &RemoveParticipant) -> Result<Outc
     done(seq)
 }
 
-fn record(
+pub(super) fn record(
     step: &mut Step<'_>,
     thread: ThreadId,
     (seq, rev): (Seq, Rev),

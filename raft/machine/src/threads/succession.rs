@@ -5,6 +5,7 @@
 //! Invariants: once its members' snapshots have arrived, a thread with an eligible member has an admin who is not deactivated.
 //! Succession takes no one's role away. A default channel is left to the server admins, because its members did not choose each other.
 //! A user who joins a channel while it has no active admin is not eligible, so no one can take over an abandoned channel.
+//! The backend chooses the admins of the threads that it created.
 
 use super::rows::head::{HeadKey, HeadRow};
 use super::rows::member::{MemberKey, MemberRow};
@@ -126,10 +127,16 @@ fn has_active_admin(tables: &dyn Tables, thread: ThreadId) -> Result<bool, Table
 /// Chooses the longest-standing of the best candidates, unless the thread has an active admin.
 fn choose(step: &Step<'_>, thread: ThreadId, excluded: Option<&UserId>) -> Result<Successor, Stop> {
     let row = rows::expect(&step.rows, &ThreadKey { thread })?;
-    if row.kind == ThreadKind::OneToOne || row.channel.is_some_and(|channel| channel.is_default) {
+    if row.kind == ThreadKind::OneToOne
+        || row.external_id.is_some()
+        || row.channel.is_some_and(|channel| channel.is_default)
+    {
         return Ok(Successor::NotNeeded);
     }
     let head = step.head(thread)?;
+    if head.deletion.is_some() {
+        return Ok(Successor::NotNeeded);
+    }
     let (mut best, mut arriving) = (None::<(Drawbacks, UserId)>, None);
     let mut page = by_seniority(&step.rows, (thread, &head), None)?;
     while let Some(last) = page.last().cloned() {
@@ -155,6 +162,8 @@ fn choose(step: &Step<'_>, thread: ThreadId, excluded: Option<&UserId>) -> Resul
             let (status, has_keys) = match known {
                 Some(row) => (row.status, !row.devices.is_empty()),
                 None if arriving.as_ref().is_some_and(|users| users.contains(&user)) => (None, false),
+                // The role of a tenant's user is unknown until the user's first request.
+                None if head.tenant.is_some() => continue,
                 // A user without a profile or devices has no snapshot.
                 None => (Some(MemberStatus::Person), false),
             };

@@ -232,7 +232,7 @@ pub(crate) fn update_metadata(step: &mut Step<'_>, op: &UpdateThread) -> Result<
     let Some(metadata) = &op.metadata else { return Ok(false) };
     check_metadata(metadata)?;
     step.head(op.thread)?;
-    let member = membership::present(step, op.thread, &op.actor)?;
+    let member = membership::manager(step, op.thread, &op.actor)?;
     let is_pair = rows::expect(&step.rows, &ThreadKey { thread: op.thread })?.kind == ThreadKind::OneToOne;
     if !is_pair {
         permits(step, op.thread, &member, Action::EditDetails)?;

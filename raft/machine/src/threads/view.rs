@@ -2,7 +2,7 @@
 //!
 //! Owns: who may look, and what of the thread is in sight.
 //! Must not know: which query asks.
-//! Invariants: a view exists for members present only, and shows no message from outside their stays, nor what a block hides
+//! Invariants: a view exists only for current members and for the backend of the thread's tenant, and shows no message from outside their stays, nor what a block hides
 //! from them: a whole thread, messages, edits, reactions, titles, pictures.
 
 use crate::channels::roster;
@@ -43,9 +43,14 @@ pub(crate) struct View<'a> {
 impl<'a> View<'a> {
     /// A view for `viewer`; refused with `not_found` or `not_a_member`.
     pub(crate) fn open(tables: &'a dyn Tables, thread: ThreadId, viewer: &UserId) -> Result<Self, Stop> {
-        let Some(head) = rows::get(tables, &HeadKey { thread })? else {
+        let is_shown = |head: &HeadRow| head.deletion.is_none() && viewer.is_in(head.tenant.as_ref());
+        let Some(head) = rows::get(tables, &HeadKey { thread })?.filter(is_shown) else {
             return refuse(ErrorCode::NotFound, "there is no such thread");
         };
+        if viewer.is_backend() {
+            let visibility = Visibility::of(tables, thread, &head, viewer)?;
+            return Ok(Self { tables, id: thread, head, member: MemberRow::of_backend(), visibility });
+        }
         match rows::get(tables, &MemberKey { thread, user: viewer.clone() })? {
             Some(member) if member.present() && !hidden::is_hidden(tables, &head, thread, viewer)? => {
                 let visibility = Visibility::of(tables, thread, &head, viewer)?.with_own_deletions(tables, &head)?;
@@ -161,7 +166,8 @@ impl<'a> View<'a> {
         let picture = titles::picture_seen_by(self.tables, &self.visibility, &row)?;
         let mut thread = whole(self.tables, self.id, &self.head, row, last.as_ref())?;
         let viewer = self.visibility.viewer();
-        if self.head.channel && thread.participants.iter().all(|participant| participant.user != *viewer) {
+        let is_member = !viewer.is_backend();
+        if self.head.channel && is_member && thread.participants.iter().all(|participant| participant.user != *viewer) {
             thread.participants.extend(roster::participant(self.tables, self.id, viewer, &self.member)?);
         }
         if !self.visibility.is_open() {

@@ -99,7 +99,7 @@ impl Rule for DeleteUser {
 }
 
 /// Deletes rows, so many at most; whether there may be more.
-fn erase(step: &mut Step<'_>, places: Vec<KeyRange>, most: usize) -> Result<bool, TableError> {
+pub(crate) fn erase(step: &mut Step<'_>, places: Vec<KeyRange>, most: usize) -> Result<bool, TableError> {
     let mut left = most;
     for KeyRange { from, to } in places {
         let mut keys = Vec::new();

@@ -27,6 +27,7 @@ use crate::search::rows::name_word::NameWordKey;
 use crate::threads::member_snapshot;
 use crate::threads::rows::user_thread::UserThreadKey;
 use bytes::Bytes;
+use messenger_proto::backend::{ManageUser, ProfileField};
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::Event;
@@ -154,26 +155,9 @@ impl Rule for UpdateProfile {
         // A new status must not inherit the parts of an expired one.
         profile.expire_status(step.now);
         check_managed(&step.rows, self, &profile)?;
-        if let Some(if_match) = &self.if_match {
-            if_match.check(&[messenger_proto::precondition::of_profile(&self.user, &profile)])?;
-        }
-        rename(&mut profile.display_name, self.display_name.as_ref());
-        rename(&mut profile.first_name, self.first_name.as_ref());
-        rename(&mut profile.last_name, self.last_name.as_ref());
-        rewrite(&mut profile.picture, self.picture.as_ref());
-        rewrite(&mut profile.status_message, self.status_message.as_ref());
-        if let Some(status) = &self.status {
-            if status.sets_emoji {
-                profile.status_emoji.clone_from(&status.emoji);
-            }
-            if status.sets_expiry {
-                profile.status_expires_at = status.expires_at;
-            }
-        }
-        if let Some(metadata) = &self.metadata {
-            crate::threads::thread_policy::check_metadata(metadata)?;
-            profile.metadata = metadata.stored();
-        }
+        let before = profile.clone();
+        change(&mut profile, self)?;
+        check_locked(&before, &profile)?;
         put(step, &self.user, profile)?;
         let reply = Reply { replayed: false, body: own(&step.rows, &self.user)?, barrier: None };
         Ok(Outcome { reply, reference: Some(Reference::Profile(Nothing {})) })
@@ -185,6 +169,74 @@ impl Rule for UpdateProfile {
             _ => reused(),
         }
     }
+}
+
+impl Rule for ManageUser {
+    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        let mut profile = of(&step.rows, &self.user)?.unwrap_or_default();
+        if profile.deleted {
+            return refuse(ErrorCode::UserDeleted, "the user was deleted, and the id is never reused");
+        }
+        profile.expire_status(step.now);
+        if let Some(op) = &self.change {
+            change(&mut profile, op)?;
+        }
+        if let Some(role) = self.role {
+            profile.role = role.stored();
+        }
+        if let Some(locked) = &self.locked {
+            profile.locked = ProfileField::ALL.iter().copied().filter(|field| locked.contains(field)).collect();
+        }
+        put(step, &self.user, profile)?;
+        // A repeat sets the same values, so the command is not remembered.
+        Ok(Outcome {
+            reply: Reply { replayed: false, body: own(&step.rows, &self.user)?, barrier: None },
+            reference: None,
+        })
+    }
+}
+
+fn change(profile: &mut Profile, op: &UpdateProfile) -> Result<(), Stop> {
+    if let Some(if_match) = &op.if_match {
+        if_match.check(&[messenger_proto::precondition::of_profile(&op.user, profile)])?;
+    }
+    rename(&mut profile.display_name, op.display_name.as_ref());
+    rename(&mut profile.first_name, op.first_name.as_ref());
+    rename(&mut profile.last_name, op.last_name.as_ref());
+    rewrite(&mut profile.picture, op.picture.as_ref());
+    rewrite(&mut profile.status_message, op.status_message.as_ref());
+    if let Some(status) = &op.status {
+        if status.sets_emoji {
+            profile.status_emoji.clone_from(&status.emoji);
+        }
+        if status.sets_expiry {
+            profile.status_expires_at = status.expires_at;
+        }
+    }
+    if let Some(metadata) = &op.metadata {
+        crate::threads::thread_policy::check_metadata(metadata)?;
+        profile.metadata = metadata.stored();
+    }
+    Ok(())
+}
+
+/// Rejects a change to a field that the backend has locked.
+fn check_locked(before: &Profile, after: &Profile) -> Result<(), Stop> {
+    let differs = |a: &Option<Name>, b: &Option<Name>| a.as_ref().map(|it| &it.text) != b.as_ref().map(|it| &it.text);
+    let is_changed = |field: &&ProfileField| match field {
+        ProfileField::DisplayName => differs(&before.display_name, &after.display_name),
+        ProfileField::FirstName => differs(&before.first_name, &after.first_name),
+        ProfileField::LastName => differs(&before.last_name, &after.last_name),
+        ProfileField::Picture => before.picture != after.picture,
+        ProfileField::Status => {
+            (&before.status_message, &before.status_emoji, before.status_expires_at)
+                != (&after.status_message, &after.status_emoji, after.status_expires_at)
+        }
+        ProfileField::Metadata => before.metadata != after.metadata,
+    };
+    before.locked.iter().find(is_changed).map_or(Ok(()), |field| {
+        refuse(ErrorCode::Forbidden, &format!("The application manages your {}.", field.as_str().replace('_', " ")))
+    })
 }
 
 /// Rejects a change to a name that a directory controls.

@@ -27,6 +27,7 @@ use messenger_proto::event::{Event, ThreadEventBody};
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::polls::EraseVotes;
 use messenger_proto::preserved::ErasePreserved;
+use messenger_proto::thread_deletion::ContinueThreadDeletion;
 use messenger_proto::wire::Wire;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,7 +93,9 @@ impl Obsolete {
         for (command, result) in commands.iter().zip(&applied.results) {
             match &command.op {
                 // These emit no event.
-                Op::ErasePreserved(ErasePreserved { thread }) | Op::EraseVotes(EraseVotes { thread }) => {
+                Op::ErasePreserved(ErasePreserved { thread })
+                | Op::EraseVotes(EraseVotes { thread })
+                | Op::ContinueThreadDeletion(ContinueThreadDeletion { thread, .. }) => {
                     found.add_span(*thread, Seq(0), Seq(u64::MAX));
                 }
                 Op::EncryptTotp(_) => found.accounts = true,
@@ -170,7 +173,8 @@ impl Obsolete {
                 of_messages::<VoteKey>(*thread, span()),
                 KeyWriter::of::<VotedPollKey>().thread(*thread).range(),
             ];
-            places.map(|range| range.from..range.to)
+            let others = if *last == Seq(u64::MAX) { messenger_machine::places_of_thread(*thread) } else { Vec::new() };
+            places.into_iter().chain(others).map(|range| range.from..range.to)
         };
         let families = [
             self.accounts.then(|| KeyWriter::of::<AccountKey>().range()),

@@ -238,6 +238,7 @@ pub fn create() -> Command {
         metadata: None,
         name_permit: None,
         membership: None,
+        managed: None,
     });
     Command { id: CommandId([1; 16]), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op }
 }

@@ -120,6 +120,7 @@ async fn create(node: &Node, number: u16, others: Vec<UserId>) -> ShardOutcome {
         metadata: None,
         name_permit: None,
         membership: None,
+        managed: None,
     });
     let command =
         Command { id: CommandId(thread), retention: Retention::Minted, body_hash: 1, nonce: 0, bearer: None, op };

@@ -129,6 +129,7 @@ impl Cluster {
                 metadata: None,
                 name_permit: None,
                 membership: None,
+                managed: None,
             };
             self.run(create).await.unwrap();
         }

@@ -5,6 +5,7 @@
 
 use super::Params;
 use crate::GatewayState;
+use crate::middleware::limited::Authorized;
 use crate::parse::input::Object;
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
@@ -16,7 +17,7 @@ use messenger_proto::asset::AssetId;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::export::TaskId;
-use messenger_proto::ids::{DeviceId, InvalidId, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{DeviceId, InvalidId, LocalUserId, MessageId, ThreadId, UserId};
 use messenger_proto::later::LaterId;
 use std::str::FromStr;
 
@@ -58,7 +59,10 @@ impl FromRequestParts<GatewayState> for MemberPath {
         let mut ids = PathIds::of(parts, state).await?;
         let thread = ids.take("thread_id", "must be a UUID");
         let user = ids.take("user_id", "must be a user id");
-        ids.finish(thread.zip(user)).map(|(thread, user)| Self(thread, user))
+        let (thread, user) = ids.finish(thread.zip(user))?;
+        let caller =
+            parts.extensions.get::<Authorized>().ok_or_else(|| ApiError::internal("the path needs a caller"))?;
+        Ok(Self(thread, caller.identity.user.peer(&user)))
     }
 }
 
@@ -132,7 +136,7 @@ pub(crate) struct UserPath(Result<Whom, FieldError>);
 enum Whom {
     /// The one who asks.
     Me,
-    User(UserId),
+    User(LocalUserId),
 }
 
 impl FromStr for Whom {
@@ -144,14 +148,14 @@ impl FromStr for Whom {
 
 impl UserPath {
     /// The path of a route that names a user literally.
-    pub(crate) fn of(user: UserId) -> Self {
-        Self(Ok(Whom::User(user)))
+    pub(crate) fn of(user: &UserId) -> Self {
+        Self(Ok(Whom::User(user.local_id())))
     }
 
     fn read(self, viewer: &Identity) -> Result<UserId, FieldError> {
         self.0.map(|whom| match whom {
             Whom::Me => viewer.user.clone(),
-            Whom::User(user) => user,
+            Whom::User(user) => viewer.user.peer(&user),
         })
     }
 

@@ -274,5 +274,5 @@ async fn user_named_batch(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let user = UserId::new("batch").map_err(ApiError::internal)?;
-    crate::routes::users::profiles::one(state, caller, UserPath::of(user), headers).await
+    crate::routes::users::profiles::one(state, caller, UserPath::of(&user), headers).await
 }

@@ -107,6 +107,9 @@ pub async fn admit(
     check_source(&state.mcp(), &base_url(&request), origin)?;
     let identity = state.bearers().identify_for_mcp(bearer_of(&headers), address).await?;
     let identity = programs::acting(state, identity, &headers).await?;
+    if !identity.user.is_plain() {
+        return Err(crate::routes::tenants::access::unavailable(&identity));
+    }
     if let Some(gathered) = &gathered {
         gathered.identified(&identity);
     }

@@ -34,8 +34,8 @@ impl GuestAccess {
     }
 }
 
-/// Every operation under these paths needs a role, which a guest cannot have.
-const STAFF_PATHS: &[&str] = &["/v1/admin", "/v1/moderation"];
+/// Every operation under these paths needs a role or a key, which a guest cannot have.
+const STAFF_PATHS: &[&str] = &["/v1/admin", "/v1/backend", "/v1/moderation"];
 
 /// The operations that are [`GuestAccess::Public`].
 #[rustfmt::skip]
@@ -100,7 +100,7 @@ const REFUSED: &[&str] = &[
     "listChannels", "joinChannel", "updateChannel",
     "addParticipants", "updateThread", "updateThreadRules", "updateThreadLimits", "setThreadRetention", "listBans",
     "previewThreadRetention",
-    "banUser", "unbanUser", "exportThread",
+    "banUser", "unbanUser", "exportThread", "deleteThread", "restoreThread", "listDeletedThreads",
     "createThreadInvite", "listThreadInvites", "revokeThreadInvite", "previewThreadInvite", "acceptThreadInvite",
     "listJoinRequests", "approveJoinRequest", "deleteJoinRequest",
     "listIncomingWebhooks", "createIncomingWebhook", "revokeIncomingWebhook", "setCommands",

@@ -5,6 +5,7 @@
 //! Invariants: a pair has one thread id, a retried creation the id of its first try; an Idempotency-Key is good for one
 //! body, whichever shard that body leads to.
 
+pub(crate) mod deletion;
 pub(crate) mod group_admin;
 pub(crate) mod inbox;
 pub(crate) mod member_list;
@@ -40,7 +41,7 @@ use messenger_erased::boxed;
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::command::ThreadReply;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{LocalUserId, UserId};
 use messenger_proto::limits::{DESCRIPTION_MAX, THREAD_MEMBERS_MAX, TITLE_MAX};
 use messenger_proto::membership_log::LOG_ENTRY_MAX;
 use messenger_proto::model::{Encryption, Thread, ThreadKind};
@@ -124,7 +125,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 ];
 
 /// Users whom a request names, some perhaps twice.
-pub(crate) type Users = List<UserId, 1, USER_LIST_MAX>;
+pub(crate) type Users = List<LocalUserId, 1, USER_LIST_MAX>;
 
 request! {
     /// The thread to create.
@@ -133,7 +134,7 @@ request! {
         #[schemars(
             description = format!("Up to {THREAD_MEMBERS_MAX}, including the creator. For a 1_TO_1, the other user. Optional only for a CHANNEL.")
         )]
-        participants: Option<List<UserId, 0, USER_LIST_MAX>>,
+        participants: Option<List<LocalUserId, 0, USER_LIST_MAX>>,
         title: Option<Bounded<TITLE_MAX>>,
         description: Option<Bounded<DESCRIPTION_MAX>>,
         /// `e2e`, the default: only the participants' devices can read the messages. `server`: the server can read and
@@ -282,7 +283,7 @@ pub(crate) async fn update(
 /// Reads a thread to be made by this user.
 fn take_new(object: &mut Object<'_>, creator: &UserId, has_usernames: bool) -> Option<threads::NewThread> {
     let (kind, named, title, description, encryption, visibility, default, metadata, entry) = NewThread::parts(object);
-    let named = take_participants(object, kind, named?);
+    let named = take_participants(object, kind, named?).map(|named| creator.peers(&named));
     let (kind, named) = (kind?, named?);
     let others = without_repeats(&named, Some(creator));
     // The last active member of a signed group must be able to continue it.
@@ -293,11 +294,8 @@ fn take_new(object: &mut Object<'_>, creator: &UserId, has_usernames: bool) -> O
     let (title, description) = (title?.map(|Bounded(text)| text), description?.map(|Bounded(text)| text));
     let channel = take_channel(object, kind, visibility?, default?);
     let encryption = encryption?.unwrap_or(if channel.is_some() { Encryption::Server } else { Encryption::default() });
-    if channel.is_some() && !encryption.is_readable() {
-        object.complain("encryption", "must be server for a CHANNEL");
-    }
-    if channel.is_some() && title.as_deref().is_none_or(|title| title.trim().is_empty()) {
-        object.complain("title", "must not be empty for a channel");
+    if channel.is_some() {
+        check_channel(object, encryption, title.as_deref());
     }
     let metadata = metadata?.and_then(|MetadataInput(metadata)| metadata.stored());
     let membership = entry?.map(|Blob(entry)| entry);
@@ -322,8 +320,8 @@ fn take_new(object: &mut Object<'_>, creator: &UserId, has_usernames: bool) -> O
 fn take_participants(
     object: &mut Object<'_>,
     kind: Option<ThreadKind>,
-    given: Option<List<UserId, 0, USER_LIST_MAX>>,
-) -> Option<Vec<UserId>> {
+    given: Option<List<LocalUserId, 0, USER_LIST_MAX>>,
+) -> Option<Vec<LocalUserId>> {
     let named = given.map(|List(named)| named);
     if kind == Some(ThreadKind::Channel) || named.as_ref().is_some_and(|named| !named.is_empty()) {
         return Some(named.unwrap_or_default());
@@ -335,8 +333,18 @@ fn take_participants(
     None
 }
 
+/// Notes what a new channel lacks.
+pub(crate) fn check_channel(object: &mut Object<'_>, encryption: Encryption, title: Option<&str>) {
+    if !encryption.is_readable() {
+        object.complain("encryption", "must be server for a CHANNEL");
+    }
+    if title.is_none_or(|title| title.trim().is_empty()) {
+        object.complain("title", "must not be empty for a channel");
+    }
+}
+
 /// The settings of a new channel. Other kinds of thread must not have any.
-fn take_channel(
+pub(crate) fn take_channel(
     object: &mut Object<'_>,
     kind: ThreadKind,
     visibility: Option<ChannelVisibility>,
@@ -381,6 +389,6 @@ pub(crate) fn answer_done(state: &GatewayState, status: StatusCode, thread: &Thr
     json_done(state, status, &ThreadView::of(thread), size_hint(thread))
 }
 
-fn size_hint(thread: &Thread) -> usize {
+pub(crate) fn size_hint(thread: &Thread) -> usize {
     640 + 128 * thread.participants.len()
 }

@@ -4,6 +4,7 @@
 //! Must not know: who may change it; the thread's shard does.
 
 use crate::GatewayState;
+use crate::middleware::limited::peer_of;
 use crate::parse::body::read_with;
 use crate::parse::extract::{Caller, MemberPath, ThreadPath, idempotency_key};
 use crate::parse::read::{Members, request};
@@ -18,9 +19,11 @@ use axum::response::Response;
 use messenger_admission::rates::Class;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::ThreadView;
+use messenger_base::auth::Scope;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::request::Replied;
 use messenger_service::threads;
+use messenger_service::users::service_accounts;
 use serde_json::json;
 
 pub(crate) const OPERATIONS: &[Operation] = &[
@@ -67,7 +70,12 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 
 request! {
     /// The users to add.
-    struct NewParticipants { user_ids: Users }
+    struct NewParticipants {
+        user_ids: Users,
+        /// Lets the new participants of a server-readable group read its earlier messages. You must be able to read all of them
+        /// yourself. The members of a channel always can.
+        history: Option<bool>,
+    }
 }
 
 /// `POST /v1/threads/{id}/participants`
@@ -78,14 +86,23 @@ pub(crate) async fn add(
     request: Request,
 ) -> Result<Response, ApiError> {
     let key = idempotency_key(request.headers());
-    let ((NewParticipants { user_ids: List(named) }, thread), key) = read_with(&state, request, |object| {
+    let address = state.rates().client_address(peer_of(&request), request.headers());
+    let ((NewParticipants { user_ids: List(named), history }, thread), key) = read_with(&state, request, |object| {
         NewParticipants::take(object).zip(path.beside(object)).zip(object.beside(key))
     })
     .await?;
+    let named = actor.user.peers(&named);
     let users = without_repeats(&named, None);
+    let thread = (thread, history.unwrap_or_default());
     let policy = (state.asks_consent(), state.has_accounts());
     let Replied { replayed: was_replayed, body: thread } =
         threads::add_participants(state.actor(&actor), policy, key.as_ref(), thread, &named, users).await?;
+    // Handing conversations over is the ordinary work of a backend or a service account. If the query fails, the request counts.
+    if actor.scopes.contains(Scope::Backend)
+        || service_accounts::is_service(state.router(), &actor.user, state.deadline()).await.unwrap_or_default()
+    {
+        state.rates().refund(Class::Threads, &actor, address);
+    }
     Ok(replayed(answer_done(&state, StatusCode::OK, &thread)?, was_replayed))
 }
 

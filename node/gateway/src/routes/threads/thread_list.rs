@@ -4,7 +4,7 @@
 //! Must not know: how a page is chosen (see [`order`]), or where shards live.
 //! Invariants: a shard that does not answer fails the request, so that no row is silently missing.
 
-mod filter;
+pub(crate) mod filter;
 mod order;
 
 use crate::GatewayState;

@@ -16,6 +16,7 @@ use messenger_erased::Opaque;
 use messenger_proto::accounts::{AccountQuery, ServerRole};
 use messenger_proto::api_key::{API_KEY_USE_EVERY_MS, ApiKey, ApiKeyAnswer, ApiKeyQuery, KeyScope, NoteApiKeyUse};
 use messenger_proto::error::Refusal;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, MessageId, Millis, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_router::Router;
@@ -61,20 +62,21 @@ struct Known {
 impl Known {
     fn of(user: &UserId, device: &DeviceId, key: &ApiKey, asked: Instant) -> Option<Self> {
         let has = |scope| key.scopes.contains(&scope);
+        let scopes = Scopes::of(has(KeyScope::Read), has(KeyScope::Write))
+            .with_webhooks(has(KeyScope::Webhooks))
+            .with_moderation(has(KeyScope::Moderation))
+            .with_system(has(KeyScope::System))
+            .with_scim(has(KeyScope::Scim));
         let identity = Identity {
             user: user.clone(),
             device: device.clone(),
-            scopes: Scopes::of(has(KeyScope::Read), has(KeyScope::Write))
-                .with_webhooks(has(KeyScope::Webhooks))
-                .with_moderation(has(KeyScope::Moderation))
-                .with_system(has(KeyScope::System))
-                .with_scim(has(KeyScope::Scim)),
+            scopes: if has(KeyScope::Backend) { Scopes::BACKEND } else { scopes },
             issued_at: key.created_at,
             expires_at: key.expires_at.unwrap_or(Millis(MessageId::MS_MAX)),
             signed_by: KeyMark::API_KEY,
             role: ServerRole::User,
             person: None,
-            holder: Holder::Key { acts: has(KeyScope::Act) },
+            holder: Holder::Key { acts: has(KeyScope::Act) || has(KeyScope::Backend) },
         };
         // A network that can't be read must not open the key to all.
         let networks: Result<Vec<Network>, _> = key.networks.iter().map(|network| network.parse()).collect();
@@ -195,7 +197,10 @@ impl Bearers {
         let (rates, text) = (&self.0.rates, credential?);
         rates.pace_failures(address).await;
         if !ApiKeyText::is_one(text) {
-            return rates.authenticate(&self.0.authenticator, Ok(text), address);
+            let identity = rates.authenticate(&self.0.authenticator, Ok(text), address)?;
+            let is_plain = identity.user.is_plain() && identity.scopes.role().is_none();
+            let is_usable = is_plain || self.0.router.has(Feature::Tenants);
+            return if is_usable { Ok(identity) } else { Err(AuthError::TenantsInactive.into()) };
         }
         let key = ApiKeyText::read(text);
         if let Some(known) = key.as_ref().and_then(|key| self.recall(key)) {

@@ -17,6 +17,7 @@ mod uptime;
 
 pub use uptime::{Lapses, uptime};
 
+use crate::actor::Restrictions;
 use lru::LruCache;
 use messenger_base::auth::{AuthError, Identity};
 use messenger_base::rpc::holders::HELD_FOR;
@@ -27,6 +28,7 @@ use messenger_proto::error::Refusal;
 use messenger_proto::ids::{DeviceId, Millis, NodeId, UserId};
 use messenger_proto::keys::{DeviceStatus, DeviceStatusQuery};
 use messenger_proto::rpc::{ForgetDevice, ForgetUser};
+use messenger_proto::user_roles::UserRole;
 use messenger_router::Router;
 use senders::KnownSenders;
 use std::num::NonZeroUsize;
@@ -63,6 +65,7 @@ struct Known {
     /// The user has no profile yet, and nobody was told so.
     unknown: bool,
     guest: bool,
+    role: UserRole,
 }
 
 impl Known {
@@ -218,13 +221,13 @@ impl Revocations {
         }
     }
 
-    /// Whether the user of a token is a guest, from the same cached status as [`Self::check`]. It is `None` if a shard decides
-    /// and no status is known.
+    /// What restricts the user of a token, from the same cached status as [`Self::check`]. It is `None` if a shard decides and no
+    /// status is known.
     ///
     /// # Errors
     /// As [`Self::check`].
-    pub async fn is_guest(&self, identity: &Identity, decides: Decides) -> Result<Option<bool>, AuthError> {
-        Ok(self.status(identity, decides).await?.map(|known| known.guest))
+    pub async fn restrictions(&self, identity: &Identity, decides: Decides) -> Result<Option<Restrictions>, AuthError> {
+        Ok(self.status(identity, decides).await?.map(|known| Restrictions::of(identity, known.guest, known.role)))
     }
 
     /// [`Self::check`], which returns the status that allowed the token.
@@ -250,14 +253,18 @@ impl Revocations {
         }
     }
 
-    /// Whether a device's user has no profile yet, as far as that was heard. It is said once for each answer, so that one
-    /// request sees to it.
+    /// Whether the cached status shows that the user has no profile, or another role than the token claims. It is true once for each
+    /// status, so that only one request updates the profile.
     #[must_use]
     pub fn take_unknown(&self, identity: &Identity) -> bool {
         let mut devices = self.lock();
         let key = (identity.user.clone(), identity.device.clone());
         let known = devices.known.peek_mut(&key).and_then(|entry| entry.known.as_mut());
-        known.is_some_and(|known| std::mem::take(&mut known.unknown))
+        known.is_some_and(|known| {
+            let claimed = identity.scopes.role().unwrap_or(known.role);
+            let has_new_role = std::mem::replace(&mut known.role, claimed) != claimed;
+            std::mem::take(&mut known.unknown) || has_new_role
+        })
     }
 
     /// What is known of a device, and the question that is to be waited for, if any.
@@ -302,8 +309,9 @@ impl Revocations {
         match self.0.router.ask(query, Instant::now() + PATIENCE).await {
             Ok(status) => {
                 let revoked_at = status.revoked_at.filter(|_| !bug_injection::is(Bug::DeletedDeviceWrites));
-                let DeviceStatus { suspended, deleted, unknown, guest, .. } = status;
-                let known = Known { asked: now, revoked_at, suspended, deleted, unknown, guest };
+                let DeviceStatus { suspended, deleted, unknown, guest, role, .. } = status;
+                let role = role.unwrap_or_default();
+                let known = Known { asked: now, revoked_at, suspended, deleted, unknown, guest, role };
                 self.note(&(user, device), known, &asking.subscribe());
             }
             Err(refusal) => {
@@ -476,6 +484,7 @@ mod tests {
             unlisted: false,
             unknown: false,
             deleted: false,
+            role: None,
         }));
         let asked = Arc::new(AtomicU64::new(0));
         let (_, record) = watch::channel(Arc::new(record));
@@ -492,6 +501,7 @@ mod tests {
             unlisted: false,
             unknown: false,
             deleted: false,
+            role: None,
         }
     }
 
@@ -612,6 +622,7 @@ mod tests {
             unlisted: false,
             unknown: false,
             deleted: false,
+            role: None,
         }
     }
 
@@ -619,11 +630,17 @@ mod tests {
     async fn the_guest_status_needs_no_query_of_its_own_and_follows_changes() {
         let (world, identity) = (world(), issued_at(5));
         assert_eq!(world.revocations.check(&identity, Decides::Gateway).await, Ok(()));
-        assert_eq!(world.revocations.is_guest(&identity, Decides::Gateway).await, Ok(Some(false)));
+        assert_eq!(
+            world.revocations.restrictions(&identity, Decides::Gateway).await,
+            Ok(Some(Restrictions { is_guest: false, ..Restrictions::default() }))
+        );
         assert_eq!(world.asked.load(Ordering::SeqCst), 1);
         world.shard.send_replace(Some(DeviceStatus { guest: true, ..suspended(false) }));
         world.revocations.forget_user_everywhere(&identity.user).await;
-        assert_eq!(world.revocations.is_guest(&identity, Decides::Gateway).await, Ok(Some(true)));
+        assert_eq!(
+            world.revocations.restrictions(&identity, Decides::Gateway).await,
+            Ok(Some(Restrictions { is_guest: true, ..Restrictions::default() }))
+        );
     }
 
     #[tokio::test(start_paused = true)]
@@ -712,6 +729,7 @@ mod tests {
             unlisted: false,
             unknown: false,
             deleted: false,
+            role: None,
         }));
         assert_eq!(check.await, Ok(()));
         assert_eq!(world.asked.load(Ordering::SeqCst), 2, "it is asked for anew");

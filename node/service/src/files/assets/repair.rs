@@ -157,6 +157,7 @@ mod tests {
             metadata: None,
             name_permit: None,
             membership: None,
+            managed: None,
         });
         let intact = shard.upload(true);
         shard.run(SendMessage {

@@ -125,6 +125,7 @@ impl World {
                 metadata: None,
                 name_permit: None,
                 membership: None,
+                managed: None,
             };
             rows.apply(plain(op.into())).unwrap();
         }

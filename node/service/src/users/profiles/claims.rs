@@ -2,27 +2,38 @@
 //!
 //! Owns: what a token's standard claims come to as a profile, and giving it to a user who has none.
 //! Must not know: when that is found out; who reads profiles.
-//! Invariants: a profile that is there is never changed by a token; what a token says is bounded like what a user writes.
+//! Invariants: a token changes nothing in an existing profile except the role; what a token says is bounded like what a user writes.
 
 use super::{name, tidy};
 use crate::actor::Actor;
 use messenger_base::auth::PersonClaims;
+use messenger_proto::backend::ManageUser;
 use messenger_proto::error::Refusal;
 use messenger_proto::limits::{PICTURE_MAX, PROFILE_NAME_MAX};
 use messenger_proto::profile::{BeginProfile, Name, Profile};
+use messenger_proto::user_roles::UserRole;
 
 /// Gives the actor a profile of what its token says of it, unless it has one.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn begin(actor: Actor<'_>) -> Result<(), Refusal> {
-    let profile = actor.identity.person.as_deref().map(of_claims).unwrap_or_default();
+    let mut profile = actor.identity.person.as_deref().map(of_claims).unwrap_or_default();
+    profile.role = actor.identity.scopes.role().and_then(UserRole::stored);
     actor.do_once(BeginProfile { user: actor.identity.user.clone(), profile: Box::new(profile) }).await.map(drop)
 }
 
-/// The same for a user of whom it was just heard that it has none; where it fails, the next request tries again.
+/// Creates the actor's profile if it is missing, and stores the role that the token claims. After a failure, a later request tries again.
 pub async fn introduce(actor: Actor<'_>) {
-    match (begin(actor).await, actor.revocations) {
+    let user = &actor.identity.user;
+    if user.is_backend() {
+        return;
+    }
+    let mut outcome = begin(actor).await;
+    if let (Ok(()), role @ Some(_)) = (&outcome, actor.identity.scopes.role()) {
+        outcome = actor.do_once(ManageUser { user: user.clone(), change: None, role, locked: None }).await.map(drop);
+    }
+    match (outcome, actor.revocations) {
         (Ok(()), Some(revocations)) => revocations.profile_created(actor.identity),
         (Ok(()), None) => {}
         (Err(refusal), _) => tracing::debug!(%refusal, "failed to create the profile of a new user"),

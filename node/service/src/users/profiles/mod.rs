@@ -76,6 +76,28 @@ pub struct ProfileChange {
     pub if_match: Option<Precondition>,
 }
 
+impl ProfileChange {
+    /// The command that makes this change to a user's profile.
+    pub(crate) fn into_command(self, user: UserId) -> UpdateProfile {
+        let status = (self.status != StatusChange::default()).then(|| Box::new(self.status));
+        let tidied = |change: TextChange| TextChange { to: change.to.as_deref().and_then(tidy) };
+        let named = |change: Option<TextChange>| {
+            change.map(|change| NameChange { to: tidied(change).to.map(name).map(Box::new) })
+        };
+        UpdateProfile {
+            user,
+            display_name: named(self.display_name),
+            first_name: named(self.first_name),
+            last_name: named(self.last_name),
+            picture: self.picture,
+            status_message: self.status_message.map(tidied),
+            metadata: self.metadata,
+            status,
+            if_match: self.if_match,
+        }
+    }
+}
+
 /// The first profile of a bot.
 #[must_use]
 pub fn of_bot(display_name: Option<&str>, username: Option<&Username>) -> Profile {
@@ -213,28 +235,14 @@ pub async fn check_precondition(actor: Actor<'_>, if_match: Option<&Precondition
 /// # Errors
 /// [`ErrorCode::InvalidRequest`] for a name that is too long; the shard's refusal.
 pub async fn update(actor: Actor<'_>, change: ProfileChange, now: Millis) -> Result<SeenUser, Refusal> {
-    let status = (change.status != StatusChange::default()).then(|| Box::new(change.status));
     // Or what its token says of it would never be looked at.
     let current = own(actor, now).await?.profile;
     let picture = change.picture.as_ref().and_then(|change| change.to.as_deref());
     if let Some(picture) = picture.filter(|url| Some(*url) != current.picture.as_deref()).and_then(AssetId::at) {
         assets::check_picture(actor, picture).await?;
     }
-    let tidied = |change: TextChange| TextChange { to: change.to.as_deref().and_then(tidy) };
-    let named =
-        |change: Option<TextChange>| change.map(|change| NameChange { to: tidied(change).to.map(name).map(Box::new) });
     let user = actor.identity.user.clone();
-    let op = UpdateProfile {
-        user: user.clone(),
-        display_name: named(change.display_name),
-        first_name: named(change.first_name),
-        last_name: named(change.last_name),
-        picture: change.picture,
-        status_message: change.status_message.map(tidied),
-        metadata: change.metadata,
-        status,
-        if_match: change.if_match,
-    };
+    let op = change.into_command(user.clone());
     let profile = *actor.do_once(op).await?.profile;
     Ok(SeenUser { user, profile, last_active_at: Some(now), status: None })
 }

@@ -73,7 +73,8 @@ pub(crate) fn status(tables: &dyn Tables, query: &DeviceStatusQuery) -> Result<D
     let row = rows::get(tables, &DeviceKey { user: user.clone(), device: device.clone() })?;
     let unlisted = row.is_none() && !connected::is_listed(tables, user, device)?;
     let low = row.as_ref().and_then(take::low);
-    let unknown = profiles::of(tables, user)?.is_none();
+    let profile = profiles::of(tables, user)?;
+    let (unknown, role) = (profile.is_none(), profile.and_then(|profile| profile.role));
     let guest = crate::organization::guests::is_guest(tables, user)?;
-    Ok(DeviceStatus { revoked_at, low, suspended, guest, unlisted, unknown, deleted })
+    Ok(DeviceStatus { revoked_at, low, suspended, guest, unlisted, unknown, deleted, role })
 }

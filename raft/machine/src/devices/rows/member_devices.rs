@@ -10,6 +10,7 @@ use messenger_proto::decision::Level;
 use messenger_proto::ids::{DeviceId, ThreadId, UserId};
 use messenger_proto::member_snapshot::{MemberSnapshot, SnapshotDevice};
 use messenger_proto::message_filter::Keyword;
+use messenger_proto::user_roles::Permission;
 
 row_key! {
     pub struct MemberDevicesKey[0x1b, slot(thread)] => MemberDevicesRow {
@@ -45,7 +46,11 @@ messenger_proto::wire_struct! {
 impl MemberDevicesRow {
     /// Whether the member is not expected to read messages: a bot, or a user who cannot sign in.
     pub(crate) fn is_passive(&self) -> bool {
-        self.suspended || !matches!(self.status, None | Some(MemberStatus::Person | MemberStatus::Guest))
+        self.suspended
+            || !matches!(
+                self.status,
+                None | Some(MemberStatus::Person | MemberStatus::Guest | MemberStatus::Restricted)
+            )
     }
 }
 
@@ -57,6 +62,8 @@ messenger_proto::wire_code! {
         3 => Guest = "guest",
         4 => Deactivated = "deactivated",
         5 => Deleted = "deleted",
+        /// A person whose role does not inherit the admin role.
+        6 [Tenants] => Restricted = "restricted",
     }
 }
 
@@ -71,6 +78,9 @@ impl MemberStatus {
             Some(profile) if profile.deactivated_at.is_some() => Self::Deactivated,
             Some(profile) if profile.is_guest => Self::Guest,
             Some(profile) if profile.is_bot => Self::Bot,
+            Some(profile) if profile.role.is_some_and(|role| !role.allows(Permission::InheritAdmin)) => {
+                Self::Restricted
+            }
             _ => Self::Person,
         }
     }

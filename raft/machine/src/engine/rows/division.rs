@@ -78,6 +78,14 @@ pub(crate) fn named_channel(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(Slot::of_thread(crate::channels::rows::channel_name::ChannelNameKey::decode(key)?.thread))
 }
 
+pub(crate) fn tenant_thread(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_thread(super::tenant_thread::TenantThreadKey::decode(key)?.thread))
+}
+
+pub(crate) fn tenant_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_user(&super::tenant_user::TenantUserKey::decode(key)?.user))
+}
+
 pub(crate) fn delivery_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(DeliveryKey::decode(key)?.id.slot())
 }

@@ -182,6 +182,10 @@ families! {
     notifications::keyword_match::KeywordMatchKey => Prefix, // one per burst and member of a channel whom it notified because of a keyword
     notifications::user_mail::UserMailKey => Prefix, // one per user with mail preferences or a digest
     notifications::missed_thread::MissedThreadKey => Prefix, // one per thread that the user's next digest covers
+    threads::deleted_thread::DeletedThreadKey => Prefix, // one per deleted thread that can be restored
+    threads::deleted_member::DeletedMemberKey => Prefix, // one per member whom such a deletion has removed
+    tenants::tenant_thread::TenantThreadKey => Derived(division::tenant_thread), // one per thread in a tenant, until it is erased
+    tenants::tenant_user::TenantUserKey => Derived(division::tenant_user), // one per user in a tenant
     files::asset::AssetKey => Prefix, // one per photo, voice message, video or file
     files::asset_thread::AssetThreadKey => Prefix, // one per thread in which messages name an asset, or which shows it, 100 of an asset at most
     files::thread_asset::ThreadAssetKey => Prefix, // the same, at the thread

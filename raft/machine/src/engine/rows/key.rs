@@ -175,6 +175,11 @@ impl KeyWriter {
         self.part(user)
     }
 
+    /// Appends the beginning of the ids of a tenant's users, for ranges.
+    pub fn users_of(&mut self, tenant: &messenger_proto::ids::TenantId) -> &mut Self {
+        self.bytes(tenant.user_prefix().as_bytes())
+    }
+
     /// Appends a device.
     pub fn device(&mut self, device: &DeviceId) -> &mut Self {
         self.part(device)

@@ -15,7 +15,9 @@ use messenger_proto::cold::SegmentId;
 use messenger_proto::custom_emoji::EMOJI_REGISTRY;
 use messenger_proto::delivery::{DeliveryId, DeliveryStatus};
 use messenger_proto::export::TaskId;
-use messenger_proto::ids::{ClientSeq, CommandId, DeviceId, KeyId, MessageId, Millis, ReportId, Seq, ThreadId, UserId};
+use messenger_proto::ids::{
+    ClientSeq, CommandId, DeviceId, KeyId, MessageId, Millis, ReportId, Seq, TenantId, ThreadId, UserId,
+};
 use messenger_proto::job::{JobId, JobKind, JobSubject, WebhooksSubject};
 use messenger_proto::keys::KeyKind;
 use messenger_proto::later::LaterId;
@@ -175,7 +177,8 @@ name_parts! {
     DeviceId: |name| Self::new(name).ok(), "-a~";
     JobKind: |name| name.parse().ok(), "0_z";
     NameWord: Self::new, "\u{1}a\u{e9}\u{10ffff}";
-    UserId: |name| Self::new(name).ok(), "-a~";
+    TenantId: |name| Self::new(name).ok(), "-a~";
+    UserId: |name| Self::from_internal(name).ok(), "-a~";
 }
 
 fn read_name<'a>(rest: &mut &'a [u8]) -> Option<&'a str> {

@@ -274,6 +274,7 @@ pub(crate) fn create(thread: ThreadId, kind: ThreadKind, creator: &str, others: 
         metadata: None,
         name_permit: None,
         membership: None,
+        managed: None,
     })
 }
 
@@ -307,6 +308,7 @@ pub(crate) fn add(actor: &str, names: &[&str]) -> Op {
         actor: user(actor),
         users: users(names),
         requests: Vec::new(),
+        shares_history: false,
     })
 }
 

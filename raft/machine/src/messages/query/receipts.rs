@@ -135,7 +135,7 @@ impl Standings {
     }
 
     fn recipients(&self, sender: &UserId, seq: Seq) -> impl Iterator<Item = &(UserId, MemberRow, WatermarkRow)> {
-        self.members.iter().filter(move |(user, member, _)| user != sender && member.was_there(seq))
+        self.members.iter().filter(move |(user, member, _)| user != sender && member.is_recipient(seq))
     }
 
     /// Counts for one message.

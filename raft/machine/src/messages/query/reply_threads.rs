@@ -96,7 +96,8 @@ fn count_unread(
                 return Ok(ControlFlow::Break(()));
             }
             let meta = cold::expect_meta(view.tables, MessageKey { thread, seq })?;
-            let counts = !meta.is_written_by(viewer) && !meta.deleted && view.member.sees(seq);
+            let counts =
+                !meta.is_written_by(viewer) && !meta.deleted && view.member.sees(seq) && view.member.is_recipient(seq);
             if counts && !view.visibility.hides(view.tables, &meta.sender, seq)? {
                 unread.replies += 1;
                 unread.mentions += u32::from(meta.mentions(viewer));

@@ -209,10 +209,17 @@ impl<'a> Missed<'a> {
                 _ => (start, behind, false),
             }
         };
-        let start = earlier(later(start, member.start()), end);
+        let mut start = earlier(later(start, member.start()), end);
+        if head.deletion.is_some() && !member.present() {
+            // Of a deleted thread, a device receives only its user's removal.
+            let before_removal =
+                Position { seq: Seq(end.seq.0.saturating_sub(1)), rev: Rev(end.rev.0.saturating_sub(1)) };
+            start = later(start, before_removal);
+        }
         let removal = EventKey { thread, seq: end.seq };
         let left_at = if member.present() { None } else { Some(rows::expect(tables, &removal)?.at) };
-        let hidden = member.present() && hidden::is_hidden(tables, &head, thread, &query.user)?;
+        let hidden =
+            member.present() && (head.deletion.is_some() || hidden::is_hidden(tables, &head, thread, &query.user)?);
         Ok(Some(Self {
             tables,
             query,

@@ -43,8 +43,7 @@ mod tests {
                 by: by.clone(),
                 user: by.clone(),
                 promoted: Some(by),
-                count: None,
-            });
+                count: None, is_deletion: false });
             row_round_trips(&EventRow { rev: Rev(rev), at: Millis(at), body });
         }
     }

@@ -213,7 +213,7 @@ pub fn sender_of(row: &[u8]) -> Result<(MessageId, UserId), TableError> {
     let meta = field(row, META_TAG)?;
     let id: [u8; 16] = field(meta, ID_TAG)?.try_into().map_err(|error| corrupt(&error))?;
     let sender = std::str::from_utf8(field(meta, SENDER_TAG)?).map_err(|error| corrupt(&error))?;
-    Ok((MessageId(u128::from_be_bytes(id)), UserId::new(sender).map_err(|error| corrupt(&error))?))
+    Ok((MessageId(u128::from_be_bytes(id)), UserId::from_internal(sender).map_err(|error| corrupt(&error))?))
 }
 
 fn corrupt(error: &dyn std::fmt::Display) -> TableError {

@@ -9,7 +9,7 @@ use super::member::SeqRange;
 use crate::engine::rows::key::row_key;
 use crate::engine::tables::TableError;
 use crate::messages::rows::watermark::InlineWatermark;
-use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, Millis, Position, Rev, Seq, TenantId, ThreadId, UserId};
 use messenger_proto::import::ImportedSpan;
 use std::sync::Arc;
 
@@ -81,6 +81,22 @@ messenger_proto::wire_struct! {
         54 [Dormancy] => dormancy: Option<Arc<Dormancy>>,
         /// The first message of the current [run of replies](crate::messages::reply_runs).
         55 [ReplyRuns] => reply_run_from: Option<Seq>,
+        /// Never changes.
+        56 [Tenants] => tenant: Option<TenantId>,
+        /// Set while the thread is [deleted](crate::threads::deletion).
+        57 [ThreadDeletion] => deletion: Option<Arc<Deletion>>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The state of a deleted thread.
+    pub struct Deletion {
+        1 => by: UserId,
+        2 => at: Millis,
+        3 => erase_at: Millis,
+        /// Set once erasure has started. The events up to this one contain no title.
+        4 => blanked_to: Option<Seq>,
+        5 => is_erased: bool,
     }
 }
 

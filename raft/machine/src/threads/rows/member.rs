@@ -34,6 +34,8 @@ messenger_proto::wire_struct! {
         4 => settings: Option<SettingsRow>,
         /// The thread is a channel, so the member also sees what happened before and between the stays.
         30 => sees_history: bool,
+        /// The member of a group was given its earlier messages, without being their recipient.
+        31 [SharedHistory] => has_history: bool,
     }
 }
 
@@ -157,10 +159,29 @@ impl MemberRow {
         self.settings.as_ref().map_or_else(Position::default, |settings| settings.cleared)
     }
 
-    /// Whether the member was there when the event happened. In a channel, all events before the member left count.
+    /// Whether the member was there when the event happened. For a member who sees the history, all events before leaving count.
     #[must_use]
     pub fn was_there(&self, seq: Seq) -> bool {
+        self.is_recipient(seq) || (self.has_history && self.spans.last().is_some_and(|span| seq <= span.last_seq()))
+    }
+
+    /// [`Self::was_there`], without the history of a group that the member was given.
+    #[must_use]
+    pub fn is_recipient(&self, seq: Seq) -> bool {
         self.spans.iter().any(|span| (self.sees_history || span.joined_seq <= seq) && seq <= span.last_seq())
+    }
+
+    /// The row with which a backend acts in a thread of its tenant. It is never stored.
+    pub(crate) fn of_backend() -> Self {
+        let span = Span { joined_seq: Seq(0), joined_rev: Rev(0), joined_at: Millis(0), end: None };
+        Self {
+            role: Role::Admin,
+            spans: vec![span],
+            look_up_to: Millis(0),
+            settings: None,
+            sees_history: false,
+            has_history: true,
+        }
     }
 
     /// Whether the event is in the member's sight: it was there, and has not cleared the thread since.
@@ -172,7 +193,9 @@ impl MemberRow {
     /// What the member sees of the events after `after` up to `up_to`, in order.
     #[must_use]
     pub fn visible(&self, after: Seq, up_to: Seq) -> Vec<SeqRange> {
-        let Some(span) = self.spans.last().filter(|_| self.sees_history) else { return self.followed(after, up_to) };
+        let Some(span) = self.spans.last().filter(|_| self.sees_history || self.has_history) else {
+            return self.followed(after, up_to);
+        };
         let (after, last) = (after.max(self.cleared().seq), span.last_seq().min(up_to));
         if after < last { vec![SeqRange { first: after.next(), last }] } else { Vec::new() }
     }
@@ -245,7 +268,14 @@ mod tests {
             if let (true, Some(last)) = (open, spans.last_mut()) {
                 last.end = None;
             }
-            MemberRow { role: Role::Member, spans, look_up_to: Millis(at), settings: None, sees_history: false }
+            MemberRow {
+                role: Role::Member,
+                spans,
+                look_up_to: Millis(at),
+                settings: None,
+                sees_history: false,
+                has_history: false,
+            }
         })
     }
 

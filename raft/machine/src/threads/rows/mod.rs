@@ -8,6 +8,8 @@ pub mod ban_count;
 pub mod begun_thread;
 pub mod changed_threads;
 pub mod cluster_limits;
+pub mod deleted_member;
+pub mod deleted_thread;
 pub mod departure;
 pub mod dormant_listing;
 pub mod dormant_member;

@@ -38,6 +38,8 @@ messenger_proto::wire_struct! {
         30 => channel: Option<messenger_proto::channel::ChannelSettings>,
         /// The channel has had no active admin since this event, so members who joined later cannot inherit the role.
         31 [ChannelAuthority] => vacant_after: Option<Seq>,
+        /// The application's own id of a thread that its backend created.
+        32 [Tenants] => external_id: Option<String>,
     }
 }
 
@@ -83,8 +85,7 @@ mod tests {
                 picture,
                 pictured,
                 channel: None,
-                vacant_after: Some(Seq(at)),
-            });
+                vacant_after: Some(Seq(at)), external_id: None });
         }
     }
 

@@ -175,7 +175,13 @@ fn what_a_new_member_brings_is_kept_without_a_word_and_goes_with_it() {
     assert_eq!(family::<MemberDevicesKey>(&shard.tables), []);
     shard.run(delivered.clone()).unwrap();
     assert_eq!(known(&shard), None, "bob is no member");
-    let add = AddParticipants { thread: GROUP, actor: user("ann"), users: vec![user("bob")], requests: Vec::new() };
+    let add = AddParticipants {
+        thread: GROUP,
+        actor: user("ann"),
+        users: vec![user("bob")],
+        requests: Vec::new(),
+        shares_history: false,
+    };
     shard.run(Op::AddParticipants(add)).unwrap();
     shard.run(delivered).unwrap();
     assert_eq!(known(&shard), Some(vec!["phone".into()]));

@@ -100,6 +100,7 @@ fn who_may_change_whom() {
             actor: user(actor),
             users: users(&["cid"]),
             requests: Vec::new(),
+            shares_history: false,
         })
     };
     assert_eq!(shard.refused(pair("ann")), ErrorCode::NotAGroup);
@@ -275,6 +276,7 @@ fn a_thread_does_not_take_in_names_without_end() {
             look_up_to: Millis(0),
             settings: None,
             sees_history: false,
+            has_history: false,
         };
         shard.tables.0.insert(key.encode(), row.to_wire().into());
     }
@@ -294,7 +296,14 @@ fn a_user_does_not_come_and_go_without_end() {
     let stay = Span { joined_seq: Seq(1), joined_rev: Rev(1), joined_at: Millis(1), end };
     let key = MemberKey { thread: GROUP, user: user("bob") };
     let spans = vec![stay; THREAD_STAYS_MAX - 1];
-    let mut row = MemberRow { role: Role::Member, spans, look_up_to: Millis(0), settings: None, sees_history: false };
+    let mut row = MemberRow {
+        role: Role::Member,
+        spans,
+        look_up_to: Millis(0),
+        settings: None,
+        sees_history: false,
+        has_history: false,
+    };
     shard.tables.0.insert(key.encode(), row.to_wire().into());
     shard.run(add("ann", &["bob"])).unwrap();
     let arriving = |shard: &Shard| crate::threads::membership::is_arriving(&shard.tables, GROUP, &user("bob")).unwrap();

@@ -236,7 +236,8 @@ fn perform(shard: &mut Shard, removals: &mut Vec<OutboxDelivered>, action: &Acti
         Action::Designate(is_service) => designate(is_service),
         Action::Add { group, is_request } => {
             let requests = if is_request { vec![support.clone()] } else { Vec::new() };
-            AddParticipants { thread: thread(group), actor, users: vec![support], requests }.into()
+            AddParticipants { thread: thread(group), actor, users: vec![support], requests, shares_history: false }
+                .into()
         }
         Action::Remove(group) => RemoveParticipant { thread: thread(group), actor, user: support }.into(),
         Action::Send { group, is_own } => send(thread(group), if is_own { SUPPORT } else { "ann" }, shard.now),

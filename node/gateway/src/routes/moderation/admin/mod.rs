@@ -73,6 +73,11 @@ pub(crate) struct Staff {
 impl Staff {
     async fn admit(parts: &mut Parts, state: &GatewayState, needed: ServerRole) -> Result<Self, ApiError> {
         let Caller(who) = Caller::from_request_parts(parts, state).await?;
+        let gathered = parts.extensions.get::<Gathered>().cloned();
+        // A backend reaches only the operations that are listed for it, and they are limited to its tenant.
+        if who.user.is_backend() {
+            return Ok(Self { who, role: ServerRole::Admin, gathered });
+        }
         check_person(&who)?;
         // A reset code or an API key would give a narrow token more rights than it has.
         if let Some(scope) = [Scope::Read, Scope::Write].into_iter().find(|scope| !who.scopes.contains(*scope)) {
@@ -85,7 +90,7 @@ impl Staff {
         if role < needed {
             return Err(ApiError::new(E::Forbidden, format!("This operation requires the {} role.", needed.as_str())));
         }
-        Ok(Self { who, role, gathered: parts.extensions.get::<Gathered>().cloned() })
+        Ok(Self { who, role, gathered })
     }
 
     /// Adds what the path does not show to the request's audit record. Only the first call has an effect.

@@ -30,16 +30,16 @@ pub(super) const IDS: Parameter = Parameter {
 const THREAD_IDS: &str =
     "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(,[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}){0,99}$";
 
-pub(super) const TYPE: Parameter = parameter::<ThreadKind>("type", "Lists only threads of this type.");
+pub(crate) const TYPE: Parameter = parameter::<ThreadKind>("type", "Lists only threads of this type.");
 
-pub(super) const METADATA_KEY: Parameter = Parameter {
+pub(crate) const METADATA_KEY: Parameter = Parameter {
     name: "metadata_key",
     about: "Lists only threads whose metadata has this key with the value `metadata_value`.",
     shape: Shape::inline(|_| json_schema!({ "type": "string", "pattern": "^[A-Za-z0-9_.-]{1,64}$" })),
     is_required: false,
 };
 
-pub(super) const METADATA_VALUE: Parameter = Parameter {
+pub(crate) const METADATA_VALUE: Parameter = Parameter {
     name: "metadata_value",
     about: "Required with `metadata_key`. Matches an equal string, and a number or boolean that is written this way.",
     shape: Shape::inline(|_| schema::text(METADATA_BYTES_MAX)),
@@ -47,7 +47,7 @@ pub(super) const METADATA_VALUE: Parameter = Parameter {
 };
 
 /// Reads the filter, if the request has one.
-pub(super) fn take(params: &mut Params) -> Option<ThreadFilter> {
+pub(crate) fn take(params: &mut Params) -> Option<ThreadFilter> {
     let kind = params
         .take(TYPE.name, |text| ThreadKind::parse(text).ok_or_else(|| "must be one of 1_TO_1, GROUP, CHANNEL".into()));
     let key = params.take(METADATA_KEY.name, |text| {

@@ -1,0 +1,116 @@
+//! Erasure of a deleted thread.
+//!
+//! Owns: what is erased, in which order, and the size of a batch.
+//! Must not know: whether the erasure is due or a legal hold applies.
+//! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
+//! the thread has only numbers, times and the ids of its former members and authors.
+
+use crate::channels::rows::channel_name::ChannelNameKey;
+use crate::engine::rows;
+use crate::engine::rows::incoming_webhooks::IncomingWebhooksKey;
+use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
+use crate::engine::rows::thread_view::ThreadViewKey;
+use crate::engine::step::{Step, Stop};
+use crate::engine::tables::Direction;
+use crate::files::named_assets;
+use crate::messages::rows::event::EventKey;
+use crate::moderation::retention;
+use crate::tenants::rows::tenant_thread::TenantThreadKey;
+use crate::threads::rows::ban::BanKey;
+use crate::threads::rows::ban_count::BanCountKey;
+use crate::threads::rows::deleted_member::DeletedMemberKey;
+use crate::threads::rows::head::{Deletion, HeadKey, HeadRow};
+use crate::threads::rows::thread::{ThreadKey, ThreadRow};
+use crate::threads::rows::thread_invites::ThreadInvitesKey;
+use crate::threads::rows::thread_policy::ThreadPolicyKey;
+use crate::users::deletion::erase;
+use messenger_proto::event::ThreadEventBody;
+use messenger_proto::ids::{CommandId, Seq, ThreadId};
+use messenger_proto::metadata::Metadata;
+use messenger_proto::thread_policy::PolicyUpdate;
+
+/// The number of rows, other than messages, that one command examines or deletes.
+const ROWS_MAX: usize = 512;
+
+fn of<K: Key>(thread: ThreadId) -> KeyRange {
+    KeyWriter::of::<K>().thread(thread).range()
+}
+
+/// The rows that an erasure deletes entirely.
+fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
+    vec![
+        of::<DeletedMemberKey>(thread),
+        of::<BanKey>(thread),
+        of::<BanCountKey>(thread),
+        of::<ThreadViewKey>(thread),
+        of::<ThreadInvitesKey>(thread),
+        of::<IncomingWebhooksKey>(thread),
+    ]
+}
+
+/// The key ranges, other than those of messages, whose older versions can contain text of an erased thread.
+#[must_use]
+pub fn places_of_thread(thread: ThreadId) -> Vec<KeyRange> {
+    let rewritten = [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread)];
+    deleted_rows(thread).into_iter().chain(rewritten).chain([KeyWriter::of::<ChannelNameKey>().range()]).collect()
+}
+
+/// Executes one batch, and records the progress in `deletion`.
+pub(super) fn advance(
+    step: &mut Step<'_>,
+    thread: ThreadId,
+    deletion: &mut Deletion,
+    command: CommandId,
+) -> Result<(), Stop> {
+    step.mute_webhooks();
+    let blanked_to = deletion.blanked_to.get_or_insert(Seq(0));
+    if retention::erase_oldest(step, thread, command)?
+        || blank_events(step, thread, blanked_to)?
+        || erase(step, deleted_rows(thread), ROWS_MAX)?
+    {
+        return Ok(());
+    }
+    let row = rows::expect(&step.rows, &ThreadKey { thread })?;
+    named_assets::show(step, thread, row.picture.as_ref(), None)?;
+    // Without a public visibility, the thread no longer holds a channel's name.
+    let channel = row.channel.map(|_| crate::imports::UNPUBLISHED);
+    let (title, description, picture, external_id) = (None, None, None, None);
+    let row = ThreadRow { title, description, picture, external_id, channel, vacant_after: None, ..row };
+    step.put(&ThreadKey { thread }, &row);
+    step.delete(&ThreadPolicyKey { thread });
+    let head = step.head(thread)?;
+    if let Some(tenant) = &head.tenant {
+        step.delete(&TenantThreadKey::new(tenant, thread));
+    }
+    step.put(&HeadKey { thread }, &HeadRow { has_policy: false, ..head });
+    deletion.is_erased = true;
+    Ok(())
+}
+
+/// Removes the titles, descriptions, pictures and metadata from a batch of events. Returns whether more may follow.
+fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> Result<bool, Stop> {
+    let range = of::<EventKey>(thread).after(&EventKey { thread, seq: *blanked_to });
+    let events = rows::collect::<EventKey>(&step.rows, &range, Direction::Forward, ROWS_MAX)?;
+    let more = events.len() == ROWS_MAX;
+    for (key, mut row) in events {
+        *blanked_to = key.seq;
+        match &mut row.body {
+            ThreadEventBody::Created(created) => {
+                let first = &mut created.thread;
+                (first.title, first.description, first.picture, first.policy) = (None, None, None, None);
+            }
+            ThreadEventBody::Updated(updated) => {
+                for change in [&mut updated.title, &mut updated.description, &mut updated.picture].into_iter().flatten()
+                {
+                    change.to = None;
+                }
+                if let Some(PolicyUpdate::Metadata(metadata)) = &mut updated.policy {
+                    *metadata = Metadata::default();
+                }
+            }
+            _ => continue,
+        }
+        step.put(&key, &row);
+    }
+    Ok(more)
+}
