@@ -14,7 +14,7 @@ mod commands;
 mod queries;
 mod target;
 
-pub use target::Target;
+pub use target::{Target, UNKNOWN_THREAD};
 
 use crate::command::{Bearer, Command, Op, ReplyBody, Retention};
 use crate::ids::CommandId;

@@ -5,6 +5,9 @@
 
 use crate::ids::{MessageId, ThreadId, UserId};
 
+/// An id that no thread has.
+pub const UNKNOWN_THREAD: ThreadId = ThreadId([0xff; 16]);
+
 /// What a request is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target<'a> {
@@ -26,7 +29,7 @@ macro_rules! targets {
     (@get message $request:ident) => { $crate::request::Target::Message($request.id) };
     (@get user $request:ident) => { $crate::request::Target::User(&$request.user) };
     (@get $key:ident $request:ident) => { $crate::request::Target::Other };
-    (@clear thread $request:ident) => { $request.thread = $crate::ids::ThreadId([0xff; 16]) };
+    (@clear thread $request:ident) => { $request.thread = $crate::request::UNKNOWN_THREAD };
     (@clear message $request:ident) => { $request.id = $crate::ids::MessageId(0) };
     (@clear $key:ident $request:ident) => { () };
     ($name:ident: $($variant:ident $key:ident)*) => {

@@ -36,9 +36,11 @@ pub(crate) fn check(identity: &Identity, programs: Programs) -> Result<ChatScope
     let require = |scope: Scope, then: ChatScope| {
         if identity.scopes.contains(scope) { Ok(then) } else { Err(ApiError::missing_scope(scope.as_str())) }
     };
+    // The table in `routes::tenants::access` lists what a backend may call.
+    if matches!(identity.holder, Holder::Backend(_)) {
+        return Ok(ChatScope::Required);
+    }
     let is_admitted = match (programs, &identity.holder) {
-        // The table in `routes::tenants::access` lists what a backend may call.
-        (_, Holder::Backend(_)) => true,
         (Programs::BackendKeys, Holder::ActsBy(_)) if identity.scopes.contains(Scope::Backend) => {
             let detail = "The backend calls this operation in its own name. Omit the Messenger-User header.";
             return Err(ApiError::new(ErrorCode::MissingScope, detail));

@@ -66,7 +66,9 @@ impl<'a> Fenced<'a> {
     /// Families that are not ordered by slot are scanned for the shard's oldest rows. A message id from a client may belong to
     /// another thread, which the rules treat like a message that does not exist.
     fn check_read(&self, key: &[u8]) {
-        if key[0] != MessageIdKey::TAG && matches!(families::division(key), Ok(Division::Prefix)) {
+        // No shard has rows of the id that replaces a hidden thread.
+        let is_unknown = key.get(3..19) == Some(&messenger_proto::request::UNKNOWN_THREAD.0[..]);
+        if key[0] != MessageIdKey::TAG && !is_unknown && matches!(families::division(key), Ok(Division::Prefix)) {
             self.check(key, &[]);
         }
     }

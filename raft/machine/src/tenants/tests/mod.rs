@@ -1,1 +1,6 @@
 //! Tests of tenants.
+
+mod backend;
+mod deletion;
+mod fixtures;
+mod isolation;
