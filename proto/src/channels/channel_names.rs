@@ -6,11 +6,11 @@
 //!
 //! Owns: the claims, the permits, and the query that finds channels by name.
 //! Must not know: how names are normalized. A node does that, because builds may differ in their Unicode version.
-//! Invariants: claims are never released: the channels' titles decide whether a name is in use.
+//! Invariants: claims are never released: the channels' titles decide whether a name is in use. Each tenant has separate names.
 
 use crate::accounts::NameId;
 use crate::channel::ChannelPlace;
-use crate::ids::ThreadId;
+use crate::ids::{TenantId, ThreadId};
 
 crate::wire_struct! {
     /// Part of a command that may give a public channel a new name. Without it, the name is not checked.
@@ -65,6 +65,8 @@ crate::wire_struct! {
         1 => name: String,
         2 => except: ThreadId,
         3 => after: Option<ChannelPlace>,
+        /// The tenant whose channels are examined.
+        2620 [Tenants] => tenant: Option<TenantId>,
     }
 }
 

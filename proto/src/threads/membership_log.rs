@@ -33,8 +33,8 @@ impl MembershipEntry {
     pub fn hash(&self, previous: &[u8]) -> [u8; 32] {
         let context: &[u8] =
             if previous.is_empty() { b"messenger first entry v1\0" } else { b"messenger next entry v1\0" };
-        // A user id contains no zero byte.
-        Sha256::digest([context, previous, self.author.as_str().as_bytes(), &[0], &self.content].concat()).into()
+        // A user id contains no zero byte. Devices compute the same hash, and know only the local id.
+        Sha256::digest([context, previous, self.author.local().as_bytes(), &[0], &self.content].concat()).into()
     }
 
     /// The id of the group whose log starts with this entry.

@@ -165,7 +165,7 @@ impl<'a> Lists<'a> {
             clauses.push((clause, lists));
         }
         let mut filters = Vec::new();
-        let sender = request.criteria.sender.as_ref().map(|author| schema::author_label(author.as_str()));
+        let sender = request.criteria.sender.as_ref().map(|author| schema::author_label(author.local()));
         for label in sender.as_deref().into_iter().chain(request.criteria.has.map(schema::has_label)) {
             let list = postings(&*segment.inverted_index(LABELS)?, label, IndexRecordOption::Basic)?;
             filters.push(Union::of(Vec::from_iter(list)));

@@ -224,7 +224,7 @@ impl Page<'_> {
         let text = &*rows::searched_text(content, message.poll());
         let has_attachments = !message.attachments.is_empty();
         let document = Document { thread, seq, id: message.id, authors: &[], has_attachments, text };
-        let passes = criteria.sender.as_ref().is_none_or(|author| message.author().id() == Some(author.as_str()))
+        let passes = criteria.sender.as_ref().is_none_or(|author| message.author().id() == Some(author.local()))
             && criteria.has.is_none_or(|has| document.has(has));
         let Some(mut found) = self.request.query.find_in(text).filter(|_| passes) else { return Ok(false) };
         // Clients apply highlights to the content, which does not include a poll's options.

@@ -105,11 +105,14 @@ pub(super) async fn direct(actor: Actor<'_>, thread: ThreadId) -> Result<(Thread
 }
 
 impl Interactions {
-    /// The apps that the actor can use, oldest first.
+    /// The apps that the actor can use, oldest first. A tenant has none.
     ///
     /// # Errors
     /// A shard's refusal.
     pub async fn apps(&self, actor: Actor<'_>) -> Result<Vec<Arc<App>>, Refusal> {
+        if actor.identity.user.tenant_name().is_some() {
+            return Ok(Vec::new());
+        }
         let (cache, now) = (&self.0.apps.0, Instant::now());
         let known = cache.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let mut apps = if let Some((_, apps)) = known.filter(|(read_at, _)| now < *read_at + LIST_FRESH) {

@@ -26,7 +26,7 @@ use messenger_proto::model::{Role, Thread};
 pub struct Listing {
     /// The result of [`words`].
     pub words: Vec<String>,
-    /// Includes private channels. Only for server admins.
+    /// Includes private channels. Only for server admins and backends.
     pub private_too: bool,
     /// Includes archived channels.
     pub archived_too: bool,

@@ -141,7 +141,8 @@ impl PublicNames {
 
 /// Rejects the name of an existing channel. This also finds channels without a claim, which earlier releases created or imported.
 async fn check_unused(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<(), Refusal> {
-    let mut query = NameInUseQuery { name: name.to_owned(), except: thread, after: None };
+    let tenant = actor.identity.user.tenant();
+    let mut query = NameInUseQuery { name: name.to_owned(), except: thread, after: None, tenant };
     loop {
         let results = actor.router.ask_all(&query, actor.deadline).await;
         let answers = results.into_iter().map(|(_, result)| result).collect::<Result<Vec<_>, _>>()?;
@@ -155,10 +156,18 @@ async fn check_unused(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<
     }
 }
 
+/// The key of the claim to a name in a tenant, or outside tenants.
+fn claim_id(tenant: Option<&str>, name: &str) -> NameId {
+    // UTF-8 never contains the separator, so no name has the key of one in another tenant.
+    let prefix = tenant.map(|tenant| [tenant.as_bytes(), &[0xff]].concat()).unwrap_or_default();
+    let mut id = NameId([0; 16]);
+    id.0.copy_from_slice(&Sha256::digest([prefix.as_slice(), name.as_bytes()].concat())[..16]);
+    id
+}
+
 /// Claims a name, or returns the channel that has it, with its title.
 async fn claim(actor: Actor<'_>, thread: ThreadId, name: &str) -> Result<Option<(ThreadId, String)>, Refusal> {
-    let mut id = NameId([0; 16]);
-    id.0.copy_from_slice(&Sha256::digest(name)[..16]);
+    let id = claim_id(actor.identity.user.tenant_name(), name);
     let mut instead_of = None;
     for _ in 0..=ATTEMPTS {
         let claim = run(actor, ClaimChannelName { name: id, thread, instead_of }).await?;
@@ -184,5 +193,18 @@ async fn run<O: Operation + Routed>(actor: Actor<'_>, op: O) -> Result<O::Reply,
             Err(Refusal { code: ErrorCode::Unavailable, ..refusal })
         }
         result => Ok(result?.body),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_tenant_has_separate_claims_and_those_outside_tenants_keep_their_keys() {
+        assert_eq!(claim_id(None, "general").0[..], Sha256::digest("general")[..16]);
+        let claims = [(None, "general"), (None, "ageneral"), (Some("a"), "general"), (Some("ag"), "eneral")];
+        let ids = std::collections::BTreeSet::from(claims.map(|(tenant, name)| claim_id(tenant, name).0));
+        assert_eq!(ids.len(), claims.len());
     }
 }

@@ -45,7 +45,8 @@ fn is_generated(id: &UserId) -> bool {
 
 /// The account whose username is `id`, unless a user has that id.
 async fn intended_user(router: &Router, id: &UserId, deadline: Instant) -> Result<Option<UserId>, Refusal> {
-    if is_generated(id) {
+    // Usernames exist only outside tenants.
+    if is_generated(id) || !id.is_plain() {
         return Ok(None);
     }
     let Ok(username) = Username::new(id.as_str()) else { return Ok(None) };

@@ -2,8 +2,9 @@
 //!
 //! Owns: the index by title and the index of default channels, and the queries that read them.
 //! Must not know: how the pages of several shards are merged, or who may list private channels.
-//! Invariants: every channel has one row in the index by title. A page examines a bounded number of channels, all of the
-//! requested visibility, so its cursor reveals nothing about the others.
+//! Invariants: every channel has one row in its tenant's index by title. A deleted channel keeps that row until it is erased, which
+//! reserves its name, but is not listed. A page examines a bounded number of channels, all of the requested visibility, so its
+//! cursor reveals nothing about the others. Only channels outside tenants are default channels.
 
 use crate::channels::rows::channel_name::ChannelNameKey;
 use crate::channels::rows::default_channel::DefaultChannelKey;
@@ -12,6 +13,7 @@ use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::Lookup;
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, TableError, Tables};
+use crate::tenants::indexes;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
@@ -34,13 +36,13 @@ fn name_key(thread: ThreadId, row: &ThreadRow) -> Option<ChannelNameKey> {
 }
 
 fn is_default(row: &ThreadRow) -> bool {
-    row.channel.is_some_and(|channel| channel.is_default && !channel.archived)
+    row.created_by.tenant_name().is_none() && row.channel.is_some_and(|channel| channel.is_default && !channel.archived)
 }
 
 /// Lists a channel. Has no effect for other threads.
 pub(crate) fn insert(step: &mut Step<'_>, thread: ThreadId, row: &ThreadRow) {
     if let Some(key) = name_key(thread, row) {
-        step.put(&key, &rows::Nothing {});
+        indexes::set_channel(step, row.created_by.tenant().as_ref(), &key, true);
     }
     if is_default(row) {
         step.put(&DefaultChannelKey { thread }, &rows::Nothing {});
@@ -50,18 +52,35 @@ pub(crate) fn insert(step: &mut Step<'_>, thread: ThreadId, row: &ThreadRow) {
 /// Reverses [`insert`]. `row` is the row before the change.
 pub(crate) fn remove(step: &mut Step<'_>, thread: ThreadId, row: &ThreadRow) {
     if let Some(key) = name_key(thread, row) {
-        step.delete(&key);
+        indexes::set_channel(step, row.created_by.tenant().as_ref(), &key, false);
     }
+    remove_default(step, thread, row);
+}
+
+/// Removes a channel only from the index of default channels.
+pub(crate) fn remove_default(step: &mut Step<'_>, thread: ThreadId, row: &ThreadRow) {
     if is_default(row) {
         step.delete(&DefaultChannelKey { thread });
     }
 }
 
-/// Up to `limit` public channels, including archived ones. Reads only the index.
-pub(crate) fn public(tables: &dyn Tables, limit: usize) -> Result<Vec<ThreadId>, TableError> {
-    let range = KeyWriter::of::<ChannelNameKey>().part(&ChannelVisibility::Public).range();
-    let found = rows::collect::<ChannelNameKey>(tables, &range, Direction::Forward, limit)?;
-    Ok(found.into_iter().map(|(key, _)| key.thread).collect())
+/// Up to `limit` public channels of the viewer's tenant, including archived and deleted ones. Reads only the index.
+pub(crate) fn public(tables: &dyn Tables, viewer: &UserId, limit: usize) -> Result<Vec<ThreadId>, TableError> {
+    let mut found = Vec::new();
+    indexes::scan_channels(tables, (viewer.tenant().as_ref(), ChannelVisibility::Public), None, |key| {
+        if found.len() == limit {
+            return Ok(ControlFlow::Break(()));
+        }
+        found.push(key.thread);
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(found)
+}
+
+/// Whether a thread exists in the viewer's tenant and is not deleted.
+pub(crate) fn exists_for(tables: &dyn Tables, thread: ThreadId, viewer: &UserId) -> Result<bool, TableError> {
+    let head = rows::get_shared(tables, &HeadKey { thread })?;
+    Ok(head.is_some_and(|head| head.deletion.is_none() && viewer.is_in(head.tenant.as_ref())))
 }
 
 /// The entry of a channel that exists, without any check of the viewer's access.
@@ -106,25 +125,22 @@ fn has_words(row: &ThreadRow, words: &[String]) -> bool {
 
 impl Lookup for ChannelsQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ChannelsAnswer, Stop> {
-        let mut range = KeyWriter::of::<ChannelNameKey>().part(&self.visibility).range();
-        if let Some(place) = &self.after {
-            let Some(after) = ChannelNameKey::at(self.visibility, place) else {
-                return refuse(ErrorCode::InvalidCursor, "the position in the directory is not valid");
-            };
-            range = range.after(&after);
+        let after = self.after.as_ref().and_then(|place| ChannelNameKey::at(self.visibility, place));
+        if after.is_none() && self.after.is_some() {
+            return refuse(ErrorCode::InvalidCursor, "the position in the directory is not valid");
         }
         let limit = self.limit.clamp(1, PAGE_MAX) as usize;
         let mut answer = ChannelsAnswer { channels: Vec::new(), stopped_at: None };
         let words: Vec<String> = self.words.iter().map(|word| fold(word)).collect();
         let (mut examined, mut last) = (0, None);
-        rows::scan::<ChannelNameKey>(tables, &range, Direction::Forward, |key, _| {
+        indexes::scan_channels(tables, (self.viewer.tenant().as_ref(), self.visibility), after.as_ref(), |key| {
             if answer.channels.len() == limit || examined == EXAMINED_MAX {
                 answer.stopped_at = last.as_ref().map(ChannelNameKey::place);
                 return Ok(ControlFlow::Break(()));
             }
             let row = rows::expect(tables, &ThreadKey { thread: key.thread })?;
             let is_listed = self.archived_too || !row.channel.is_some_and(|channel| channel.archived);
-            if is_listed && has_words(&row, &words) {
+            if is_listed && has_words(&row, &words) && exists_for(tables, key.thread, &self.viewer)? {
                 let entry = describe(tables, key.thread, row, &self.viewer)?;
                 answer.channels.push(PlacedChannel { place: key.place(), entry });
             }

@@ -10,10 +10,10 @@ use super::rows::channel_name::ChannelNameKey;
 use super::rows::name_epoch::{NameEpochKey, NameEpochRow};
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
-use crate::engine::rows::key::KeyWriter;
 use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
-use crate::engine::tables::{Direction, TableError, Tables};
+use crate::engine::tables::{TableError, Tables};
+use crate::tenants::indexes;
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::channel_names::{
@@ -123,12 +123,9 @@ impl Lookup for NameInUseQuery {
     /// The directory's order ignores only ASCII case, so all of its keys are examined.
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<NameInUse, Stop> {
         let public = ChannelVisibility::Public;
-        let mut range = KeyWriter::of::<ChannelNameKey>().part(&public).range();
-        if let Some(after) = self.after.as_ref().and_then(|place| ChannelNameKey::at(public, place)) {
-            range = range.after(&after);
-        }
+        let after = self.after.as_ref().and_then(|place| ChannelNameKey::at(public, place));
         let (mut answer, mut examined) = (NameInUse { found: false, stopped_at: None }, 0);
-        rows::scan::<ChannelNameKey>(tables, &range, Direction::Forward, |key, _| {
+        indexes::scan_channels(tables, (self.tenant.as_ref(), public), after.as_ref(), |key| {
             if key.thread != self.except && may_be_named(&key, &self.name) {
                 let title = public_title(tables, key.thread)?;
                 answer.found = title.is_some_and(|title| channel_name_forms(&title).contains(&self.name));

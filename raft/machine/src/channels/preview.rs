@@ -2,8 +2,8 @@
 //!
 //! Owns: who may see a channel's details and messages without joining it, in a preview or a search.
 //! Must not know: where the viewer's block list comes from.
-//! Invariants: a user who is not a member sees only public channels, and none that has banned the user. No message or reaction of
-//! a user whom the viewer blocks is returned.
+//! Invariants: a user who is not a member sees only the public channels of the user's tenant, and none that has banned the user. A
+//! backend sees every channel of its tenant. No message or reaction of a user whom the viewer blocks is returned.
 
 use super::{directory, missing};
 use crate::cold::{self, Outlines};
@@ -31,7 +31,7 @@ impl Lookup for ChannelPreviewQuery {
             return missing();
         }
         let entry = directory::entry(tables, self.thread, &self.viewer)?;
-        if !entry.joined && entry.settings.visibility == ChannelVisibility::Private {
+        if !entry.joined && !self.viewer.is_backend() && entry.settings.visibility == ChannelVisibility::Private {
             return missing();
         }
         crate::threads::bans::check_in(tables, self.thread, &self.viewer)?;
@@ -47,7 +47,9 @@ impl Lookup for ChannelPreviewQuery {
 pub(crate) fn is_open_to(tables: &dyn Tables, thread: ThreadId, viewer: &UserId) -> Result<bool, TableError> {
     let channel = rows::get(tables, &ThreadKey { thread })?.and_then(|row| row.channel);
     let is_public = channel.is_some_and(|channel| channel.visibility == ChannelVisibility::Public);
-    Ok(is_public && !crate::threads::bans::is_banned(tables, thread, viewer)?)
+    Ok(is_public
+        && directory::exists_for(tables, thread, viewer)?
+        && !crate::threads::bans::is_banned(tables, thread, viewer)?)
 }
 
 /// A message as a non-member sees it, unless it is hidden. `blocked` is the viewer's sorted block list.

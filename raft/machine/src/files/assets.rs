@@ -63,8 +63,18 @@ pub(crate) fn check(
 pub(crate) fn present(step: &Step<'_>, asset: AssetId) -> Result<Asset, Stop> {
     match step.get(&AssetKey { asset })? {
         Some(asset) if !asset.is_over => Ok(asset),
-        _ => refuse(ErrorCode::NotFound, "the file does not exist or was deleted"),
+        _ => missing(),
     }
+}
+
+/// As [`present`], but a file of another tenant than the user's does not exist.
+pub(crate) fn present_for(step: &Step<'_>, asset: AssetId, user: &UserId) -> Result<Asset, Stop> {
+    let asset = present(step, asset)?;
+    if asset.owner.shares_tenant(user) { Ok(asset) } else { missing() }
+}
+
+fn missing() -> Result<Asset, Stop> {
+    refuse(ErrorCode::NotFound, "the file does not exist or was deleted")
 }
 
 /// Counts what a user's assets take: `less` of it is gone, and `more` came.
@@ -113,7 +123,7 @@ impl Rule for ExtendAsset {
     }
 
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let mut asset = present(step, self.asset)?;
+        let mut asset = present_for(step, self.asset, &self.user)?;
         if asset.owner != self.user {
             return refuse(ErrorCode::NotFound, "there is no such upload");
         }
@@ -144,7 +154,7 @@ impl Rule for ExtendAsset {
 
 impl Rule for AttachAsset {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let mut asset = present(step, self.asset)?;
+        let mut asset = present_for(step, self.asset, &self.by)?;
         if !asset.is_whole() || !(self.may_read || asset.owner == self.by) {
             return refuse(ErrorCode::NotFound, "the file does not exist or its upload is incomplete");
         }
@@ -190,7 +200,7 @@ impl Rule for DeleteAsset {
     }
 
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
-        let asset = present(step, self.asset)?;
+        let asset = present_for(step, self.asset, &self.by)?;
         if asset.owner != self.by {
             return refuse(ErrorCode::NotFound, "you have no file with this id");
         }

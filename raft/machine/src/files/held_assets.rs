@@ -16,7 +16,7 @@ pub(crate) fn hold(step: &mut Step<'_>, user: &UserId, ids: &[AssetId]) -> Resul
     let (mut held, mut thumbnails) = (Vec::new(), Vec::new());
     let is_local = |id: &AssetId| id.slot() == Slot::of_user(user);
     for &id in ids.iter().filter(|id| is_local(id)) {
-        let asset = assets::present(step, id)?;
+        let asset = assets::present_for(step, id, user)?;
         thumbnails.extend(asset.about.thumbnail.filter(|id| !asset.has_made && is_local(id)));
     }
     for id in ids.iter().copied().filter(is_local).chain(thumbnails) {

@@ -177,7 +177,7 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
         access::check(step, found.0.thread, &op.actor)?;
         found
     };
-    let (reason, in_time) = if op.moderates {
+    let (reason, in_time) = if op.moderates || op.actor.is_backend() {
         (DeletionReason::Moderator, Ok(()))
     } else if row.meta.is_system() {
         return refuse(ErrorCode::Forbidden, "participants cannot delete a system message");
@@ -294,7 +294,8 @@ pub(super) fn check_sender(row: &MessageRow, actor: &UserId) -> Result<(), Stop>
     if row.meta.is_system() {
         return refuse(ErrorCode::Forbidden, "participants cannot change a system message");
     }
-    if row.meta.sender == *actor {
+    // A backend has no member row, and writes only system messages.
+    if row.meta.sender == *actor && !actor.is_backend() {
         return Ok(());
     }
     refuse(ErrorCode::Forbidden, "only the sender may edit a message")

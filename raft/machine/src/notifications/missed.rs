@@ -48,7 +48,8 @@ pub(crate) fn sent(
     // The job reads the thread's kind, so that a send does not have to.
     let may_be_direct = !head.channel && head.members == 2;
     let is_open = head.digest_until.is_some_and(|until| at < until);
-    if window_ms == 0 || is_open || meta.control || !(may_be_direct || has_mentions(meta)) {
+    // Digests go to built-in accounts, which exist only outside tenants.
+    if window_ms == 0 || head.tenant.is_some() || is_open || meta.control || !(may_be_direct || has_mentions(meta)) {
         return Ok(());
     }
     let until = Millis(at.0.saturating_add(window_ms));

@@ -102,8 +102,11 @@ fn is_open(tables: &dyn Tables, query: &SearchMessages, thread: ThreadId) -> Res
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn searched_threads(tables: &dyn Tables, query: &SearchMessages) -> Result<(Vec<ThreadId>, bool), TableError> {
-    let mut threads =
-        if query.is_shard_wide() { directory::public(tables, PUBLIC_CHANNELS_MAX + 1)? } else { Vec::new() };
+    let mut threads = if query.is_shard_wide() {
+        directory::public(tables, &query.viewer, PUBLIC_CHANNELS_MAX + 1)?
+    } else {
+        Vec::new()
+    };
     let is_truncated = threads.len() > PUBLIC_CHANNELS_MAX;
     threads.extend(&query.threads);
     threads.sort_unstable();
@@ -158,7 +161,7 @@ pub fn last_event(tables: &dyn Tables, thread: ThreadId) -> Result<Option<Seq>, 
 pub struct Change {
     /// The message's id.
     pub id: MessageId,
-    /// The ids of the user or the incoming webhook that wrote its texts.
+    /// The ids of the user or the incoming webhook that wrote its texts. A user's id is the local one.
     pub authors: Vec<String>,
     /// Whether it has attachments.
     pub has_attachments: bool,

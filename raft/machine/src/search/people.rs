@@ -5,12 +5,11 @@
 //! Invariants: a user is found once, by the first of its words that match; nobody finds whoever keeps them away. A question looks
 //! at [`SEARCHED_NAMES_MAX`] names at most and says how far it got, so its cost does not grow with the users there are.
 
-use super::rows::name_word::NameWordKey;
-use crate::engine::rows;
-use crate::engine::rows::key::{KeyRange, KeyWriter};
+use crate::engine::rows::key::KeyRange;
 use crate::engine::rule::Lookup;
 use crate::engine::step::{Stop, refuse};
-use crate::engine::tables::{Direction, TableError, Tables};
+use crate::engine::tables::{TableError, Tables};
+use crate::tenants::indexes::NameIndex;
 use crate::users::blocks;
 use crate::users::profiles;
 use messenger_proto::error::ErrorCode;
@@ -29,14 +28,13 @@ impl Lookup for SearchUsers {
         let (mut found, mut looked_at, mut searched_to) = (Vec::new(), 0, self.after.clone());
         for mut range in ranges(self) {
             // The ranges can overlap, and the cursor can lie before this one.
-            if let Some(NamePlace { word, user }) = searched_to.clone() {
-                range.from = range.clone().after(&NameWordKey { word, user }).from.max(range.from);
+            if let Some(place) = &searched_to {
+                range = NameIndex::Words.after(&self.viewer, range, place);
             }
             if range.from >= range.to {
                 continue;
             }
-            rows::scan::<NameWordKey>(tables, &range, Direction::Forward, |NameWordKey { word, user }, _| {
-                let place = NamePlace { word, user };
+            NameIndex::Words.scan(tables, &self.viewer, &range, |place| {
                 if looked_at == SEARCHED_NAMES_MAX || found.len() == limit {
                     return Ok(ControlFlow::Break(()));
                 }
@@ -55,11 +53,11 @@ impl Lookup for SearchUsers {
 
 /// The index rows at which a match of the query's first word can begin, sorted by their first keys.
 fn ranges(query: &SearchUsers) -> Vec<KeyRange> {
-    let mut ranges = Vec::new();
+    let (mut ranges, prefix) = (Vec::new(), NameIndex::Words.prefix(&query.viewer));
     for first in query.words.first().into_iter().chain(query.terms.first()) {
-        ranges.push(KeyWriter::of::<NameWordKey>().name_prefix(first).range());
+        ranges.push(prefix.clone().name_prefix(first).range());
         let parts = names::leading_parts(first.as_str()).filter_map(NameWord::new);
-        ranges.extend(parts.map(|part| KeyWriter::of::<NameWordKey>().part(&part).range()));
+        ranges.extend(parts.map(|part| prefix.clone().part(&part).range()));
     }
     ranges.sort_unstable_by(|a, b| a.from.cmp(&b.from));
     ranges

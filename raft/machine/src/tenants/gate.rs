@@ -15,7 +15,7 @@ use crate::engine::tables::{TableError, Tables};
 use crate::threads::rows::head::HeadKey;
 use messenger_proto::command::Op;
 use messenger_proto::query::Query;
-use messenger_proto::request::Target;
+use messenger_proto::request::{Target, UNKNOWN_THREAD};
 use messenger_proto::wire::Wire;
 
 /// The command to execute instead of `op`, if its thread is hidden from it.
@@ -30,7 +30,18 @@ pub(crate) fn replace_op(tables: &dyn Tables, op: &Op) -> Result<Option<Op>, Tab
         | Op::EraseMember(_) => true,
         _ => false,
     };
-    Ok(is_hidden(tables, op.target(), op, reaches_deleted)?.then(|| op.clone().with_unknown_target()))
+    Ok(is_hidden(tables, op.target(), op, reaches_deleted)?.then(|| hide(op)))
+}
+
+fn hide(op: &Op) -> Op {
+    let mut op = op.clone().with_unknown_target();
+    // Each item of a batch repeats the thread's id.
+    if let Op::SendMessages(batch) = &mut op {
+        for item in &mut batch.items {
+            item.message.thread = UNKNOWN_THREAD;
+        }
+    }
+    op
 }
 
 /// The query to answer instead of `query`, if its thread is hidden from it.

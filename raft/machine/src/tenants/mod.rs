@@ -6,6 +6,7 @@
 
 mod backend_threads;
 pub(crate) mod gate;
+pub(crate) mod indexes;
 pub(crate) mod rows;
 #[cfg(test)]
 mod tests;

@@ -28,6 +28,7 @@ pub(crate) fn is_banned(tables: &dyn Tables, thread: ThreadId, user: &UserId) ->
 /// Rejects a user who is banned from a thread.
 pub(crate) fn check_in(tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
     if is_banned(tables, thread, user)? {
+        let user = user.local();
         return refuse(ErrorCode::Banned, &format!("{user} is banned from the thread; an admin can lift the ban"));
     }
     Ok(())

@@ -22,8 +22,7 @@ use crate::engine::tables::{Direction, TableError, Tables};
 use crate::files::profile_pictures;
 use crate::organization::guests;
 use crate::search::people_directory;
-use crate::search::rows::directory_name::DirectoryNameKey;
-use crate::search::rows::name_word::NameWordKey;
+use crate::tenants::indexes::NameIndex;
 use crate::threads::member_snapshot;
 use crate::threads::rows::user_thread::UserThreadKey;
 use bytes::Bytes;
@@ -35,8 +34,8 @@ use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::{PICTURE_MAX, PROFILE_NAME_MAX, STATUS_MESSAGE_MAX};
 use messenger_proto::model::{PresenceAudience, SearchAudience, TextChange};
 use messenger_proto::profile::{
-    BeginProfile, Name, NameChange, Profile, ProfileEvent, ProfileReply, ProfilesAnswer, ProfilesQuery, ShownUser,
-    UpdateProfile,
+    BeginProfile, Name, NameChange, NameWord, Profile, ProfileEvent, ProfileReply, ProfilesAnswer, ProfilesQuery,
+    ShownUser, UpdateProfile,
 };
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -99,27 +98,30 @@ fn tell(step: &mut Step<'_>, user: &UserId) -> Result<(), Stop> {
 /// Has search find a user by its names as they are now, if it may be found; it was `listed` until now.
 pub(crate) fn relist(step: &mut Step<'_>, user: &UserId, listed: &Listing) -> Result<(), Stop> {
     let now = index(&step.rows, user)?;
-    listed.words.difference(&now.words).for_each(|key| step.delete(key));
-    now.words.difference(&listed.words).for_each(|key| step.put(key, &Nothing {}));
-    listed.entry.iter().filter(|key| now.entry.as_ref() != Some(*key)).for_each(|key| step.delete(key));
+    listed.words.difference(&now.words).for_each(|word| NameIndex::Words.set(step, user, word, false));
+    now.words.difference(&listed.words).for_each(|word| NameIndex::Words.set(step, user, word, true));
+    if let Some(name) = listed.entry.as_ref().filter(|_| now.entry != listed.entry) {
+        NameIndex::Directory.set(step, user, name, false);
+    }
     // An unchanged entry is written too, because a profile from before version 9 has no row yet.
-    now.entry.iter().for_each(|key| step.put(key, &Nothing {}));
+    if let Some(name) = &now.entry {
+        NameIndex::Directory.set(step, user, name, true);
+    }
     Ok(())
 }
 
 /// A user's rows of the index, as its profile and its choice have them.
 pub(crate) fn index(tables: &dyn Tables, user: &UserId) -> Result<Listing, TableError> {
-    let is_found = privacy::of(tables, user)?.search != Some(SearchAudience::Nobody);
+    let is_found = !user.is_backend() && privacy::of(tables, user)?.search != Some(SearchAudience::Nobody);
     let profile = of(tables, user)?.filter(|profile| is_found && profile.deactivated_at.is_none()).unwrap_or_default();
-    let words =
-        profile.words().into_iter().map(|word| NameWordKey { word: word.clone(), user: user.clone() }).collect();
-    Ok(Listing { words, entry: people_directory::entry(user, &profile) })
+    let words = profile.words().into_iter().cloned().collect();
+    Ok(Listing { words, entry: people_directory::listed_name(&profile) })
 }
 
 /// The rows by which the search and the directory find a user.
 pub(crate) struct Listing {
-    words: BTreeSet<NameWordKey>,
-    entry: Option<DirectoryNameKey>,
+    words: BTreeSet<NameWord>,
+    entry: Option<NameWord>,
 }
 
 /// A user's profile, if it has one.

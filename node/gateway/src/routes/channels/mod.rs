@@ -42,7 +42,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "listChannels",
         tag: "channels",
         summary: "List and search public channels",
-        about: "Channels are sorted by title. To create one, use `POST /v1/threads` with the type `CHANNEL`.",
+        about: "Channels are sorted by title. To create one, use `POST /v1/threads` with the type `CHANNEL`. A backend \
+            key also receives the private channels.",
         query: &[
             parameter::<String>(
                 "q",
@@ -188,6 +189,7 @@ pub(crate) async fn read_page(
     listing: Listing,
     cursor: Option<String>,
 ) -> Result<(Vec<ChannelEntry>, Option<String>), ApiError> {
+    let listing = Listing { private_too: listing.private_too || viewer.user.is_backend(), ..listing };
     let filter = format!("{} {} {}", listing.private_too, listing.archived_too, listing.words.join(" "));
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Channels(xxh3_64(filter.as_bytes())));
     let place = |cursor: String| ChannelPlace::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());

@@ -59,9 +59,11 @@ fn check_shareable(asset: &Asset) -> Result<(), Refusal> {
     Err(Refusal::new(ErrorCode::MetadataNotRemoved, detail))
 }
 
+/// Every use case finds a file here, so a file of another tenant has the error of an unknown one.
 async fn look_up(actor: Actor<'_>, id: AssetId) -> Result<(KeptAsset, Vec<ThreadId>), Refusal> {
     let AssetAnswer { asset, threads } = actor.ask(AssetQuery { asset: id }).await?;
-    let asset = asset.filter(|asset| !asset.is_over).ok_or_else(missing)?;
+    let asset =
+        asset.filter(|asset| !asset.is_over && asset.owner.shares_tenant(&actor.identity.user)).ok_or_else(missing)?;
     Ok((KeptAsset { id, asset }, threads))
 }
 

@@ -102,13 +102,17 @@ pub async fn find_accounts(
     .await
 }
 
-/// Lists all API keys.
+/// Lists the API keys of all users outside tenants.
 ///
 /// # Errors
 /// A shard's refusal.
 pub async fn api_keys(actor: Actor<'_>, from: (ListPosition, u32)) -> Result<Page<ListedApiKey>, Refusal> {
     let query = |after: Option<ApiKeyPlace>, limit| ApiKeysQuery { user: None, after, limit };
-    page((actor.router, actor.deadline), from, query, |found| (found.keys, found.next)).await
+    page((actor.router, actor.deadline), from, query, |mut found| {
+        found.keys.retain(|listed| listed.user.tenant_name().is_none());
+        (found.keys, found.next)
+    })
+    .await
 }
 
 /// The file storage of all users.
@@ -144,12 +148,13 @@ pub async fn resolve_report(actor: Actor<'_>, reporter: UserId, id: ReportId, re
     run(actor, ResolveReport { reporter, id, by: resolved.then(|| actor.identity.user.clone()) }).await
 }
 
-/// The workspace's settings.
+/// The workspace's settings. In a tenant, they are the defaults.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn workspace(actor: Actor<'_>) -> Result<Workspace, Refusal> {
-    if actor.router.has(Feature::WorkspaceName) { actor.ask(WorkspaceQuery {}).await } else { Ok(Workspace::default()) }
+    let has_workspace = actor.identity.user.tenant_name().is_none() && actor.router.has(Feature::WorkspaceName);
+    if has_workspace { actor.ask(WorkspaceQuery {}).await } else { Ok(Workspace::default()) }
 }
 
 /// Sets or removes the workspace's name.

@@ -2,7 +2,7 @@
 //!
 //! Owns: resolving the groups that a message mentions to the participants whom they reach.
 //! Must not know: what a mention causes. The thread's shard treats those participants like users who are mentioned by id.
-//! Invariants: a message without group mentions causes no query. Membership counts as of the send.
+//! Invariants: a message without group mentions causes no query. Membership counts as of the send. A tenant has no groups.
 
 use super::check_reader;
 use super::names::Handle;
@@ -19,6 +19,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Completes the groups of an audience with their handles and participants, and drops those that do not exist. The thread's shard
 /// rejects too many participants, after it has recognized a repeated send.
 pub(crate) async fn resolve(actor: Actor<'_>, thread: ThreadId, audience: &mut Audience) -> Result<(), Refusal> {
+    if actor.identity.user.tenant_name().is_some() {
+        audience.groups.clear();
+        return Ok(());
+    }
     check_reader(actor).await?;
     let query = GroupMentionsQuery { groups: audience.groups.iter().map(|group| group.id).collect() };
     let GroupMentions { groups, members } = actor.ask(query).await?;
@@ -44,7 +48,7 @@ pub async fn by_handle(
     let readings: Vec<Vec<_>> =
         mentions.iter().map(|handles| handles.iter().copied().filter_map(key_of).collect()).collect();
     let keys = readings.concat();
-    if keys.is_empty() {
+    if keys.is_empty() || actor.identity.user.tenant_name().is_some() {
         return Ok(Vec::new());
     }
     let found = actor.ask(FindUserGroups { ids: Vec::new(), keys }).await?.groups;

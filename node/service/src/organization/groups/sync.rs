@@ -43,6 +43,10 @@ async fn run<O: Operation + Routed>(router: &Router, op: O) -> Result<O::Reply, 
 
 /// Removes a deleted user from all groups.
 pub(crate) async fn forget(router: &Router, user: &UserId) -> Result<(), Refusal> {
+    // A tenant has no groups, and the command would leave a row with the user's id outside the tenant.
+    if user.tenant_name().is_some() {
+        return Ok(());
+    }
     run(router, ForgetGroupMember { member: user.clone() }).await.map(drop)
 }
 

@@ -65,9 +65,12 @@ fn channels_without_a_claim_are_found_by_name_in_any_case() {
         shard.run(new_channel(ThreadId([id; 16]), title, visibility, &[])).unwrap();
     }
     let is_used = |title: &str, except| {
-        ask(&shard, NameInUseQuery { name: channel_name(title), except: ThreadId([except; 16]), after: None })
-            .unwrap()
-            .found
+        ask(
+            &shard,
+            NameInUseQuery { name: channel_name(title), except: ThreadId([except; 16]), after: None, tenant: None },
+        )
+        .unwrap()
+        .found
     };
     assert!(is_used("BÜRO", 0) && is_used(&long.to_uppercase(), 0));
     assert!(!is_used("büro", 1) && !is_used("buro", 0) && !is_used(&format!("{long} 2"), 0) && !is_used("secret", 0));
@@ -82,7 +85,9 @@ fn a_stored_title_is_found_by_a_name_that_looks_like_it() {
         shard.run(new_channel(ThreadId([id; 16]), title, Public, &[])).unwrap();
     }
     let is_used = |name: &str| {
-        ask(&shard, NameInUseQuery { name: name.to_owned(), except: ThreadId([0; 16]), after: None }).unwrap().found
+        ask(&shard, NameInUseQuery { name: name.to_owned(), except: ThreadId([0; 16]), after: None, tenant: None })
+            .unwrap()
+            .found
     };
     assert_eq!(["general", "#general", "legal", "sales", long].map(is_used), [true; 5]);
     assert_eq!(["genera", "saies"].map(is_used), [false; 2]);

@@ -70,6 +70,18 @@ pub(crate) fn listed_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(Slot::of_user(&crate::search::rows::directory_name::DirectoryNameKey::decode(key)?.user))
 }
 
+pub(crate) fn tenant_named_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_user(&super::tenant_name_word::TenantNameWordKey::decode(key)?.user))
+}
+
+pub(crate) fn tenant_listed_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_user(&super::tenant_directory_name::TenantDirectoryNameKey::decode(key)?.user))
+}
+
+pub(crate) fn tenant_channel(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(Slot::of_thread(super::tenant_channel_name::TenantChannelNameKey::decode(key)?.thread))
+}
+
 pub(crate) fn scim_user(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(Slot::of_user(&super::scim_name::ScimNameKey::decode(key)?.user))
 }

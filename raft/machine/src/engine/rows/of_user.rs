@@ -8,6 +8,7 @@
 #[cfg(test)]
 use super::key::Key;
 use super::key::{KeyRange, KeyWriter};
+use crate::tenants::indexes::NameIndex;
 use messenger_proto::ids::UserId;
 
 macro_rules! families {
@@ -106,8 +107,8 @@ pub fn places(user: &UserId) -> Vec<KeyRange> {
     let blocks = KeyWriter::of::<crate::users::rows::member_blocks::MemberBlocksKey>().user(user).range();
     let access = KeyWriter::of::<crate::devices::rows::member_access::MemberAccessKey>().user(user).range();
     // Which words its names had is not known any more.
-    let names = KeyWriter::of::<crate::search::rows::name_word::NameWordKey>().range();
-    let directory = KeyWriter::of::<crate::search::rows::directory_name::DirectoryNameKey>().range();
+    let names = NameIndex::Words.prefix(user).range();
+    let directory = NameIndex::Directory.prefix(user).range();
     let scim = KeyWriter::of::<super::scim_name::ScimNameKey>().range();
     at_once(user)
         .into_iter()

@@ -81,7 +81,8 @@ impl Lookup for StorageQuery {
         let range = KeyWriter::of::<AssetRoomKey>().range();
         let scanned = rows::collect::<AssetRoomKey>(tables, &range, Direction::Forward, STORAGE_SCANNED_MAX)?;
         let mut total = StorageUse { is_partial: scanned.len() == STORAGE_SCANNED_MAX, ..StorageUse::default() };
-        for (key, row) in scanned.into_iter().filter(|(_, row)| row.bytes > 0) {
+        // A server admin sees no users of tenants.
+        for (key, row) in scanned.into_iter().filter(|(key, row)| row.bytes > 0 && key.user.tenant_name().is_none()) {
             total.bytes = total.bytes.saturating_add(row.bytes);
             total.users += 1;
             total.top.push(UserStorage { user: key.user, bytes: row.bytes });

@@ -122,6 +122,11 @@ impl Lookup for ChannelTitlesQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<ChannelTitles, Stop> {
         let mut channels = Vec::new();
         for thread in self.threads.iter().copied() {
+            // User groups exist only outside tenants.
+            let head = rows::get_shared(tables, &HeadKey { thread })?;
+            if head.is_none_or(|head| head.tenant.is_some() || head.deletion.is_some()) {
+                continue;
+            }
             let row = rows::get(tables, &ThreadKey { thread })?.filter(|row| row.channel.is_some());
             channels.extend(row.map(|row| ChannelTitle { thread, title: row.title }));
         }

@@ -83,7 +83,7 @@ impl Lookup for ThreadPeopleQuery {
 fn listed_under(tables: &dyn Tables, query: &SearchAmong, user: &UserId) -> Result<Option<NameWord>, TableError> {
     let Some(profile) = profiles::of(tables, user)? else { return Ok(None) };
     let word = if query.words.is_empty() {
-        people_directory::entry(user, &profile).map(|entry| entry.name)
+        people_directory::listed_name(&profile)
     } else {
         let stored = profile.words();
         [&query.words, &query.terms].into_iter().filter_map(|words| names::find(words, &stored)).min().cloned()

@@ -3,4 +3,5 @@
 mod backend;
 mod deletion;
 mod fixtures;
+mod indexes;
 mod isolation;

@@ -5,6 +5,7 @@
 //! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
 //! the thread has only numbers, times and the ids of its former members and authors.
 
+use crate::channels::directory;
 use crate::channels::rows::channel_name::ChannelNameKey;
 use crate::engine::rows;
 use crate::engine::rows::incoming_webhooks::IncomingWebhooksKey;
@@ -15,6 +16,7 @@ use crate::engine::tables::Direction;
 use crate::files::named_assets;
 use crate::messages::rows::event::EventKey;
 use crate::moderation::retention;
+use crate::tenants::rows::tenant_channel_name::TenantChannelNameKey;
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::ban_count::BanCountKey;
@@ -52,7 +54,8 @@ fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
 #[must_use]
 pub fn places_of_thread(thread: ThreadId) -> Vec<KeyRange> {
     let rewritten = [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread)];
-    deleted_rows(thread).into_iter().chain(rewritten).chain([KeyWriter::of::<ChannelNameKey>().range()]).collect()
+    let directories = [KeyWriter::of::<ChannelNameKey>().range(), KeyWriter::of::<TenantChannelNameKey>().range()];
+    deleted_rows(thread).into_iter().chain(rewritten).chain(directories).collect()
 }
 
 /// Executes one batch, and records the progress in `deletion`.
@@ -72,6 +75,7 @@ pub(super) fn advance(
     }
     let row = rows::expect(&step.rows, &ThreadKey { thread })?;
     named_assets::show(step, thread, row.picture.as_ref(), None)?;
+    directory::remove(step, thread, &row);
     // Without a public visibility, the thread no longer holds a channel's name.
     let channel = row.channel.map(|_| crate::imports::UNPUBLISHED);
     let (title, description, picture, external_id) = (None, None, None, None);

@@ -107,7 +107,7 @@ impl Rule for DeleteThread {
                 let (by, at) = (self.actor.clone(), step.now);
                 set_deletion(step, thread, Some(Deletion { by, at, erase_at, blanked_to: None, is_erased: false }))?;
                 step.put(&DeletedThreadKey { thread }, &Nothing {});
-                directory::remove(step, thread, &row);
+                directory::remove_default(step, thread, &row);
                 let due = if members::remove(step, thread, &self.actor)? { at } else { erase_at };
                 schedule(step, thread, due, command.id)?;
             }

@@ -224,6 +224,10 @@ async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) 
     let member: Option<UserId> = params.take("user_id", |text| text.parse().map_err(|_| "must be a user id".into()));
     let list = format!("groups {} {}", member.as_ref().map_or("", UserId::as_str), text.as_deref().unwrap_or_default());
     let paging = Paging::<GroupId>::finish(&state, &who, params, &list)?;
+    if who.user.tenant_name().is_some() {
+        let empty = UserGroupPage { user_groups: Vec::new(), next_cursor: NextCursor(None) };
+        return json(&state, StatusCode::OK, &empty, 64);
+    }
     groups::check_reader(state.actor(&who)).await?;
     let filter = GroupFilter { text, after: paging.after, limit: paging.limit, ..GroupFilter::default() };
     let page = groups_for(&state, &who).list_of(member, filter).await?;
