@@ -146,6 +146,7 @@ shard_wide! {
     crate::retention::LegalHoldsQuery,
     crate::user_holds::UserHoldsQuery,
     crate::user_holds::HeldPairsQuery,
+    crate::tenant_settings::EraseTenantSettings,
     job::JobCountsQuery,
     job::DeadJobsQuery,
     job::WaitingJobsQuery,

@@ -35,8 +35,12 @@ pub(super) async fn page(State(context): State<Opaque<AdminContext>>, uri: Uri) 
     let seen = seen.transpose().map_err(|_| ApiError::field("cursor", "is not a valid cursor for this list"))?;
     // The bound is exclusive, and a time's first report counts.
     let from = since.map_or(ReportId(0), |since| ReportId(since.0.saturating_sub(1)));
-    let query =
-        ReportsQuery { after: seen.unwrap_or_default().max(from), before: until.unwrap_or(ReportId(u128::MAX)), limit };
+    let query = ReportsQuery {
+        after: seen.unwrap_or_default().max(from),
+        before: until.unwrap_or(ReportId(u128::MAX)),
+        limit,
+        tenant: None,
+    };
     let page = reports::page(&context.router, &query, AdminContext::deadline()).await;
     let last = page.reports.last().map(|kept| kept.id.to_string());
     json(&Reports {

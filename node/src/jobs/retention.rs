@@ -7,6 +7,7 @@ use messenger_base::rpc::cross::RouterCross;
 use messenger_proto::job::JobSubject;
 use messenger_proto::preserved::ERASE_PRESERVED;
 use messenger_proto::retention::{CLUSTER_RETENTION, PENDING_RETENTION, RetentionRun, THREAD_RETENTION};
+use messenger_proto::tenant_settings::TENANT_RETENTION;
 use messenger_proto::thread_deletion::THREAD_DELETION;
 use messenger_proto::wire::Wire;
 use messenger_raft::background::WorkKind;
@@ -26,6 +27,7 @@ pub(super) fn register(kinds: Kinds, cross: &Arc<RouterCross>) -> Kinds {
         .with(THREAD_DELETION, POLICY, super::bulk(cross, &work, continue_deletion))
         .with(THREAD_RETENTION, POLICY, super::bulk(cross, &work, run))
         .with(PENDING_RETENTION, POLICY, super::bulk(cross, &work, run))
+        .with(TENANT_RETENTION, POLICY, super::bulk(cross, &work, run))
         .with(CLUSTER_RETENTION, POLICY, super::bulk(cross, &work, run))
 }
 
@@ -35,7 +37,11 @@ async fn run(cross: Arc<RouterCross>, work: BulkWork, task: Task) -> Result<(), 
     let router = cross.router().ok_or_else(|| Failure::new("the node is starting"))?;
     match task.subject {
         JobSubject::Thread(subject) => retention::enforce_in_thread(&router, &work, subject.thread, &run).await,
-        _ => retention::enforce_in_cluster(&router, &work, &run).await,
+        JobSubject::User(subject) => {
+            let tenant = subject.user.tenant().ok_or_else(|| Failure::for_good("the job has no tenant"))?;
+            retention::enforce_in_shards(&router, &work, Some(&tenant), &run).await
+        }
+        _ => retention::enforce_in_shards(&router, &work, None, &run).await,
     }
     .map_err(Failure::new)
 }

@@ -115,6 +115,13 @@ impl LocalUserId {
 }
 
 impl TenantId {
+    /// The id that locates the tenant's emoji and maximum age, and that is the subject of its retention job. It is only a routing
+    /// key: no row of a user is stored under it.
+    #[must_use]
+    pub fn settings_subject(&self) -> UserId {
+        UserId(NameText::new(&format!("{self}{SEPARATOR}settings{BACKEND}")))
+    }
+
     /// The text with which the internal ids of exactly this tenant's users start.
     #[must_use]
     pub fn user_prefix(&self) -> String {

@@ -2,22 +2,24 @@
 //!
 //! Owns: their names and limits, and the commands and queries.
 //! Must not know: image formats, or who may change an emoji.
-//! Invariants: all emoji are in one slot, so one query lists them and one write enforces their limit.
+//! Invariants: all emoji of a tenant, and all those outside tenants, are in one slot, so one query lists them and one write
+//! enforces their limit.
 
 use crate::accounts::NameId;
-use crate::ids::Millis;
+use crate::ids::{Millis, TenantId};
 use crate::private_data::DataName;
 use crate::request::Routed;
 use crate::slot::Slot;
+use crate::tenant_settings::settings_slot;
 use bytes::Bytes;
 
-/// The maximum number of custom emoji in a cluster.
+/// The maximum number of custom emoji in each tenant, and outside tenants.
 pub const CUSTOM_EMOJI_MAX: usize = 500;
 /// The maximum size of an image, in bytes.
 pub const EMOJI_IMAGE_BYTES_MAX: usize = 128 * 1024;
 /// The maximum width and height of an image, in pixels.
 pub const EMOJI_SIDE_MAX: u32 = 512;
-/// The key whose slot holds all custom emoji.
+/// The key whose slot holds the custom emoji outside tenants.
 pub const EMOJI_REGISTRY: NameId = NameId(*b"custom emoji\0\0\0\0");
 
 /// Validates the name of a custom emoji: 2 to 32 characters from `a-z 0-9 _ -`.
@@ -46,12 +48,16 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Adds or replaces an emoji, or deletes it if `image` is absent.
-    pub struct SetCustomEmoji { 1 => name: DataName, 2 => image: Option<EmojiImage> }
+    pub struct SetCustomEmoji {
+        1 => name: DataName,
+        2 => image: Option<EmojiImage>,
+        2660 [Tenants] => tenant: Option<TenantId>,
+    }
 }
 
 crate::wire_struct! {
-    /// Lists all custom emoji.
-    pub struct CustomEmojiQuery {}
+    /// Lists the custom emoji of a tenant, or those outside tenants.
+    pub struct CustomEmojiQuery { 2660 [Tenants] => tenant: Option<TenantId> }
 }
 
 crate::wire_struct! {
@@ -61,14 +67,14 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Reads the image of an emoji.
-    pub struct EmojiImageQuery { 1 => name: DataName }
+    pub struct EmojiImageQuery { 1 => name: DataName, 2660 [Tenants] => tenant: Option<TenantId> }
 }
 
 macro_rules! in_registry {
     ($($request:ty),*) => {
         $(impl Routed for $request {
             fn slot(&self) -> Slot {
-                Slot::of(&EMOJI_REGISTRY.0)
+                self.tenant.as_ref().map_or_else(|| Slot::of(&EMOJI_REGISTRY.0), settings_slot)
             }
         })*
     };

@@ -60,6 +60,8 @@ crate::wire_struct! {
         3 => to: Option<Millis>,
         /// Requests the members: all who were ever in the thread or, in a channel, those among these users.
         4 => members: Option<Vec<UserId>>,
+        /// Hides a thread of another tenant than this user's.
+        2660 [Tenants] => viewer: Option<UserId>,
     }
 }
 

@@ -12,7 +12,7 @@ pub mod retention;
 pub mod user_holds;
 pub mod workspace;
 
-use crate::ids::{DeviceId, MessageId, Millis, ReportId, Seq, ThreadId, UserId};
+use crate::ids::{DeviceId, MessageId, Millis, ReportId, Seq, TenantId, ThreadId, UserId};
 use crate::incoming_webhook::{PostingWebhook, is_webhook_id};
 use crate::system_messages::{Author, NonUserAuthor};
 
@@ -188,6 +188,8 @@ crate::wire_struct! {
         /// Exclusive.
         2 => before: ReportId,
         3 => limit: u32,
+        /// `None` for the reports outside tenants.
+        2660 [Tenants] => tenant: Option<TenantId>,
     }
 }
 

@@ -5,7 +5,7 @@
 
 use crate::asset::AssetId;
 use crate::envelope::Envelope;
-use crate::ids::{Millis, Seq, ThreadId};
+use crate::ids::{Millis, Seq, ThreadId, UserId};
 use crate::job::JobKind;
 use crate::model::{DeletionReason, Message};
 
@@ -47,6 +47,8 @@ crate::wire_struct! {
         2 => after: Option<VersionPosition>,
         /// Up to [`crate::limits::PAGE_MAX`].
         3 => limit: u32,
+        /// Hides a thread of another tenant than this user's.
+        2660 [Tenants] => viewer: Option<UserId>,
     }
 }
 
@@ -61,7 +63,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Reads whether a thread's preserved versions reference a file.
-    pub struct PreservedFileQuery { 1 => thread: ThreadId, 2 => asset: AssetId }
+    pub struct PreservedFileQuery {
+        1 => thread: ThreadId,
+        2 => asset: AssetId,
+        /// Hides a thread of another tenant than this user's.
+        2660 [Tenants] => viewer: Option<UserId>,
+    }
 }
 
 crate::wire_struct! {

@@ -6,7 +6,7 @@
 //! [`crate::webhook::registry_slot`], not a node setting. Other shards receive it inside [`EraseOldMessages`], so all replicas
 //! erase the same messages.
 
-use crate::ids::{Millis, Seq, ShardId, ThreadId, UserId};
+use crate::ids::{Millis, Seq, ShardId, TenantId, ThreadId, UserId};
 use crate::job::{JobId, JobKind};
 use crate::thread_policy::MaxAge;
 
@@ -152,6 +152,8 @@ crate::wire_struct! {
         1 => thread: ThreadId,
         /// A user who must be an admin of the thread. `None` if the caller has checked access.
         2 => admin: Option<UserId>,
+        /// Hides a thread of another tenant than this user's.
+        2660 [Tenants] => viewer: Option<UserId>,
     }
 }
 
@@ -164,6 +166,8 @@ crate::wire_struct! {
         3 => from: Option<CountCursor>,
         /// Also count held threads, so that the result does not reveal a legal hold.
         4 => includes_held: bool,
+        /// Without `thread`, counts only this tenant's threads.
+        2660 [Tenants] => tenant: Option<TenantId>,
     }
 }
 
@@ -187,7 +191,7 @@ crate::wire_struct! {
     /// Erases a batch of a thread's messages that are older than its own or the cluster's maximum age, unless it is held.
     pub struct EraseOldMessages {
         1 => thread: ThreadId,
-        /// The cluster's maximum age in seconds, if the cluster's job sends the command.
+        /// The maximum age of the cluster or of the thread's tenant in seconds, if that one's job sends the command.
         2 => cluster_max_age_s: Option<u32>,
         /// [`RetentionRun::due`], if the thread's job sends the command.
         3 => run: Option<Millis>,
@@ -211,7 +215,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Examines a bounded number of a shard's threads for messages that are older than a maximum age.
-    pub struct OverdueThreadsQuery { 1 => max_age_s: u32, 2 => after: Option<ThreadId> }
+    pub struct OverdueThreadsQuery {
+        1 => max_age_s: u32,
+        2 => after: Option<ThreadId>,
+        /// Examines only this tenant's threads.
+        2660 [Tenants] => tenant: Option<TenantId>,
+    }
 }
 
 crate::wire_struct! {
@@ -235,7 +244,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Lists a shard's held threads in order of slot and id. The limit is up to one more than [`crate::limits::PAGE_MAX`].
-    pub struct LegalHoldsQuery { 1 => after: Option<ThreadId>, 2 => limit: u32 }
+    pub struct LegalHoldsQuery {
+        1 => after: Option<ThreadId>,
+        2 => limit: u32,
+        /// Lists only the holds in this user's tenant. `None` lists those of all tenants.
+        2660 [Tenants] => viewer: Option<UserId>,
+    }
 }
 
 crate::wire_struct! {
@@ -245,5 +259,9 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Held threads.
-    pub struct LegalHolds { 1 => threads: Vec<HeldThread> }
+    pub struct LegalHolds {
+        1 => threads: Vec<HeldThread>,
+        /// The last thread that was examined, if the shard stopped early because of other tenants' holds.
+        2660 [Tenants] => stopped_at: Option<ThreadId>,
+    }
 }

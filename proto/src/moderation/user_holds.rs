@@ -14,7 +14,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Lists up to `limit` of a shard's held users, in order of slot and id.
-    pub struct UserHoldsQuery { 1 => after: Option<UserId>, 2 => limit: u32 }
+    pub struct UserHoldsQuery {
+        1 => after: Option<UserId>,
+        2 => limit: u32,
+        /// Lists only the holds in this user's tenant. `None` lists those of all tenants.
+        2660 [Tenants] => viewer: Option<UserId>,
+    }
 }
 
 crate::wire_struct! {

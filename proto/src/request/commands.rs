@@ -243,6 +243,9 @@ macro_rules! command_table {
             348 => SetClusterMaxAge($crate::retention::SetClusterMaxAge) -> Done, Core, webhooks;
             349 => EraseOldMessages($crate::retention::EraseOldMessages) -> $crate::retention::RetentionProgress, Core, thread;
             350 => ContinueRetention($crate::retention::ContinueRetention) -> Done, Core, webhooks;
+            2660 => SetTenantMaxAge($crate::tenant_settings::SetTenantMaxAge) -> Done, Tenants, for_shard;
+            2661 => ContinueTenantRetention($crate::tenant_settings::ContinueTenantRetention) -> Done, Tenants, for_shard;
+            2662 => EraseTenantSettings($crate::tenant_settings::EraseTenantSettings) -> $crate::retention::RetentionProgress, Tenants, for_shard;
             351 => SetLegalHold($crate::retention::SetLegalHold) -> Done, Core, thread, |op| of_text(op.reason.as_ref());
             2470 => SetUserHold($crate::user_holds::SetUserHold) -> Done, UserHolds, user, |op| of_text(op.reason.as_ref());
             2471 => SetWorkspaceName($crate::workspace::SetWorkspaceName) -> Done, WorkspaceName, webhooks, |op| of_text(op.name.as_ref());

@@ -142,6 +142,7 @@ macro_rules! query_table {
             344 => ClusterMaxAge($crate::retention::ClusterMaxAgeQuery) -> ClusterMaxAge($crate::thread_policy::MaxAge), Core, webhooks;
             345 => OverdueThreads($crate::retention::OverdueThreadsQuery) -> OverdueThreads($crate::retention::OverdueThreads), Core, for_shard;
             982 => ClusterRetention($crate::retention::ClusterRetentionQuery) -> ClusterRetention($crate::retention::MaxAgeSetting), Core, webhooks;
+            2660 => TenantRetention($crate::tenant_settings::TenantRetentionQuery) -> TenantRetention($crate::retention::MaxAgeSetting), Tenants, for_shard;
             983 => ThreadRetention($crate::retention::ThreadRetentionQuery) -> ThreadRetention($crate::retention::MaxAgeSetting), Core, thread;
             984 => Erasable($crate::retention::ErasableQuery) -> Erasable($crate::retention::Erasable), Core, for_shard;
             346 => LegalHolds($crate::retention::LegalHoldsQuery) -> LegalHolds($crate::retention::LegalHolds), Core, for_shard;

@@ -60,11 +60,14 @@ pub(super) async fn preview(State(context): State<Opaque<AdminContext>>, _: Name
         }
         preview.scheduled_messages.sort_by_key(|message| message.send_at.0);
     }
-    for (_, holds) in router.ask_all(&LegalHoldsQuery { after: None, limit: LISTED_MAX }, deadline).await {
+    for (_, holds) in router.ask_all(&LegalHoldsQuery { after: None, limit: LISTED_MAX, viewer: None }, deadline).await
+    {
         preview.held_threads.extend(holds?.threads.iter().map(|held| held.thread.to_string()));
     }
     if record.version.has(Feature::UserHolds) {
-        for (_, holds) in router.ask_all(&UserHoldsQuery { after: None, limit: LISTED_MAX }, deadline).await {
+        for (_, holds) in
+            router.ask_all(&UserHoldsQuery { after: None, limit: LISTED_MAX, viewer: None }, deadline).await
+        {
             preview.held_users.extend(holds?.users.iter().map(|held| held.user.to_string()));
         }
     }

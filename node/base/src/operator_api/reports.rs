@@ -80,11 +80,11 @@ impl ReportRow {
         let view = ReportRow {
             report_id: id.to_string(),
             at: Some(Rfc3339(id.filed_at())),
-            reporter: report.reporter.to_string(),
+            reporter: report.reporter.local().to_owned(),
             reporter_device: report.device.to_string(),
             reason: report.reason.as_str().to_owned(),
             note: report.note,
-            resolved_by: report.resolution.as_ref().map(|resolution| resolution.by.to_string()),
+            resolved_by: report.resolution.as_ref().map(|resolution| resolution.by.local().to_owned()),
             resolved_at: report.resolution.map(|resolution| Rfc3339(resolution.at)),
             ..ReportRow::default()
         };
@@ -93,7 +93,7 @@ impl ReportRow {
                 message_id: Some(of.message.to_string()),
                 seq: Some(of.seq.0),
                 author: Some(AuthorView::new(of.author(), &of.sender)),
-                sender_id: Some(of.sender.to_string()),
+                sender_id: Some(of.sender.local().to_owned()),
                 sender_device_id: Some(of.sender_device.to_string()),
                 sent_at: Some(Rfc3339(of.sent_at)),
                 thread_id: Some(of.thread.to_string()),
@@ -101,10 +101,10 @@ impl ReportRow {
             },
             ReportSubject::Thread(of) => ReportRow {
                 thread_id: Some(of.thread.to_string()),
-                thread_created_by: Some(of.created_by.to_string()),
+                thread_created_by: Some(of.created_by.local().to_owned()),
                 ..view
             },
-            ReportSubject::User(of) => ReportRow { user_id: Some(of.user.to_string()), ..view },
+            ReportSubject::User(of) => ReportRow { user_id: Some(of.user.local().to_owned()), ..view },
         }
     }
 }

@@ -67,6 +67,12 @@ impl<'a> Actor<'a> {
         self.router.require(feature)
     }
 
+    /// The user to name in a query that is hidden from other tenants. `None` until the cluster's version has tenants.
+    #[must_use]
+    pub fn tenant_viewer(&self) -> Option<messenger_proto::ids::UserId> {
+        self.router.has(Feature::Tenants).then(|| self.identity.user.clone())
+    }
+
     /// Asks the shard that a question is for.
     ///
     /// # Errors

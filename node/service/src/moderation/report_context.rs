@@ -41,7 +41,7 @@ pub struct MessageVersions {
 /// `not_found` without such a report; a shard's refusal.
 pub async fn read(actor: Actor<'_>, reporter: &UserId, id: ReportId) -> Result<ReportContext, Refusal> {
     let (after, before) = (ReportId(id.0.saturating_sub(1)), ReportId(id.0.saturating_add(1)));
-    let query = ReportsQuery { after, before, limit: 1 };
+    let query = ReportsQuery { after, before, limit: 1, tenant: reporter.tenant() };
     let found = actor.router.ask_at(Slot::of_user(reporter), query, actor.deadline).await?.reports;
     let Some(kept) = found.into_iter().find(|kept| kept.id == id && kept.report.reporter == *reporter) else {
         return Err(Refusal::new(ErrorCode::NotFound, "The report does not exist."));
@@ -51,7 +51,8 @@ pub async fn read(actor: Actor<'_>, reporter: &UserId, id: ReportId) -> Result<R
         ReportSubject::Thread(subject) => (subject.thread, None),
         ReportSubject::User(_) => return Ok(ReportContext::default()),
     };
-    let thread = actor.ask(ExportedThreadQuery { thread, from: None, to: None, members: Some(Vec::new()) }).await?;
+    let (members, viewer) = (Some(Vec::new()), actor.tenant_viewer());
+    let thread = actor.ask(ExportedThreadQuery { thread, from: None, to: None, members, viewer }).await?;
     let message = match message.filter(|_| thread.is_readable) {
         Some(message) => versions(actor, &message, id.filed_at()).await?,
         None => None,

@@ -1,16 +1,17 @@
 //! Use cases of retention and legal holds, and the work of the retention jobs.
 //!
-//! Owns: building their commands, and the pass over all shards that enforces the cluster's maximum age.
+//! Owns: building their commands, and the pass over all shards that enforces the maximum age of the cluster or of a tenant.
 //! Must not know: which messages are due, or who is a server admin, which the caller has checked.
-//! Invariants: every step of a job can be repeated. The cluster's maximum age is read again before each round of batches, so a
+//! Invariants: every step of a job can be repeated. That maximum age is read again before each round of batches, so a
 //! change stops a pass that is in progress.
 
 use crate::actor::Actor;
 use crate::cluster::bulk::BulkWork;
+use crate::cluster::pages;
 use crate::threads;
 use futures_util::future::join_all;
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{ShardId, ThreadId};
+use messenger_proto::ids::{ShardId, TenantId, ThreadId};
 use messenger_proto::preserved::{ErasePreserved, PreservedVersions, PreservedVersionsQuery};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::retention::{
@@ -19,6 +20,7 @@ use messenger_proto::retention::{
     ThreadRetentionQuery,
 };
 use messenger_proto::slot::Slot;
+use messenger_proto::tenant_settings::{ContinueTenantRetention, SetTenantMaxAge, TenantRetentionQuery};
 use messenger_proto::thread_policy::MaxAge;
 use messenger_router::Router;
 use std::collections::VecDeque;
@@ -46,31 +48,76 @@ pub async fn of_cluster(actor: Actor<'_>) -> Result<MaxAgeSetting, Refusal> {
     actor.ask(ClusterRetentionQuery {}).await
 }
 
-/// Returns the maximum ages of a thread that the actor is in, and of the cluster.
-///
-/// # Errors
-/// A shard's refusal.
-pub async fn of_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAgeSetting, MaxAgeSetting), Refusal> {
-    // Reading the thread rejects a user who is not a member.
-    let (cluster, _) = tokio::try_join!(of_cluster(actor), threads::one(actor, thread))?;
-    Ok((actor.ask(ThreadRetentionQuery { thread, admin: None }).await?, cluster))
-}
-
-/// [`of_thread`] for a server admin, who need not be in the thread.
-///
-/// # Errors
-/// A shard's refusal.
-pub async fn of_any_thread(actor: Actor<'_>, thread: ThreadId) -> Result<(MaxAgeSetting, MaxAgeSetting), Refusal> {
-    tokio::try_join!(actor.ask(ThreadRetentionQuery { thread, admin: None }), of_cluster(actor))
-}
-
-/// Sets or removes the cluster's maximum age. A shorter age is pending for `delay_s` seconds.
+/// Returns the maximum age of the actor's tenant or, outside tenants, of the cluster.
 ///
 /// # Errors
 /// The shard's refusal.
-pub async fn set_for_cluster(actor: Actor<'_>, max_age: MaxAge, delay_s: Option<u32>) -> Result<(), Refusal> {
+pub async fn of_tenant_or_cluster(actor: Actor<'_>) -> Result<MaxAgeSetting, Refusal> {
+    if actor.identity.user.tenant_name().is_some() { of_tenant(actor).await } else { of_cluster(actor).await }
+}
+
+async fn of_tenant(actor: Actor<'_>) -> Result<MaxAgeSetting, Refusal> {
+    match actor.identity.user.tenant() {
+        Some(tenant) => actor.ask(TenantRetentionQuery { tenant }).await,
+        None => Ok(MaxAgeSetting::default()),
+    }
+}
+
+/// The maximum ages that apply to a thread. The lowest one takes effect.
+#[derive(Debug)]
+pub struct MaxAges {
+    /// The thread's.
+    pub own: MaxAgeSetting,
+    /// That of its tenant. Empty outside tenants.
+    pub tenant: MaxAgeSetting,
+    /// The cluster's.
+    pub cluster: MaxAgeSetting,
+}
+
+/// Returns the maximum ages of a thread that the actor is in.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn of_thread(actor: Actor<'_>, thread: ThreadId) -> Result<MaxAges, Refusal> {
+    // Reading the thread rejects a user who is not a member.
+    threads::one(actor, thread).await?;
+    of_any_thread(actor, thread).await
+}
+
+/// [`of_thread`] for a server admin or a backend, who need not be in the thread.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn of_any_thread(actor: Actor<'_>, thread: ThreadId) -> Result<MaxAges, Refusal> {
+    let query = ThreadRetentionQuery { thread, admin: None, viewer: actor.tenant_viewer() };
+    let (own, tenant, cluster) = tokio::try_join!(actor.ask(query), of_tenant(actor), of_cluster(actor))?;
+    Ok(MaxAges { own, tenant, cluster })
+}
+
+/// Rejects a backend without a tenant, because the cluster's maximum age also applies to all tenants.
+pub(super) fn check_sets_max_age(actor: &Actor<'_>) -> Result<(), Refusal> {
+    let user = &actor.identity.user;
+    if user.is_backend() && user.tenant_name().is_none() {
+        let detail =
+            "Only server admins manage the cluster's maximum age. Name a tenant in the Messenger-Tenant header.";
+        return Err(Refusal::new(ErrorCode::Forbidden, detail));
+    }
+    Ok(())
+}
+
+/// Sets or removes the maximum age of the actor's tenant or, outside tenants, of the cluster. A shorter age is pending for `delay_s`
+/// seconds.
+///
+/// # Errors
+/// `forbidden` for a backend without a tenant; the shard's refusal.
+pub async fn set_for_tenant_or_cluster(actor: Actor<'_>, max_age: MaxAge, delay_s: Option<u32>) -> Result<(), Refusal> {
+    check_sets_max_age(&actor)?;
     check_erases_nothing(&actor, max_age.seconds.is_some())?;
-    actor.do_once(SetClusterMaxAge { max_age, delay_s: max_age.seconds.and(delay_s) }).await.map(drop)
+    let delay_s = max_age.seconds.and(delay_s);
+    match actor.identity.user.tenant() {
+        Some(tenant) => actor.do_once(SetTenantMaxAge { tenant, max_age, delay_s }).await.map(drop),
+        None => actor.do_once(SetClusterMaxAge { max_age, delay_s }).await.map(drop),
+    }
 }
 
 /// Sets or removes a thread's maximum age. A shorter age is pending for `delay_s` seconds.
@@ -110,19 +157,24 @@ pub async fn set_hold(actor: Actor<'_>, thread: ThreadId, held: bool, reason: Op
     actor.do_once(SetLegalHold { thread, actor: actor.identity.user.clone(), held, reason }).await.map(drop)
 }
 
-/// Returns a page of the held threads, and whether more follow.
+/// Returns a page of the held threads in the actor's tenant, and the id after which the next page starts.
 ///
 /// # Errors
 /// The refusal of any shard, so that no hold is silently missing.
-pub async fn holds(actor: Actor<'_>, after: Option<ThreadId>, limit: u32) -> Result<(Vec<HeldThread>, bool), Refusal> {
-    let mut held = Vec::new();
-    for (_, answer) in actor.router.ask_all(&LegalHoldsQuery { after, limit: limit + 1 }, actor.deadline).await {
-        held.extend(answer?.threads);
+pub async fn holds(
+    actor: Actor<'_>,
+    after: Option<ThreadId>,
+    limit: u32,
+) -> Result<(Vec<HeldThread>, Option<ThreadId>), Refusal> {
+    let query = LegalHoldsQuery { after, limit: limit + 1, viewer: actor.tenant_viewer() };
+    let position = |thread: ThreadId| (Slot::of_thread(thread), thread);
+    let mut parts = Vec::new();
+    for (_, answer) in actor.router.ask_all(&query, actor.deadline).await {
+        let answer = answer?;
+        parts.push((answer.threads, answer.stopped_at.map(position)));
     }
-    held.sort_by_key(|held| (Slot::of_thread(held.thread), held.thread));
-    let more = held.len() > limit as usize;
-    held.truncate(limit as usize);
-    Ok((held, more))
+    let (threads, next) = pages::merge(parts, |held| position(held.thread), limit as usize);
+    Ok((threads, next.map(|(_, thread)| thread)))
 }
 
 /// Returns a page of the message versions that a thread's hold preserves.
@@ -156,34 +208,56 @@ pub async fn enforce_in_thread(
     work.execute(router, op).await.map(drop)
 }
 
-/// Runs the cluster's job: continues the pass for a limited time, and schedules the next run.
+/// The active maximum age of a tenant, or of the cluster.
+async fn active_age(router: &Router, tenant: Option<&TenantId>) -> Result<Option<u32>, Refusal> {
+    Ok(match tenant {
+        Some(tenant) => router.ask(TenantRetentionQuery { tenant: tenant.clone() }, deadline()).await?.seconds,
+        None => router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds,
+    })
+}
+
+/// Runs the job of a tenant, or of the cluster: continues the pass for a limited time, and schedules the next run.
 ///
 /// # Errors
 /// A shard's refusal.
-pub async fn enforce_in_cluster(router: &Router, work: &BulkWork, run: &RetentionRun) -> Result<(), Refusal> {
+pub async fn enforce_in_shards(
+    router: &Router,
+    work: &BulkWork,
+    tenant: Option<&TenantId>,
+    run: &RetentionRun,
+) -> Result<(), Refusal> {
     let until = Instant::now() + RUN_FOR;
     let mut from = Some(run.from);
     while let Some(cursor) = from.filter(|_| Instant::now() < until) {
         // Without an active age, the run still ends with its command, which activates a pending one.
-        let Some(max_age_s) = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds else { break };
+        let Some(max_age_s) = active_age(router, tenant).await? else { break };
         // The count is read for each page, so that the pass also visits shards that a split creates meanwhile.
         if cursor.shard >= router.shard_count() {
             from = None;
             break;
         }
-        let query = OverdueThreadsQuery { max_age_s, after: cursor.after };
+        let query = OverdueThreadsQuery { max_age_s, after: cursor.after, tenant: tenant.cloned() };
         let page = work.step(|deadline| router.ask_on(ShardId(cursor.shard), query, deadline)).await?;
-        if erase(router, work, page.threads.into(), until).await? {
+        if erase(router, work, tenant, page.threads.into(), until).await? {
             from = Some(SweepCursor { shard: cursor.shard + u32::from(page.next.is_none()), after: page.next });
         }
     }
-    router.run(CommandHeader::INTERNAL, ContinueRetention { run: run.due, from }, deadline()).await.map(drop)
+    match tenant.cloned() {
+        Some(tenant) => {
+            let op = ContinueTenantRetention { tenant, run: run.due, from };
+            router.run(CommandHeader::INTERNAL, op, deadline()).await.map(drop)
+        }
+        None => {
+            router.run(CommandHeader::INTERNAL, ContinueRetention { run: run.due, from }, deadline()).await.map(drop)
+        }
+    }
 }
 
 /// Erases the overdue messages of threads in turns. Returns false if some remain at `until`.
 async fn erase(
     router: &Router,
     work: &BulkWork,
+    tenant: Option<&TenantId>,
     mut threads: VecDeque<ThreadId>,
     until: Instant,
 ) -> Result<bool, Refusal> {
@@ -191,7 +265,7 @@ async fn erase(
         let round: Vec<ThreadId> = threads.drain(..threads.len().min(work.batch_size(CONCURRENT_BATCHES))).collect();
         // The age is read after the wait for admission, during which an admin may have removed it.
         let erasing = async {
-            let cluster_max_age_s = router.ask(ClusterMaxAgeQuery {}, deadline()).await?.seconds;
+            let cluster_max_age_s = active_age(router, tenant).await?;
             let batches = round.iter().copied().map(|thread| EraseOldMessages { thread, cluster_max_age_s, run: None });
             Ok::<_, Refusal>(join_all(batches.map(|op| router.run(CommandHeader::INTERNAL, op, deadline()))).await)
         };

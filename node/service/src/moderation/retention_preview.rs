@@ -4,11 +4,12 @@
 //! Must not know: which messages count, or who is a server admin, which the caller has checked.
 //! Invariants: a count that reaches a limit is reported as a lower bound. Only server admins can infer a legal hold from it.
 
+use super::retention;
 use crate::actor::Actor;
 use futures_util::future::try_join_all;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::{Millis, ShardId, ThreadId};
-use messenger_proto::retention::{ClusterRetentionQuery, ErasableQuery, ThreadRetentionQuery};
+use messenger_proto::retention::{ErasableQuery, ThreadRetentionQuery};
 use messenger_proto::slot::Slot;
 use messenger_router::Router;
 use std::collections::VecDeque;
@@ -25,7 +26,7 @@ const CONCURRENT_SHARDS: usize = 8;
 /// The maximum age that a preview is for.
 #[derive(Debug, Clone, Copy)]
 pub enum PreviewScope {
-    /// The cluster's.
+    /// That of the actor's tenant or, outside tenants, of the cluster.
     Cluster,
     /// A thread's, for a server admin.
     AnyThread(ThreadId),
@@ -61,13 +62,17 @@ pub async fn preview(
         PreviewScope::OwnThread(thread) => (Some(thread), Some(actor.identity.user.clone())),
     };
     let includes_held = admin.is_some();
+    if thread.is_none() {
+        retention::check_sets_max_age(&actor)?;
+    }
+    // The count names no user, so this query must reject a thread of another tenant.
     let setting = match thread {
-        Some(thread) => actor.ask(ThreadRetentionQuery { thread, admin }).await?,
-        None => actor.ask(ClusterRetentionQuery {}).await?,
+        Some(thread) => actor.ask(ThreadRetentionQuery { thread, admin, viewer: actor.tenant_viewer() }).await?,
+        None => retention::of_tenant_or_cluster(actor).await?,
     };
     let delayed_until = setting.delayed_until(seconds, delay_s.unwrap_or(0), now);
     let sent_until = Millis(delayed_until.unwrap_or(now).0.saturating_sub(u64::from(seconds) * 1_000));
-    let query = ErasableQuery { thread, sent_until, from: None, includes_held };
+    let query = ErasableQuery { thread, sent_until, from: None, includes_held, tenant: actor.identity.user.tenant() };
     let (messages, is_complete) = match thread {
         Some(thread) => count_in_thread(actor.router, thread, query, actor.deadline).await?,
         None => count_in_cluster(actor.router, &query, actor.deadline).await?,

@@ -38,7 +38,11 @@ pub async fn users(actor: Actor<'_>, from: (ListPosition, u32)) -> Result<Page<H
     if !actor.router.has(Feature::UserHolds) {
         return Ok((Vec::new(), None));
     }
-    let query = |after: Option<UserPosition>, limit| UserHoldsQuery { after: after.map(|at| at.user), limit };
+    let query = |after: Option<UserPosition>, limit| UserHoldsQuery {
+        after: after.map(|at| at.user),
+        limit,
+        viewer: actor.tenant_viewer(),
+    };
     administration::page((actor.router, actor.deadline), from, query, |found| {
         (found.users, found.next.map(|user| UserPosition { user }))
     })

@@ -34,6 +34,7 @@ use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::moderation::retention_delay;
 use crate::moderation::rows::cluster_retention::ClusterRetentionKey;
 use crate::moderation::rows::thread_retention::ThreadRetentionKey;
+use crate::tenants::rows::tenant_retention::TenantRetentionKey;
 use crate::threads::rows::begun_thread::BegunThreadKey;
 use crate::threads::rows::departure::DepartureKey;
 use crate::threads::rows::former_thread::FormerThreadKey;
@@ -196,6 +197,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             step.put_raw(key.to_vec(), value);
         }
         Some(ClusterRetentionKey::TAG | ThreadRetentionKey::TAG) => retention_delay::restore_row(step, &key, value)?,
+        Some(TenantRetentionKey::TAG) => crate::tenants::max_age::restore_row(step, &key, value)?,
         Some(UserKey::TAG) => {
             let user = rows::decode::<UserKey>(value)?;
             step.put(&UserKey::decode(&key)?, &known_anew(step, &user, skip));

@@ -21,10 +21,12 @@ use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::messages::rows::message::{self, MessageKey, MessageMeta};
 use crate::messages::{changes, disappear};
+use crate::tenants;
 use crate::threads::rows::head::{HeadKey, HeadRow};
 use crate::threads::rows::member::SeqRange;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::{group_admin, thread_policy};
+use bytes::Bytes;
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
@@ -39,12 +41,14 @@ use messenger_proto::retention::{
 };
 use messenger_proto::thread_policy::{MaxAge, PolicyUpdate};
 use messenger_proto::wire::Wire;
-use std::ops::ControlFlow;
+use std::ops::{Bound, ControlFlow};
 
 /// The maximum number of messages that one command erases.
 pub(crate) const BATCH_MAX: usize = 64;
 /// The maximum number of threads that one query examines.
 const EXAMINED_MAX: usize = 256;
+/// The maximum number of legal holds that one query examines.
+pub(super) const HOLDS_EXAMINED_MAX: usize = 10_000;
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 /// The longest wait of a thread's job, which bounds how long a superseded job stays in the queue.
 const WAIT_MAX_MS: u64 = 24 * HOUR_MS;
@@ -58,11 +62,11 @@ fn due_at(message: &MessageMeta, max_age_s: u32) -> Millis {
 }
 
 /// The time between two passes, so that steady traffic is erased in batches: 1/60 of the age, from a second to an hour.
-fn interval_ms(max_age_s: u32) -> u64 {
+pub(crate) fn interval_ms(max_age_s: u32) -> u64 {
     (u64::from(max_age_s) * 1_000 / 60).clamp(1_000, HOUR_MS)
 }
 
-fn check_max_age(max_age: MaxAge) -> Result<(), Stop> {
+pub(crate) fn check_max_age(max_age: MaxAge) -> Result<(), Stop> {
     if max_age.seconds.is_some_and(|seconds| !(1..=MAX_AGE_MAX_S).contains(&seconds)) {
         return refuse_field("max_age_seconds", "must be between one second and 50 years");
     }
@@ -95,7 +99,7 @@ fn oldest(
 }
 
 /// The due time for a job that follows the one at `previous`. The times differ, because they identify the jobs.
-fn next_run(previous: Millis, due: Millis) -> Millis {
+pub(crate) fn next_run(previous: Millis, due: Millis) -> Millis {
     if due == previous { after(due, 1) } else { due }
 }
 
@@ -184,8 +188,11 @@ impl Rule for EraseOldMessages {
         let mut more = false;
         let max_age_s = own.into_iter().chain(self.cluster_max_age_s).min();
         if let (Some(max_age_s), false) = (max_age_s, user_holds::may_be_held(step, thread)?) {
-            let mut messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX + 1)?;
-            let due = messages.iter().take_while(|(_, meta)| due_at(meta, max_age_s) <= now).count();
+            let head = step.head(thread)?;
+            let mut messages = oldest(&step.rows, thread, &head, BATCH_MAX + 1)?;
+            // A deleted one-to-one thread has no members, so it does not receive a hold that is placed on one of them.
+            let is_paused = head.deletion.is_some() && user_holds::is_pair(&step.rows, thread)?;
+            let due = messages.iter().take_while(|(_, meta)| !is_paused && due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
             let mut next_batch = now;
@@ -275,21 +282,31 @@ impl Lookup for ClusterMaxAgeQuery {
     }
 }
 
+fn examined_heads(tables: &dyn Tables, query: &OverdueThreadsQuery) -> Result<Vec<(ThreadId, HeadRow)>, TableError> {
+    if let Some(tenant) = &query.tenant {
+        let from = query.after.map_or(Bound::Unbounded, Bound::Excluded);
+        let threads = tenants::max_age::threads(tables, tenant, from, EXAMINED_MAX)?.into_iter();
+        return threads.map(|thread| rows::expect(tables, &HeadKey { thread }).map(|head| (thread, head))).collect();
+    }
+    let mut range = KeyWriter::of::<HeadKey>().range();
+    if let Some(thread) = query.after {
+        range = range.after(&HeadKey { thread });
+    }
+    let heads = rows::collect::<HeadKey>(tables, &range, Direction::Forward, EXAMINED_MAX)?;
+    Ok(heads.into_iter().map(|(key, head)| (key.thread, head)).collect())
+}
+
 impl Lookup for OverdueThreadsQuery {
     fn look_up(&self, tables: &dyn Tables, now: Millis) -> Result<OverdueThreads, Stop> {
-        let mut range = KeyWriter::of::<HeadKey>().range();
-        if let Some(thread) = self.after {
-            range = range.after(&HeadKey { thread });
-        }
-        let heads = rows::collect::<HeadKey>(tables, &range, Direction::Forward, EXAMINED_MAX)?;
+        let heads = examined_heads(tables, self)?;
         let mut threads = Vec::new();
-        for (HeadKey { thread }, head) in &heads {
+        for (thread, head) in &heads {
             let is_due = oldest(tables, *thread, head, 1)?.iter().any(|(_, meta)| due_at(meta, self.max_age_s) <= now);
             if is_due && !thread_policy::is_held(tables, *thread)? {
                 threads.push(*thread);
             }
         }
-        let next = heads.last().filter(|_| heads.len() == EXAMINED_MAX).map(|(key, _)| key.thread);
+        let next = heads.last().filter(|_| heads.len() == EXAMINED_MAX).map(|(thread, _)| *thread);
         Ok(OverdueThreads { threads, next })
     }
 }
@@ -307,8 +324,10 @@ pub(super) fn resume(step: &mut Step<'_>, thread: ThreadId, command: CommandId) 
 impl Rule for SetLegalHold {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let thread = self.thread;
-        // This rejects a thread that does not exist.
-        step.head(thread)?;
+        // An erased thread has nothing to preserve, and its id can be used again.
+        if step.head(thread)?.deletion.is_some_and(|deletion| deletion.is_erased) {
+            return refuse(ErrorCode::NotFound, "there is no such thread");
+        }
         if self.reason.as_ref().is_some_and(|reason| reason.len() > HOLD_REASON_MAX) {
             return refuse_field("reason", "is too long");
         }
@@ -335,11 +354,24 @@ impl Lookup for LegalHoldsQuery {
             range = range.after(&LegalHoldKey { thread });
         }
         let limit = self.limit.min(PAGE_MAX + 1) as usize;
-        let mut threads = Vec::new();
-        for (LegalHoldKey { thread }, hold) in rows::collect::<LegalHoldKey>(tables, &range, Direction::Forward, limit)?
-        {
-            threads.push(HeldThread { thread, title: rows::expect(tables, &ThreadKey { thread })?.title, hold });
-        }
-        Ok(LegalHolds { threads })
+        let (mut answer, mut examined) = (LegalHolds { threads: Vec::new(), stopped_at: None }, 0);
+        rows::scan::<LegalHoldKey>(tables, &range, Direction::Forward, |LegalHoldKey { thread }, row| {
+            if answer.threads.len() == limit {
+                return Ok(ControlFlow::Break(()));
+            }
+            let hold = rows::decode::<LegalHoldKey>(Bytes::copy_from_slice(row))?;
+            // Only a caller in the thread's tenant can have placed the hold.
+            if self.viewer.as_ref().is_none_or(|viewer| viewer.shares_tenant(&hold.by)) {
+                let title = rows::expect(tables, &ThreadKey { thread })?.title;
+                answer.threads.push(HeldThread { thread, title, hold });
+            }
+            examined += 1;
+            if examined == HOLDS_EXAMINED_MAX {
+                answer.stopped_at = Some(thread);
+                return Ok(ControlFlow::Break(()));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(answer)
     }
 }

@@ -29,7 +29,7 @@ use messenger_proto::thread_policy::MaxAge;
 use messenger_proto::wire::Wire;
 
 /// Cancels the job of the pending age, and returns the new pending age if the change must wait.
-fn replace_pending(
+pub(crate) fn replace_pending(
     step: &mut Step<'_>,
     setting: &MaxAgeSetting,
     (max_age, delay_s): (MaxAge, Option<u32>),
@@ -76,7 +76,7 @@ pub(super) fn defer_in_cluster(step: &mut Step<'_>, op: &SetClusterMaxAge, comma
 }
 
 /// Whether a pending age takes effect. Its job has no successor, so it activates the age even if a new leader's clock is behind.
-pub(super) fn is_due(pending: &PendingMaxAge, now: Millis, run: Option<Millis>) -> bool {
+pub(crate) fn is_due(pending: &PendingMaxAge, now: Millis, run: Option<Millis>) -> bool {
     pending.effective_at <= now || run == Some(pending.effective_at)
 }
 
@@ -92,6 +92,18 @@ pub(super) fn take_due_in_thread(
     step.put(&key, &row);
     let max_age = MaxAge { seconds: Some(pending.seconds) };
     Ok(pending.by.map(|by| (by, max_age)))
+}
+
+/// Removes the pending age and the lock of an erased thread, so that neither applies when its id is used again.
+pub(crate) fn clear_thread(step: &mut Step<'_>, thread: ThreadId) -> Result<(), Stop> {
+    let key = ThreadRetentionKey { thread };
+    let Some(mut row) = step.get(&key)? else { return Ok(()) };
+    if let Some(pending) = row.pending.take() {
+        jobs::cancel(step, PENDING_RETENTION, pending.effective_at, pending.job)?;
+    }
+    row.is_imposed = false;
+    step.put(&key, &row);
+    Ok(())
 }
 
 /// Restores a retention row without its pending age. That change may have been cancelled after the backup, or be the reason for

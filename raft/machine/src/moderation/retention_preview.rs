@@ -17,7 +17,7 @@ use crate::threads::rows::member::SeqRange;
 use crate::threads::thread_policy;
 use messenger_proto::ids::{Millis, Seq, ThreadId};
 use messenger_proto::retention::{CountCursor, Erasable, ErasableQuery};
-use std::ops::ControlFlow;
+use std::ops::{Bound, ControlFlow};
 
 /// The maximum number of threads in a page.
 pub(crate) const THREADS_MAX: usize = 256;
@@ -28,6 +28,10 @@ pub(crate) const ROWS_MAX: usize = 2_048;
 fn threads(tables: &dyn Tables, query: &ErasableQuery) -> Result<Vec<ThreadId>, TableError> {
     if let Some(thread) = query.thread {
         return Ok(vec![thread]);
+    }
+    if let Some(tenant) = &query.tenant {
+        let from = query.from.map_or(Bound::Unbounded, |from| Bound::Included(from.thread));
+        return crate::tenants::max_age::threads(tables, tenant, from, THREADS_MAX + 1);
     }
     let mut range = KeyWriter::of::<HeadKey>().range();
     if let Some(from) = query.from {

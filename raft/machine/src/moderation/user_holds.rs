@@ -29,6 +29,7 @@ use crate::threads::rows::thread::ThreadKey;
 use crate::threads::thread_policy;
 use crate::users::deletion;
 use crate::users::rows::user::UserKey;
+use bytes::Bytes;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
@@ -39,6 +40,7 @@ use messenger_proto::retention::{HOLD_REASON_MAX, LegalHold};
 use messenger_proto::user_holds::{
     HeldPair, HeldPairs, HeldPairsQuery, HeldUser, SetUserHold, UserHolds, UserHoldsQuery,
 };
+use std::ops::ControlFlow;
 
 /// The maximum number of threads that one query examines.
 const EXAMINED_MAX: usize = 2_000;
@@ -82,7 +84,8 @@ impl Rule for SetUserHold {
 /// Whether a user has an account, a profile, a device or a thread. A hold on a mistyped id would preserve nothing.
 fn is_known(step: &Step<'_>, user: &UserId) -> Result<bool, TableError> {
     Ok(step.get(&UserKey { user: user.clone() })?.is_some()
-        || step.get(&rows::account::AccountKey { user: user.clone() })?.is_some())
+        || step.get(&rows::account::AccountKey { user: user.clone() })?.is_some()
+        || (user.tenant_name().is_some() && crate::users::profiles::of(&step.rows, user)?.is_some()))
 }
 
 /// The rows of [`retain`].
@@ -115,7 +118,7 @@ pub(crate) fn retained(
     Ok(found.into_iter().map(|(key, _)| key.thread).collect())
 }
 
-fn is_pair(tables: &dyn Tables, thread: ThreadId) -> Result<bool, TableError> {
+pub(super) fn is_pair(tables: &dyn Tables, thread: ThreadId) -> Result<bool, TableError> {
     // The head is usually cached, and rules out most groups.
     let is_small = rows::get(tables, &HeadKey { thread })?.is_some_and(|head| !head.channel && head.members <= 2);
     Ok(is_small && rows::expect(tables, &ThreadKey { thread })?.kind == ThreadKind::OneToOne)
@@ -173,11 +176,24 @@ impl Lookup for UserHoldsQuery {
             range = range.after(&UserHoldKey { user });
         }
         let limit = self.limit.clamp(1, PAGE_MAX) as usize;
-        let mut found = rows::collect::<UserHoldKey>(tables, &range, Direction::Forward, limit + 1)?;
-        let has_more = found.len() > limit;
-        found.truncate(limit);
-        let next = found.last().filter(|_| has_more).map(|(key, _)| key.user.clone());
-        Ok(UserHolds { users: found.into_iter().map(|(key, hold)| HeldUser { user: key.user, hold }).collect(), next })
+        let (mut answer, mut examined) = (UserHolds { users: Vec::new(), next: None }, 0);
+        rows::scan::<UserHoldKey>(tables, &range, Direction::Forward, |UserHoldKey { user }, row| {
+            if self.viewer.as_ref().is_none_or(|viewer| viewer.shares_tenant(&user)) {
+                if answer.users.len() == limit {
+                    answer.next = answer.users.last().map(|last| last.user.clone());
+                    return Ok(ControlFlow::Break(()));
+                }
+                let hold = rows::decode::<UserHoldKey>(Bytes::copy_from_slice(row))?;
+                answer.users.push(HeldUser { user: user.clone(), hold });
+            }
+            examined += 1;
+            if examined == retention::HOLDS_EXAMINED_MAX {
+                answer.next = Some(user);
+                return Ok(ControlFlow::Break(()));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(answer)
     }
 }
 

@@ -6,7 +6,9 @@
 
 mod backend_threads;
 pub(crate) mod gate;
+pub(crate) mod max_age;
 pub(crate) mod rows;
+mod settings_erasure;
 #[cfg(test)]
 mod tests;
 

@@ -87,7 +87,7 @@ request! {
     }
 }
 
-/// The custom emoji of the cluster.
+/// The custom emoji of the cluster or, in a tenant, of that tenant.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "CustomEmojiList")]
 struct EmojiList {

@@ -131,9 +131,9 @@ async fn role_of(state: &GatewayState, who: &Identity) -> Result<ServerRole, Api
     }
 }
 
-/// Rejects a caller who has neither a role nor an API key with the `moderation` scope.
+/// Rejects a caller who is not a backend, and has neither a role nor an API key with the `moderation` scope.
 async fn check_moderator(state: &GatewayState, who: &Identity) -> Result<(), ApiError> {
-    if is_moderation_key(who) { Ok(()) } else { role_of(state, who).await.map(drop) }
+    if who.user.is_backend() || is_moderation_key(who) { Ok(()) } else { role_of(state, who).await.map(drop) }
 }
 
 /// `GET /v1/moderation/reports`
@@ -157,7 +157,7 @@ async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) 
             ))
         }
     };
-    let query = ReportsQuery { after, before: ReportId(u128::MAX), limit };
+    let query = ReportsQuery { after, before: ReportId(u128::MAX), limit, tenant: who.user.tenant() };
     let page = messenger_service::moderation::reports::page(state.router(), &query, state.deadline()).await;
     let last = page.reports.last().filter(|_| page.more).map(|last| seal.seal(&last.id.0.to_be_bytes()));
     let size = 64 + 1_024 * page.reports.len();

@@ -138,8 +138,9 @@ async fn list(
     params.finish()?;
     let seal = CursorSeal::new(&state.secret()?, &staff.who.user, List::Preserved(thread));
     let position = |cursor: String| VersionPosition::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());
-    let query = PreservedVersionsQuery { thread, after: cursor.map(position).transpose()?, limit };
-    let found = retention::preserved(state.actor(&staff.who), query).await?;
+    let (actor, after) = (state.actor(&staff.who), cursor.map(position).transpose()?);
+    let query = PreservedVersionsQuery { thread, after, limit, viewer: actor.tenant_viewer() };
+    let found = retention::preserved(actor, query).await?;
     staff.note(format!("versions={}", found.versions.len()));
     let size = 128 + found.versions.iter().map(|version| 256 + MessageView::size_hint(&version.message)).sum::<usize>();
     let next_cursor = NextCursor(found.next.map(|position| seal.seal(&position.to_wire())));

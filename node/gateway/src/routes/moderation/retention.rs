@@ -2,7 +2,8 @@
 //!
 //! Owns: `/v1/threads/{id}/retention`, `/v1/admin/retention` and `/v1/admin/legal-holds`.
 //! Must not know: how or when messages are erased.
-//! Invariants: only server admins can see or change a hold. The audit record of a server admin's change has the new value.
+//! Invariants: only server admins and backends can see or change a hold, each in their tenant.
+//! The audit record of a server admin's change has the new value.
 
 use super::admin::Admin;
 use crate::GatewayState;
@@ -27,7 +28,7 @@ use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::retention::{HOLD_REASON_MAX, HeldThread, MAX_AGE_MAX_S, MaxAgeSetting};
 use messenger_proto::thread_policy::MaxAge;
-use messenger_service::moderation::retention;
+use messenger_service::moderation::retention::{self, MaxAges};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
@@ -77,6 +78,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         id: "getClusterRetention",
         tag: "admin",
         summary: "Retrieve the cluster's retention",
+        about: "For a backend key in a tenant, returns that tenant's maximum age instead.",
         successes: &[success::<ClusterRetention>(200, "The maximum age of all messages.")],
         errors: &[E::Forbidden],
         ..READ
@@ -88,7 +90,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         summary: "Set the cluster's retention",
         about: "Older messages, including existing ones, are erased permanently with their files in every thread that \
             is not under a legal hold. A first or shorter age is pending first, for a day by default. To cancel \
-            it, set the active age again.",
+            it, set the active age again. A backend key must act in a tenant, and sets that tenant's maximum age \
+            instead.",
         errors: &[E::Forbidden],
         ..SET
     },
@@ -158,7 +161,7 @@ request! {
     struct NewLegalHold { reason: Option<Bounded<HOLD_REASON_MAX>> }
 }
 
-/// The maximum age of all messages in the cluster, or null.
+/// The maximum age of all messages in the cluster or in the tenant, or null.
 #[derive(Serialize, JsonSchema)]
 struct ClusterRetention {
     max_age_seconds: Option<u32>,
@@ -186,7 +189,11 @@ impl PendingRetention {
 struct ThreadRetention {
     max_age_seconds: Option<u32>,
     cluster_max_age_seconds: Option<u32>,
-    /// The lower of the two.
+    /// Present only if the thread's tenant has a maximum age.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u32")]
+    tenant_max_age_seconds: Option<u32>,
+    /// The lowest of these.
     effective_max_age_seconds: Option<u32>,
     /// True if a server admin set the thread's age, which the thread's admins then cannot change. Otherwise omitted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -197,17 +204,22 @@ struct ThreadRetention {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "PendingRetention")]
     cluster_pending: Option<PendingRetention>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "PendingRetention")]
+    tenant_pending: Option<PendingRetention>,
 }
 
 impl ThreadRetention {
-    fn of(own: &MaxAgeSetting, cluster: &MaxAgeSetting) -> Self {
+    fn of(MaxAges { own, tenant, cluster }: &MaxAges) -> Self {
         Self {
             max_age_seconds: own.seconds,
             cluster_max_age_seconds: cluster.seconds,
-            effective_max_age_seconds: own.seconds.into_iter().chain(cluster.seconds).min(),
+            tenant_max_age_seconds: tenant.seconds,
+            effective_max_age_seconds: own.seconds.into_iter().chain(tenant.seconds).chain(cluster.seconds).min(),
             locked: own.is_locked,
             pending: PendingRetention::of(own),
             cluster_pending: PendingRetention::of(cluster),
+            tenant_pending: PendingRetention::of(tenant),
         }
     }
 }
@@ -245,8 +257,8 @@ async fn of_thread(
     Caller(who): Caller,
     path: ThreadPath,
 ) -> Result<Response, ApiError> {
-    let (own, cluster) = retention::of_thread(state.actor(&who), path.id()?).await?;
-    json(&state, StatusCode::OK, &ThreadRetention::of(&own, &cluster), 320)
+    let ages = retention::of_thread(state.actor(&who), path.id()?).await?;
+    json(&state, StatusCode::OK, &ThreadRetention::of(&ages), 448)
 }
 
 /// `GET /v1/admin/retention/threads/{id}`
@@ -255,8 +267,8 @@ async fn of_any_thread(
     Admin(staff): Admin,
     path: ThreadPath,
 ) -> Result<Response, ApiError> {
-    let (own, cluster) = retention::of_any_thread(state.actor(&staff.who), path.id()?).await?;
-    json(&state, StatusCode::OK, &ThreadRetention::of(&own, &cluster), 320)
+    let ages = retention::of_any_thread(state.actor(&staff.who), path.id()?).await?;
+    json(&state, StatusCode::OK, &ThreadRetention::of(&ages), 448)
 }
 
 /// `PUT /v1/threads/{id}/retention`
@@ -273,7 +285,7 @@ async fn set_for_thread(
 
 /// `GET /v1/admin/retention`
 async fn of_cluster(State(state): State<GatewayState>, Admin(staff): Admin) -> Result<Response, ApiError> {
-    let setting = retention::of_cluster(state.actor(&staff.who)).await?;
+    let setting = retention::of_tenant_or_cluster(state.actor(&staff.who)).await?;
     let view = ClusterRetention { max_age_seconds: setting.seconds, pending: PendingRetention::of(&setting) };
     json(&state, StatusCode::OK, &view, 128)
 }
@@ -286,7 +298,7 @@ async fn set_for_cluster(
 ) -> Result<Response, ApiError> {
     let max_age = max_age_of(&state, request).await?;
     staff.note(audit_detail(max_age));
-    retention::set_for_cluster(state.actor(&staff.who), max_age, state.retention_delay_s()).await?;
+    retention::set_for_tenant_or_cluster(state.actor(&staff.who), max_age, state.retention_delay_s()).await?;
     Ok(no_content())
 }
 
@@ -312,8 +324,8 @@ async fn holds(State(state): State<GatewayState>, Admin(staff): Admin, uri: Uri)
     let seal = CursorSeal::new(&state.secret()?, &staff.who.user, List::LegalHolds);
     let thread = |place: Vec<u8>| <[u8; 16]>::try_from(place).map(ThreadId).map_err(|_| invalid_cursor());
     let after = cursor.map(|cursor| seal.open(&cursor).and_then(thread)).transpose()?;
-    let (held, more) = retention::holds(state.actor(&staff.who), after, limit).await?;
-    let next_cursor = NextCursor(held.last().filter(|_| more).map(|last| seal.seal(&last.thread.0)));
+    let (held, next) = retention::holds(state.actor(&staff.who), after, limit).await?;
+    let next_cursor = NextCursor(next.map(|last| seal.seal(&last.0)));
     let size = 128 + 1_024 * held.len();
     let views = held.into_iter().map(|HeldThread { thread, title, hold }| HoldView {
         thread_id: thread,

@@ -58,6 +58,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, for_cluster),
         id: "previewClusterRetention",
         summary: "Preview the cluster's retention",
+        about: "Counts the messages that a maximum age would erase, without changing anything. Threads under a legal \
+            hold are not counted. A backend key must act in a tenant, and previews that tenant's maximum age instead.",
         ..PREVIEW
     },
     Operation {

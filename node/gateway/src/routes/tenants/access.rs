@@ -85,6 +85,15 @@ const SHARED: &[&str] = &[
 /// The operations of admins and moderators that are limited to the caller's tenant, and that a backend may therefore call.
 #[rustfmt::skip]
 const STAFF: &[&str] = &[
+    "listReports", "resolveReport", "reopenReport", "getReportContext", "downloadReportedFile",
+    "moderateMessage", "moderateIncomingWebhook",
+    "listLegalHolds", "placeLegalHold", "releaseLegalHold", "listPreservedMessages", "downloadPreservedFile",
+    "listUserHolds", "placeUserHold", "releaseUserHold", "listUserHoldThreads",
+    "createComplianceExport", "listComplianceExports", "downloadComplianceExport",
+    "getAnyThreadRetention", "setAnyThreadRetention", "previewAnyThreadRetention",
+    // In a tenant, these concern the tenant's maximum age. A backend without a tenant can only read the cluster's.
+    "getClusterRetention", "setClusterRetention", "previewClusterRetention",
+    "putCustomEmoji", "deleteCustomEmoji",
 ];
 
 /// The operations that concern built-in accounts, directories or Slack apps, which exist only outside tenants. Any other under

@@ -26,7 +26,7 @@ pub async fn find_preserved(
     thread: ThreadId,
     asset: AssetId,
 ) -> Result<KeptAsset, Refusal> {
-    if !actor.ask(PreservedFileQuery { thread, asset }).await?.is_held {
+    if !actor.ask(PreservedFileQuery { thread, asset, viewer: actor.tenant_viewer() }).await?.is_held {
         return Err(missing());
     }
     find_attached(actor, media, asset).await
@@ -55,7 +55,7 @@ async fn is_hidden(actor: Actor<'_>, id: AssetId, asset: &Asset, threads: &[Thre
         return false;
     }
     for &thread in threads {
-        if !actor.ask(PreservedFileQuery { thread, asset: id }).await.is_ok_and(|file| file.is_hidden) {
+        if !actor.ask(PreservedFileQuery { thread, asset: id, viewer: None }).await.is_ok_and(|file| file.is_hidden) {
             return false;
         }
     }

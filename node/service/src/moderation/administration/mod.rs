@@ -160,12 +160,12 @@ pub async fn set_workspace_name(actor: Actor<'_>, name: Option<String>) -> Resul
     run(actor, SetWorkspaceName { name }).await
 }
 
-/// All custom emoji.
+/// The custom emoji of the actor's tenant.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn emoji(actor: Actor<'_>) -> Result<Vec<CustomEmoji>, Refusal> {
-    Ok(actor.ask(CustomEmojiQuery {}).await?.emoji)
+    Ok(actor.ask(CustomEmojiQuery { tenant: actor.identity.user.tenant() }).await?.emoji)
 }
 
 /// The image of a custom emoji.
@@ -173,7 +173,7 @@ pub async fn emoji(actor: Actor<'_>) -> Result<Vec<CustomEmoji>, Refusal> {
 /// # Errors
 /// [`ErrorCode::NotFound`]; the shard's refusal.
 pub async fn emoji_image(actor: Actor<'_>, name: DataName) -> Result<EmojiImage, Refusal> {
-    actor.ask(EmojiImageQuery { name }).await
+    actor.ask(EmojiImageQuery { name, tenant: actor.identity.user.tenant() }).await
 }
 
 /// Adds or replaces a custom emoji, or deletes it if there is no upload.
@@ -184,5 +184,5 @@ pub async fn set_emoji(actor: Actor<'_>, name: DataName, upload: Option<&[u8]>) 
     let invalid =
         |detail: &str| Refusal { field: Some("image".into()), ..Refusal::new(ErrorCode::InvalidRequest, detail) };
     let image = upload.map(pictures::emoji::prepare).transpose().map_err(invalid)?;
-    run(actor, SetCustomEmoji { name, image }).await
+    run(actor, SetCustomEmoji { name, image, tenant: actor.identity.user.tenant() }).await
 }

@@ -105,7 +105,15 @@ pub async fn part(actor: Actor<'_>, id: TaskId, index: u32) -> Result<Part, Refu
 /// `not_found`; the shard's refusal.
 pub async fn thread(actor: Actor<'_>, thread: ThreadId, criteria: &Criteria) -> Result<ExportedThread, Refusal> {
     let members = Some(criteria.users.clone());
-    actor.ask(ExportedThreadQuery { thread, from: criteria.from, to: criteria.to, members }).await
+    actor
+        .ask(ExportedThreadQuery {
+            thread,
+            from: criteria.from,
+            to: criteria.to,
+            members,
+            viewer: actor.tenant_viewer(),
+        })
+        .await
 }
 
 /// Returns a page of message versions.

@@ -15,6 +15,7 @@ use messenger_proto::compliance::{
     ExportedThreadQuery, ExportedVersions, ExportedVersionsQuery, JOINED_THREADS_MAX, JoinedThreadsQuery,
 };
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{Seq, ThreadId, UserId};
 use messenger_proto::preserved::VersionPosition;
 use messenger_proto::task::Progress;
@@ -183,6 +184,10 @@ struct Planner {
 
 impl Planner {
     async fn require_admin(&self) -> Result<(), Halt> {
+        // A backend has no account. Its key is checked when it downloads the export.
+        if self.run.user.is_backend() {
+            return Ok(());
+        }
         Ok(issuers::require_admin(&self.run.router, &self.run.user, step_deadline()).await?)
     }
 
@@ -237,7 +242,10 @@ impl Planner {
 
     /// Adds a thread to the plan, unless it is readable and has no messages in the period.
     async fn start_thread(&mut self, thread: ThreadId) -> Result<(), Halt> {
-        let query = ExportedThreadQuery { thread, from: self.criteria.from, to: self.criteria.to, members: None };
+        // A thread of another tenant is reported as missing, so no part of the export covers it.
+        let viewer = self.run.router.has(Feature::Tenants).then(|| self.run.user.clone());
+        let query =
+            ExportedThreadQuery { thread, from: self.criteria.from, to: self.criteria.to, members: None, viewer };
         let found = match self.work.step(|deadline| self.run.router.ask(query, deadline)).await {
             Ok(found) => Some(found),
             Err(refusal) if refusal.code == ErrorCode::NotFound => None,

@@ -172,7 +172,7 @@ fn effect_of(kind: &str) -> &str {
         "scheduled_message" => "scheduled messages are sent, even if they were cancelled or already sent",
         "reminder" => "reminders are sent",
         "asset" => "files are checked, and only those that nothing refers to are deleted",
-        "thread_retention" | "cluster_retention" => "maximum ages erase old messages",
+        "thread_retention" | "tenant_retention" | "cluster_retention" => "maximum ages erase old messages",
         "erase_preserved" => "preserved versions are erased in threads without a legal hold",
         "erase_user" => "deleted users are erased",
         _ => "jobs run",

@@ -70,7 +70,7 @@ fn changed_while_waiting() -> Shard {
 }
 
 fn preserved(shard: &Shard) -> usize {
-    ask(shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9 }).unwrap().versions.len()
+    ask(shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9, viewer: None }).unwrap().versions.len()
 }
 
 #[test]

@@ -253,7 +253,8 @@ fn totals(shards: &[Shard]) -> String {
             count("attempts".into(), queue.history.periods.iter().map(|period| u64::from(period.attempts)).sum());
         }
         reports.extend(
-            lookup(shard, ReportsQuery { after: ReportId(0), before: ReportId(u128::MAX), limit: 100 }).reports,
+            lookup(shard, ReportsQuery { after: ReportId(0), before: ReportId(u128::MAX), limit: 100, tenant: None })
+                .reports,
         );
         let words = vec![NameWord::new("al").unwrap()];
         let users =

@@ -202,6 +202,10 @@ families! {
     integrations::feed_event::FeedEventKey => Derived(division::feed_event), // in version 10, one per recent event that a webhook has not attempted
     integrations::delivered_batch::DeliveredBatchKey => Corrected, // one per batch of successful deliveries, up to 200 per webhook
     integrations::feed_page::FeedPageKey => Copied, // one per 16 recent events that a webhook has not attempted
+    tenants::tenant_report::TenantReportKey => Derived(division::reporter), // one per report that is kept in a tenant
+    tenants::tenant_emoji::TenantEmojiKey => Prefix, // one per custom emoji of a tenant, up to 500 per tenant
+    tenants::tenant_emoji_image::TenantEmojiImageKey => Prefix, // one per custom emoji of a tenant
+    tenants::tenant_retention::TenantRetentionKey => Prefix, // one per tenant with an active or pending maximum age
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
     integrations::app_home::AppHomeKey => Prefix, // one per user and app that has published a Home tab for that user

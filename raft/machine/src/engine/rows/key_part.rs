@@ -33,6 +33,7 @@ use messenger_proto::webhook::WebhookId;
 #[cfg(test)]
 use crate::engine::tests::keys::{Dice, Sample};
 
+pub(crate) use messenger_proto::tenant_settings::settings_slot;
 pub(crate) use messenger_proto::webhook::registry_slot as registry;
 
 /// Ends a name. It sorts before every character that a name can contain.

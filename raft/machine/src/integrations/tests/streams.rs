@@ -232,7 +232,8 @@ fn a_legal_hold_preserves_text_that_the_final_text_replaces() {
     let superseded = Some("draft and more".to_owned());
     shard.run(WriteStream { superseded, ..writing(Some("bob"), id, Finished, "final") }.into()).unwrap();
     shard.run(delete("bob", id)).unwrap();
-    let versions = lookup(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9 }).versions;
+    let versions =
+        lookup(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9, viewer: None }).versions;
     let texts: Vec<_> = versions.iter().map(|version| version.message.content().unwrap()).collect();
     assert_eq!(texts, ["final", "draft and more"]);
 }

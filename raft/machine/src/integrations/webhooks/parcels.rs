@@ -12,7 +12,7 @@ use crate::engine::tables::{TableError, Tables};
 use crate::messages::disappear;
 use crate::messages::rows::event::EventKey;
 use crate::messages::rows::message::MessageKey;
-use crate::moderation::rows::report::ReportKey;
+use crate::moderation::reports;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::view::{self, View};
@@ -57,14 +57,14 @@ pub(super) fn of(
             parcel.message.iter_mut().for_each(|message| disappear::conceal(message, now));
         }
         (Some(id), None, ..) => parcel.thread = thread(tables, id, viewer)?,
-        (None, _, Some(id), _) => {
-            parcel.report = rows::get(tables, &ReportKey { report: id })?.map(|report| KeptReport { id, report });
+        (None, _, Some(id), Some(reporter)) => {
+            parcel.report = reports::stored(tables, reporter, id)?.map(|report| KeptReport { id, report });
         }
         (None, _, None, Some(user)) => {
             parcel.profile = profiles::of(tables, user)?;
             parcel.profile.iter_mut().for_each(|profile| profile.expire_status(now));
         }
-        (None, _, None, None) => {}
+        (None, _, _, None) => {}
     }
     Ok(parcel)
 }

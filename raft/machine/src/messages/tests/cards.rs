@@ -97,7 +97,8 @@ fn an_export_and_a_hold_have_the_card_of_each_version() {
     assert_eq!(exported.iter().map(|it| it.message.card()).collect::<Vec<_>>(), [Some("one"), Some("two")]);
     shard.run(hold(true)).unwrap();
     shard.run(delete("bob", id)).unwrap();
-    let preserved = ask(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9 }).unwrap().versions;
+    let preserved =
+        ask(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 9, viewer: None }).unwrap().versions;
     assert_eq!(preserved.iter().map(|it| it.message.card()).collect::<Vec<_>>(), [Some("one"), Some("two")]);
 }
 

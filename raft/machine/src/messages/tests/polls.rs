@@ -161,7 +161,8 @@ fn a_legal_hold_preserves_a_deleted_poll_without_its_voters() {
     let id = ask(&mut shard, false, true);
     shard.run(vote("cid", id, &[1])).unwrap();
     shard.run(delete("ann", id)).unwrap();
-    let query = messenger_proto::preserved::PreservedVersionsQuery { thread: GROUP, after: None, limit: 9 };
+    let query =
+        messenger_proto::preserved::PreservedVersionsQuery { thread: GROUP, after: None, limit: 9, viewer: None };
     let versions = crate::threads::tests::group_admin::ask(&shard, query).unwrap().versions;
     let [version] = &versions[..] else { panic!("{versions:?}") };
     assert_eq!(result(version.message.poll()), (vec![0, 1, 0], 1));

@@ -116,7 +116,7 @@ fn a_legal_hold_preserves_replaced_metadata() {
     shard.run(crate::moderation::tests::retention::hold(true)).unwrap();
     shard.run(update(id, "paid").into()).unwrap();
     shard.run(delete("bob", id)).unwrap();
-    let query = PreservedVersionsQuery { thread: GROUP, after: None, limit: 9 };
+    let query = PreservedVersionsQuery { thread: GROUP, after: None, limit: 9, viewer: None };
     let versions = crate::threads::tests::group_admin::ask(&shard, query).unwrap().versions;
     assert_eq!(versions.len(), 2);
     for value in ["sent", "paid"] {

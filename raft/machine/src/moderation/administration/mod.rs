@@ -4,7 +4,7 @@
 //! Must not know: who may send these requests; the gateway checks the role.
 //! Invariants: every scan is bounded.
 
-mod emoji;
+pub(crate) mod emoji;
 mod invites;
 
 use crate::accounts::rows::account::AccountKey;
@@ -15,9 +15,8 @@ use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, Tables};
 use crate::files::rows::asset_room::AssetRoomKey;
-use crate::moderation::rows::report::ReportKey;
 use crate::moderation::rows::user_report::UserReportKey;
-use crate::moderation::suspension;
+use crate::moderation::{reports, suspension};
 use crate::users::profiles;
 use messenger_proto::accounts::{Account, ListedAccount};
 use messenger_proto::administration::{
@@ -93,15 +92,13 @@ impl Lookup for StorageQuery {
 
 impl Rule for ResolveReport {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        let key = ReportKey { report: self.id };
         let is_filed = step.get(&UserReportKey { user: self.reporter.clone(), report: self.id })?.is_some();
-        if !is_filed {
+        let Some(mut report) = reports::stored(&step.rows, &self.reporter, self.id)?.filter(|_| is_filed) else {
             return refuse(ErrorCode::NotFound, "there is no such report");
-        }
-        let mut report = rows::expect(&step.rows, &key)?;
+        };
         if report.resolution.is_some() != self.by.is_some() {
             report.resolution = self.by.clone().map(|by| ReportResolution { by, at: step.now });
-            step.put(&key, &report);
+            reports::store(step, self.id, &report);
         }
         Ok(Outcome::done(None))
     }

@@ -66,7 +66,7 @@ fn redeem(newcomer: &str, refund: bool) -> Op {
 
 fn set_emoji(name: &str, bytes: Option<&'static [u8]>) -> Op {
     let image = bytes.map(|bytes| EmojiImage { content_type: "image/png".into(), bytes: Bytes::from_static(bytes) });
-    SetCustomEmoji { name: emoji_name(name).unwrap(), image }.into()
+    SetCustomEmoji { name: emoji_name(name).unwrap(), image, tenant: None }.into()
 }
 
 #[test]
@@ -149,9 +149,9 @@ fn custom_emoji_are_bounded_and_are_deleted_with_their_images() {
     }
     assert_eq!(shard.refused(set_emoji("more", Some(b"x"))), ErrorCode::QuotaExceeded);
     shard.run(set_emoji("e0", Some(b"second"))).unwrap();
-    let image = |shard: &Shard| ask(shard, EmojiImageQuery { name: emoji_name("e0").unwrap() });
+    let image = |shard: &Shard| ask(shard, EmojiImageQuery { name: emoji_name("e0").unwrap(), tenant: None });
     assert_eq!(image(&shard).unwrap().bytes, "second");
-    let listed = ask(&shard, CustomEmojiQuery {}).unwrap().emoji;
+    let listed = ask(&shard, CustomEmojiQuery { tenant: None }).unwrap().emoji;
     assert!(listed.len() == CUSTOM_EMOJI_MAX && listed[0].version != listed[1].version);
     shard.run(set_emoji("e0", None)).unwrap();
     assert_eq!(image(&shard).unwrap_err().code, ErrorCode::NotFound);

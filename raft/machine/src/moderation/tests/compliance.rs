@@ -113,7 +113,7 @@ fn a_period_includes_its_start_and_excludes_its_end() {
         times.push(say(&mut shard, text).id.created_at());
     }
     let period = |from: Option<Millis>, to: Option<Millis>| {
-        let thread = ask(&shard, ExportedThreadQuery { thread: GROUP, from, to, members: None }).unwrap();
+        let thread = ask(&shard, ExportedThreadQuery { thread: GROUP, from, to, members: None, viewer: None }).unwrap();
         texts(&between(&shard, thread.after, thread.last).0).concat()
     };
     assert_eq!(period(None, None), "abcd");
@@ -131,7 +131,7 @@ fn a_user_who_left_still_has_the_thread() {
     for name in ["ann", "bob"] {
         assert_eq!((joined(name, None), joined(name, Some(GROUP))), (vec![GROUP], vec![]));
     }
-    let query = ExportedThreadQuery { thread: GROUP, from: None, to: None, members: Some(Vec::new()) };
+    let query = ExportedThreadQuery { thread: GROUP, from: None, to: None, members: Some(Vec::new()), viewer: None };
     let members = ask(&shard, query).unwrap().members;
     let left: Vec<_> = members.iter().map(|member| (member.user.as_str(), member.has_left)).collect();
     assert_eq!(left, [("ann", false), ("bob", true), ("cid", false)]);

@@ -28,7 +28,7 @@ fn held() -> Shard {
 fn preserved(shard: &Shard) -> Vec<PreservedVersion> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
-        let page = ask(shard, PreservedVersionsQuery { thread: GROUP, after, limit: 7 }).unwrap();
+        let page = ask(shard, PreservedVersionsQuery { thread: GROUP, after, limit: 7, viewer: None }).unwrap();
         all.extend(page.versions);
         after = page.next;
         if after.is_none() {
@@ -131,7 +131,7 @@ fn the_envelopes_of_each_version_are_preserved() {
 fn a_file_is_kept_for_admins_only_and_released_with_the_hold() {
     let (mut shard, asset) = (held(), AssetId(7));
     let file = |shard: &Shard| {
-        let file = ask(shard, PreservedFileQuery { thread: GROUP, asset }).unwrap();
+        let file = ask(shard, PreservedFileQuery { thread: GROUP, asset, viewer: None }).unwrap();
         (file.is_held, file.is_hidden)
     };
     let id = message(shard.run(send_with("ann", 1, vec![asset]))).id;
@@ -161,7 +161,7 @@ fn versions_survive_a_restore_and_a_split_and_are_erased_in_batches_after_the_re
         assert_eq!(preserved(&shard), versions);
         shard.run(hold(false)).unwrap();
         assert_eq!(first_jobs(&shard.tables, &ERASE_PRESERVED, 9).unwrap().len(), 1);
-        let query = PreservedVersionsQuery { thread: GROUP, after: None, limit: 1 };
+        let query = PreservedVersionsQuery { thread: GROUP, after: None, limit: 1, viewer: None };
         assert_eq!(ask(&shard, query), Err(ErrorCode::NotFound));
         assert!(erase(&mut shard));
         shard.run(hold(true)).unwrap();
@@ -191,6 +191,6 @@ fn a_command_and_a_page_are_bounded_in_bytes() {
         let ReplyBody::MemberErased(erased) = shard.run(erase_member("cid")).unwrap().body else { unreachable!() };
         assert_eq!((preserved(&shard).len(), erased.more), (total, total < 40));
     }
-    let page = ask(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 100 }).unwrap();
+    let page = ask(&shard, PreservedVersionsQuery { thread: GROUP, after: None, limit: 100, viewer: None }).unwrap();
     assert_eq!((page.versions.len(), page.next.is_some()), (16, true));
 }

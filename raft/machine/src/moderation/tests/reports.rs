@@ -29,7 +29,7 @@ fn filed(result: CommandResult) -> (ReportId, bool) {
 }
 
 fn list(shard: &Shard, after: ReportId, before: ReportId, limit: u32) -> Vec<KeptReport> {
-    match shard.ask(&Query::Reports(ReportsQuery { after, before, limit })).unwrap() {
+    match shard.ask(&Query::Reports(ReportsQuery { after, before, limit, tenant: None })).unwrap() {
         Answer::Reports(answer) => answer.reports,
         other => panic!("{other:?}"),
     }

@@ -125,8 +125,9 @@ fn a_batch_is_bounded_and_the_lower_age_applies() {
     }
     shard.run(max_age("ann", Some(3_600)).into()).unwrap();
     shard.now += 60_000;
-    let overdue =
-        |shard: &Shard, max_age_s| ask(shard, OverdueThreadsQuery { max_age_s, after: None }).unwrap().threads;
+    let overdue = |shard: &Shard, max_age_s| {
+        ask(shard, OverdueThreadsQuery { max_age_s, after: None, tenant: None }).unwrap().threads
+    };
     assert_eq!((overdue(&shard, 60), overdue(&shard, 61)), (vec![GROUP], vec![]));
     for left in [1, 0] {
         let ReplyBody::RetentionProgress(progress) = shard.run(by_cluster(60)).unwrap().body else { unreachable!() };
@@ -163,8 +164,13 @@ fn a_hold_is_silent_and_survives_a_restore_and_a_split() {
         pass(&mut shard, 5_000);
         shard.run(by_cluster(1)).unwrap();
         assert_eq!(kept(&shard), 1);
-        assert!(ask(&shard, OverdueThreadsQuery { max_age_s: 1, after: None }).unwrap().threads.is_empty());
-        assert_eq!(ask(&shard, LegalHoldsQuery { after: None, limit: 9 }).unwrap().threads[0].hold.by, user("root"));
+        assert!(
+            ask(&shard, OverdueThreadsQuery { max_age_s: 1, after: None, tenant: None }).unwrap().threads.is_empty()
+        );
+        assert_eq!(
+            ask(&shard, LegalHoldsQuery { after: None, limit: 9, viewer: None }).unwrap().threads[0].hold.by,
+            user("root")
+        );
         shard.run(hold(false)).unwrap();
         pass(&mut shard, 0);
         assert_eq!(kept(&shard), 0);
@@ -209,7 +215,7 @@ fn delayed(seconds: Option<u32>) -> Op {
 
 /// The group's active and pending age.
 fn ages(shard: &Shard) -> (Option<u32>, Option<u32>) {
-    let setting = ask(shard, ThreadRetentionQuery { thread: GROUP, admin: None }).unwrap();
+    let setting = ask(shard, ThreadRetentionQuery { thread: GROUP, admin: None, viewer: None }).unwrap();
     (setting.seconds, setting.pending.map(|pending| pending.seconds))
 }
 
@@ -312,7 +318,7 @@ fn the_pages_of_a_preview_count_each_old_message_once() {
     shard.now += 10_000;
     shard.send(GROUP, "ann", 2);
     let count = |shard: &Shard, thread, includes_held| {
-        let page = |from| ask(shard, ErasableQuery { thread, sent_until, from, includes_held }).unwrap();
+        let page = |from| ask(shard, ErasableQuery { thread, sent_until, from, includes_held, tenant: None }).unwrap();
         let pages: Vec<_> =
             std::iter::successors(Some(page(None)), |last| last.next.map(|next| page(Some(next)))).collect();
         assert!(pages.iter().all(|page| page.messages <= ROWS_MAX as u64));

@@ -46,7 +46,9 @@ fn send_and_delete(shard: &mut Shard, thread: ThreadId, sender: &str, number: u6
 
 /// The number of preserved versions, or `None` without a hold.
 fn preserved(shard: &Shard, thread: ThreadId) -> Option<usize> {
-    ask(shard, PreservedVersionsQuery { thread, after: None, limit: 50 }).ok().map(|page| page.versions.len())
+    ask(shard, PreservedVersionsQuery { thread, after: None, limit: 50, viewer: None })
+        .ok()
+        .map(|page| page.versions.len())
 }
 
 fn erasures(shard: &Shard) -> usize {
@@ -75,7 +77,11 @@ fn a_hold_covers_both_sides_of_a_users_direct_threads_and_no_group() {
     }
     assert_eq!([PAIR, GROUP].map(|thread| preserved(&shard, thread)), [Some(2), None]);
     assert_eq!([PAIR, GROUP].map(|thread| kept_after_retention(&mut shard, thread, "bob")), [1, 0]);
-    assert!(ask(&shard, ExportedThreadQuery { thread: PAIR, from: None, to: None, members: None }).unwrap().is_held);
+    assert!(
+        ask(&shard, ExportedThreadQuery { thread: PAIR, from: None, to: None, members: None, viewer: None })
+            .unwrap()
+            .is_held
+    );
     let covered = |name| ask(&shard, HeldPairsQuery { user: user(name), after: None, limit: 9 }).unwrap().threads.len();
     assert_eq!((covered("ann"), covered("bob")), (1, 0));
 
@@ -139,7 +145,7 @@ fn a_hold_survives_a_restore_and_a_split() {
     let mut shard = world();
     hold_ann(&mut shard, true);
     send_and_delete(&mut shard, PAIR, "bob", 1);
-    let held = |shard: &Shard| ask(shard, UserHoldsQuery { after: None, limit: 9 }).unwrap().users.len();
+    let held = |shard: &Shard| ask(shard, UserHoldsQuery { after: None, limit: 9, viewer: None }).unwrap().users.len();
 
     let (of_thread, of_user) = (Slot::of_thread(PAIR).get(), Slot::of_user(&user("ann")).get());
     let [lower, upper] = split::divide(&shard, of_thread.max(of_user).into());

@@ -3,5 +3,9 @@
 //! Owns: only the list of these modules.
 //! Must not know: when the rows are written or read.
 
+pub mod tenant_emoji;
+pub mod tenant_emoji_image;
+pub mod tenant_report;
+pub mod tenant_retention;
 pub mod tenant_thread;
 pub mod tenant_user;

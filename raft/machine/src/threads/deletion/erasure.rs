@@ -14,7 +14,7 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
 use crate::files::named_assets;
 use crate::messages::rows::event::EventKey;
-use crate::moderation::retention;
+use crate::moderation::{retention, retention_delay};
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::ban_count::BanCountKey;
@@ -78,6 +78,7 @@ pub(super) fn advance(
     let row = ThreadRow { title, description, picture, external_id, channel, vacant_after: None, ..row };
     step.put(&ThreadKey { thread }, &row);
     step.delete(&ThreadPolicyKey { thread });
+    retention_delay::clear_thread(step, thread)?;
     let head = step.head(thread)?;
     if let Some(tenant) = &head.tenant {
         step.delete(&TenantThreadKey::new(tenant, thread));

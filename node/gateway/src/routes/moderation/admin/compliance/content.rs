@@ -79,7 +79,12 @@ pub(super) async fn write(out: Download, source: &Source) -> Result<(), Broken> 
     if !writer.lines.is_empty() || writer.flushed == 0 {
         writer.flush().await?;
     }
-    let requester = profiles::own(source.actor(), source.state.now()).await?.profile.username;
+    // Reading one's own profile creates it, and a backend must not have one.
+    let requester = if source.who.user.is_backend() {
+        None
+    } else {
+        profiles::own(source.actor(), source.state.now()).await?.profile.username
+    };
     let username = requester.as_ref().map(|name| name.text.as_str());
     let manifest = writer.report.manifest(source, username, &writer.archive.entries)?;
     writer.archive.add_text("manifest.json".to_owned(), manifest).await?;
@@ -170,7 +175,7 @@ impl Writer<'_> {
     fn thread_name(&self, thread: &ExportedThread) -> String {
         thread.title.clone().unwrap_or_else(|| {
             let names = thread.members.iter().take(NAMED_MEMBERS_MAX).map(|member| {
-                self.names.get(&member.user).and_then(|names| names.username.as_deref()).unwrap_or(member.user.as_str())
+                self.names.get(&member.user).and_then(|names| names.username.as_deref()).unwrap_or(member.user.local())
             });
             let more = if thread.members.len() > NAMED_MEMBERS_MAX { ", ..." } else { "" };
             format!("{}{more}", names.collect::<Vec<_>>().join(", "))

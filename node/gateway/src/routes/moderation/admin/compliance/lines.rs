@@ -84,7 +84,7 @@ impl<'a> Author<'a> {
         }
         let (username, name) = (sender.username.as_deref(), sender.display_name.as_deref());
         let r#type = if message.is_system() { "system" } else { "user" };
-        Self { r#type, id: message.sender.as_str(), username, name, created_by: None }
+        Self { r#type, id: message.sender.local(), username, name, created_by: None }
     }
 }
 
