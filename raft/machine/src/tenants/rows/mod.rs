@@ -6,5 +6,9 @@
 pub mod tenant_channel_name;
 pub mod tenant_directory_name;
 pub mod tenant_name_word;
+pub mod tenant_emoji;
+pub mod tenant_emoji_image;
+pub mod tenant_report;
+pub mod tenant_retention;
 pub mod tenant_thread;
 pub mod tenant_user;

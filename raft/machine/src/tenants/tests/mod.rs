@@ -5,3 +5,4 @@ mod deletion;
 mod fixtures;
 mod indexes;
 mod isolation;
+mod moderation;
