@@ -257,7 +257,9 @@ pub async fn post(
     hash.bytes(text.as_bytes());
     let everyone =
         may_broadcast && mention_text::audience_of(&text).everyone && may_mention_everyone(actor, thread).await?;
-    let handles = if may_broadcast { mention_text::handles_of(&text) } else { Vec::new() };
+    // User groups exist only outside tenants.
+    let has_groups = may_broadcast && actor.identity.user.is_plain();
+    let handles = if has_groups { mention_text::handles_of(&text) } else { Vec::new() };
     let groups = messenger_service::organization::groups::mentions::by_handle(actor, thread, &handles).await?;
     let audience = Audience { everyone, groups, ..Audience::default() };
     let extras = SendExtras { audience, webhook_name: Some(name), ..SendExtras::default() };

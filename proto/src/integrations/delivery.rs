@@ -7,7 +7,7 @@
 
 use crate::emoji::Emoji;
 use crate::event::Subject;
-use crate::ids::{InvalidId, MessageId, Millis, ReportId, Seq, ThreadId, UserId, ulid_id};
+use crate::ids::{InvalidId, MessageId, Millis, ReportId, Seq, TenantId, ThreadId, UserId, ulid_id};
 use crate::model::{DeletionReason, Message, Thread};
 use crate::moderation::KeptReport;
 use crate::profile::Profile;
@@ -94,6 +94,8 @@ crate::wire_struct! {
         40 => reaction: Option<Seq>,
         /// Set in an event that only Slack apps receive.
         870 => channel: Option<ChannelNotice>,
+        /// The tenant of the thread or the user. For a test event, that of the webhook.
+        2640 [Tenants] => tenant: Option<TenantId>,
     }
 }
 

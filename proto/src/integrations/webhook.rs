@@ -5,7 +5,7 @@
 //! Invariants: the shard that owns [`registry_slot`] holds the registry. Every other shard holds a copy, which is replaced
 //! only by one with a higher version.
 
-use crate::ids::{DeviceId, InvalidId, Millis, UserId, ulid_id};
+use crate::ids::{DeviceId, InvalidId, Millis, TenantId, UserId, ulid_id};
 use crate::job::JobKind;
 use crate::model::TextChange;
 use crate::slot::Slot;
@@ -20,6 +20,10 @@ use std::str::FromStr;
 pub const WEBHOOKS_MAX: usize = 100;
 /// The maximum number of webhooks of one owner, not counting those that receive all threads.
 pub const OWNER_WEBHOOKS_MAX: usize = 5;
+/// The maximum number of webhooks in one tenant.
+pub const TENANT_WEBHOOKS_MAX: usize = 5;
+/// The maximum number of webhooks in all tenants together. The rest of the registry remains available outside tenants.
+pub const ALL_TENANTS_WEBHOOKS_MAX: usize = 50;
 /// The maximum length of a URL, in bytes.
 pub const URL_MAX: usize = 2_048;
 /// The maximum length of a description, in bytes.
@@ -80,6 +84,8 @@ crate::wire_code! {
         38 => MemberRequested = "member.requested",
         /// A user clicked a button or submitted a form of the webhook's owner. It is sent once, and never queued.
         810 => InteractionCreated = "interaction.created",
+        2640 [ThreadDeletion] => ThreadDeleted = "thread.deleted",
+        2641 [ThreadDeletion] => ThreadRestored = "thread.restored",
     }
 }
 
@@ -118,11 +124,11 @@ crate::wire_struct! {
     /// An endpoint that receives events.
     pub struct Webhook {
         1 => id: WebhookId,
-        /// `None` if the operator created it.
+        /// `None` if the operator created it. The webhook belongs to the owner's tenant.
         2 => owner: Option<UserId>,
         /// The device id of the API key that created it.
         3 => key: Option<DeviceId>,
-        /// Whether it receives the events of all threads and users. Otherwise it receives those of its owner's threads.
+        /// Whether it receives the events of all threads and users of its tenant, or only those of its owner's threads.
         4 => all_threads: bool,
         /// `None` for a listener, which fetches its deliveries.
         5 => url: Option<String>,
@@ -154,10 +160,26 @@ crate::wire_struct! {
         60 => url_revision: Option<u32>,
         /// The latest [`ReplayEvents`]. A shard starts it when its copy of the registry first contains it.
         61 => replay: Option<RequestedReplay>,
+        /// Whether it also receives the events of every tenant. Its owner is then a backend outside tenants.
+        2640 [Tenants] => all_tenants: bool,
+        /// The user under whom `key` is stored, if the owner is a backend.
+        2641 [Tenants] => key_owner: Option<UserId>,
     }
 }
 
 impl Webhook {
+    /// The tenant that it belongs to.
+    #[must_use]
+    pub fn tenant(&self) -> Option<TenantId> {
+        self.owner.as_ref().and_then(UserId::tenant)
+    }
+
+    /// The user whose API key or password it depends on.
+    #[must_use]
+    pub fn credential_owner(&self) -> Option<&UserId> {
+        self.key_owner.as_ref().or(self.owner.as_ref())
+    }
+
     /// About how many bytes it takes.
     #[must_use]
     pub fn weight(&self) -> usize {

@@ -122,6 +122,7 @@ impl Interactions {
             *cache.lock().unwrap_or_else(PoisonError::into_inner) = Some((now, apps.clone()));
             apps
         };
+        apps.retain(|app| app.bot.shares_tenant(&actor.identity.user));
         let bots: Vec<UserId> = apps.iter().map(|app| app.bot.clone()).collect();
         let visible = actor.visible(&bots).await?;
         apps.retain(|app| visible.contains(&app.bot));

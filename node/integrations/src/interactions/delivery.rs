@@ -93,7 +93,7 @@ impl Interactions {
         }
         let mut webhooks = self.0.router.ask(WebhooksQuery {}, deadline).await?.webhooks;
         webhooks.retain(|webhook| {
-            webhook.owner.as_ref() == Some(bot)
+            is_owned_by(webhook, bot)
                 && webhook.events.contains(&EventType::InteractionCreated)
                 && webhook.url.is_some()
                 && webhook.disabled.is_none()
@@ -129,6 +129,12 @@ impl Interactions {
     }
 }
 
+/// Whether a webhook is the bot's. A backend's webhook for all tenants belongs to that backend in every tenant.
+fn is_owned_by(webhook: &Webhook, bot: &UserId) -> bool {
+    let serves_backend = webhook.all_tenants && bot.is_backend();
+    webhook.owner.as_ref().is_some_and(|owner| owner == bot || (serves_backend && owner.local() == bot.local()))
+}
+
 /// The envelope of other webhook events, without `sequence`, because an interaction has no position in a log.
 #[derive(Serialize)]
 struct Envelope<'a> {
@@ -137,6 +143,8 @@ struct Envelope<'a> {
     created_at: Rfc3339,
     timestamp: Rfc3339,
     api_version: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<&'a str>,
     data: InteractionView<'a>,
 }
 
@@ -147,6 +155,7 @@ fn payload(webhook: &Webhook, interaction: &Interaction) -> Result<String, Refus
         created_at: Rfc3339(interaction.created_at),
         timestamp: Rfc3339(interaction.created_at),
         api_version: webhook.version.as_str(),
+        tenant: interaction.user.tenant_name(),
         data: interaction.view(),
     };
     serde_json::to_string(&envelope).map_err(|error| Refusal::new(ErrorCode::Internal, error.to_string()))

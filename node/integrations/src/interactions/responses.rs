@@ -355,7 +355,7 @@ fn window_of(bot: Actor<'_>) -> Window {
 /// A form can imitate an app and leaves no evidence for a report, so it requires a credential that an operator issued.
 fn check_shows_forms(identity: &Identity) -> Result<(), Refusal> {
     let is_program = match &identity.holder {
-        Holder::Key { .. } | Holder::ActsBy(_) => true,
+        Holder::Key { .. } | Holder::ActsBy(_) | Holder::Backend(_) => true,
         Holder::App(app) => app.user() == identity.user,
         Holder::Device => false,
     };

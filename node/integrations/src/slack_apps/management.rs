@@ -135,6 +135,8 @@ impl AppManager<'_> {
             slack: None,
             url_revision: None,
             replay: None,
+            all_tenants: false,
+            key_owner: None,
         };
         let record = SlackApp {
             revision: 0,

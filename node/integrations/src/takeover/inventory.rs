@@ -158,8 +158,9 @@ pub(super) async fn all(router: &Router, now: Millis, deadline: Instant) -> Resu
     let mut keys = issued_keys(router, now, deadline).await?;
     let (mut found, mut of_keys) = (Vec::new(), BTreeMap::<_, Vec<Webhook>>::new());
     for webhook in router.ask(WebhooksQuery {}, deadline).await?.webhooks {
-        // A listener ends by itself.
-        let Some(owner) = webhook.owner.clone().filter(|_| webhook.expires_at.is_none()) else { continue };
+        // A listener ends by itself. The webhooks of tenants and backends are hidden from admins.
+        let owner = webhook.owner.clone().filter(|owner| owner.is_plain() && webhook.expires_at.is_none());
+        let Some(owner) = owner else { continue };
         let place = webhook.key.clone().map(|device| (owner.clone(), device));
         let key_kind = place.as_ref().and_then(|place| keys.get(place)).map(kind_of);
         if let Some(app) = App::of(webhook.clone()) {

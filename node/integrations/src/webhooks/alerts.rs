@@ -111,7 +111,7 @@ fn letter(kind: AlertKind, webhook: &Webhook, disabled_at: Millis) -> (String, S
 
 /// The verified address of a webhook's owner.
 async fn owner_address(router: &Router, webhook: &Webhook) -> Result<Option<String>, Failure> {
-    let Some(user) = webhook.owner.clone() else { return Ok(None) };
+    let Some(user) = webhook.credential_owner().cloned() else { return Ok(None) };
     let known = router.ask(AccountQuery { user }, deadline()).await.map_err(Failure::new)?;
     Ok(known.account.filter(|account| account.email_verified && !known.suspended).and_then(|account| account.email))
 }

@@ -68,14 +68,14 @@ impl Gauges {
 
 /// Whether the webhook's owner could still create it with the same API key or password.
 pub(crate) async fn is_authorized(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
-    let Some(user) = &webhook.owner else { return Ok(true) };
+    let Some(user) = webhook.credential_owner() else { return Ok(true) };
     let known = router.ask(AccountQuery { user: user.clone() }, deadline()).await?;
     let trusted = known.account.as_ref().filter(|account| account.honors_as_admin(webhook.issuer.as_deref()));
     if webhook.password_mark.is_some() && webhook.password_mark != trusted.map(|account| account.password_mark()) {
         return Ok(false);
     }
     let is_admin = known.account.is_some_and(|account| account.role() == ServerRole::Admin);
-    let needs_admin = webhook.all_threads || webhook.key.is_none();
+    let needs_admin = (webhook.all_threads && webhook.key_owner.is_none()) || webhook.key.is_none();
     if known.suspended || known.profile.is_some_and(|profile| profile.deleted) || (needs_admin && !is_admin) {
         return Ok(false);
     }
@@ -141,7 +141,8 @@ impl Webhooks {
         let router = self.router()?;
         let registry = router.ask(WebhooksQuery {}, deadline()).await.map_err(Failure::new)?;
         for webhook in &registry.webhooks {
-            let is_owned = webhook.owner.clone().is_some_and(|owner| task.subject == JobSubject::from(owner));
+            let is_owned =
+                webhook.credential_owner().cloned().is_some_and(|owner| task.subject == JobSubject::from(owner));
             if (is_owned || webhook.key.is_some())
                 && webhook.disabled.is_none()
                 && !is_authorized(&router, webhook, self.now()).await.map_err(Failure::new)?
@@ -281,6 +282,31 @@ mod tests {
         async fn open(&self, _: NodeId, _: ShardId) -> Result<ShardStream, CallError> {
             Err(CallError::NotSent("there are no streams".into()))
         }
+    }
+
+    #[tokio::test]
+    async fn the_webhook_of_a_backend_depends_on_the_key_of_the_keys_owner() {
+        let rows = Rows::default();
+        let router = Router::new(rows.clone(), tokio::sync::watch::channel(Arc::new(cluster_state())).1);
+        let (ops, device) = (UserId::new("ops").unwrap(), DeviceId::new("key-1").unwrap());
+        let end = Millis(NOW.0 + 1_000);
+        let key = ApiKey {
+            hash: "h".into(),
+            name: None,
+            scopes: vec![KeyScope::Webhooks],
+            networks: Vec::new(),
+            created_at: NOW,
+            expires_at: Some(end),
+            used_at: None,
+            issuer: None,
+            by_operator: false,
+            is_replaced: false,
+        };
+        rows.run(CreateApiKey { user: ops.clone(), device: device.clone(), key: key.into() });
+        let owner = UserId::from_internal("clinic:ops!").ok();
+        let webhook = Webhook { owner, key: Some(device), key_owner: Some(ops), all_threads: true, ..webhook("") };
+        assert_eq!(is_authorized(&router, &webhook, NOW).await, Ok(true));
+        assert_eq!(is_authorized(&router, &webhook, end).await, Ok(false));
     }
 
     #[tokio::test]

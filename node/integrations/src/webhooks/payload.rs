@@ -12,7 +12,7 @@ use messenger_outbound::webhooks::signing;
 use messenger_proto::bot_commands::Invocation;
 use messenger_proto::delivery::{Delivery, Parcel, WebhookEvent};
 use messenger_proto::emoji::Emoji;
-use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
+use messenger_proto::ids::{MessageId, Millis, Seq, TenantId, ThreadId, UserId};
 use messenger_proto::model::{Message, Thread};
 use messenger_proto::webhook::{EventType, PayloadVersion, Webhook};
 use serde::Serialize;
@@ -38,6 +38,8 @@ struct Envelope<'a> {
     timestamp: Rfc3339,
     sequence: u64,
     api_version: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<&'a TenantId>,
     data: Data<'a>,
 }
 
@@ -121,6 +123,8 @@ impl<'a> Data<'a> {
             }
             E::ThreadCreated
             | E::ThreadUpdated
+            | E::ThreadDeleted
+            | E::ThreadRestored
             | E::MemberAdded
             | E::MemberRemoved
             | E::MemberUpdated
@@ -163,6 +167,7 @@ pub fn payload(webhook: &Webhook, parcel: &Parcel) -> String {
             timestamp: Rfc3339(at),
             sequence,
             api_version: version.as_str(),
+            tenant: parcel.delivery.event.tenant.as_ref(),
             data,
         }),
     };
@@ -217,6 +222,18 @@ mod tests {
             "data": {"thread_id": message.thread, "message_id": message.id, "seq": 1, "actor_id": "ann"},
         });
         assert_eq!(serde_json::from_str::<Value>(&payload(&webhook(""), &parcel)).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_payload_names_its_tenant_and_has_local_ids() {
+        let (mut parcel, ann) = (parcel(1, "hello"), UserId::from_internal("clinic:ann").unwrap());
+        parcel.delivery.event.tenant = ann.tenant();
+        parcel.delivery.event.actor = Some(ann.clone());
+        parcel.message.as_mut().unwrap().sender = ann;
+        let text = payload(&Webhook { fat: true, ..webhook("") }, &parcel);
+        let body: Value = serde_json::from_str(&text).unwrap();
+        assert_eq!((&body["tenant"], &body["data"]["actor_id"]), (&json!("clinic"), &json!("ann")));
+        assert!(!text.contains("clinic:"), "{text}");
     }
 
     #[test]

@@ -55,6 +55,8 @@ pub(super) fn webhook(url: &str) -> Webhook {
         slack: None,
         url_revision: None,
         replay: None,
+        all_tenants: false,
+        key_owner: None,
     }
 }
 
@@ -76,6 +78,7 @@ pub(super) fn parcel(number: u64, text: &str) -> Parcel {
         reason: None,
         reaction: None,
         channel: None,
+        tenant: None,
     };
     let message = Message {
         id,

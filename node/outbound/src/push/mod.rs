@@ -2,8 +2,9 @@
 //!
 //! Owns: when a user's hours are quiet; how a notification reaches a device, by the configuration that is in force.
 //! Must not know: who wrote a message, or who is to hear of it.
-//! Invariants: a push service learns that there is something, and neither who wrote it, nor where, nor what; no error, log line
-//! or debug output has a credential; a node can't be made to ask its own network.
+//! Invariants: a push service learns that there is something, and neither who wrote it, nor where, nor what, though Apple and
+//! Google receive the tenant's id; no error, log line or debug output has a credential; a node can't be made to ask its own
+//! network.
 
 mod apns;
 mod fcm;
@@ -22,7 +23,7 @@ use apns::Apns;
 use arc_swap::ArcSwap;
 use fcm::Fcm;
 use messenger_base::config::PushConfig;
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{Millis, TenantId};
 use messenger_proto::push::{PushPlatform, PushTarget};
 use messenger_proto::thread_id::ClusterSecret;
 use reqwest::header::HeaderValue;
@@ -43,6 +44,8 @@ pub struct Notification {
     /// By which it takes the place of an earlier one of the thread; says nothing to anybody else. Base64url, at most 32
     /// characters.
     pub tag: String,
+    /// The recipient's tenant, by which an app with several identities selects one.
+    pub tenant: Option<TenantId>,
     /// JSON for the device alone, which subscriptions are sent; at most [`web::NOTIFICATION_MAX`] bytes.
     pub sealed: String,
     /// A shorter form of `sealed`, which is sent if a service rejects the payload as too large.
@@ -118,15 +121,23 @@ struct Hint<'a> {
     kind: &'static str,
     tag: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     badge: Option<u32>,
     sound: bool,
 }
 
 impl<'a> Hint<'a> {
     fn of(notification: &'a Notification) -> Self {
-        let Notification { tag, display, badge, .. } = notification;
+        let Notification { tag, tenant, display, badge, .. } = notification;
         let kind = if display.is_alert() { "message" } else { "changed" };
-        Self { kind, tag, badge: *badge, sound: *display == Display::Sound }
+        Self {
+            kind,
+            tag,
+            tenant: tenant.as_ref().map(TenantId::as_str),
+            badge: *badge,
+            sound: *display == Display::Sound,
+        }
     }
 }
 

@@ -111,7 +111,7 @@ impl Proposed<'_> {
             "timestamp": Rfc3339(now),
             "data": {
                 "thread_id": self.thread.to_string(),
-                "sender_id": self.sender.as_str(),
+                "sender_id": self.sender.local(),
                 "device_id": self.device.as_str(),
                 "incoming_webhook": self.is_incoming_webhook,
                 "content": self.content,
@@ -122,6 +122,9 @@ impl Proposed<'_> {
                 "reason": self.edit.and_then(|(_, reason)| reason),
             },
         });
+        if let Some(tenant) = self.sender.tenant_name() {
+            body["tenant"] = json!(tenant);
+        }
         if !self.poll_options.is_empty() {
             body["data"]["poll_options"] = json!(self.poll_options);
         }

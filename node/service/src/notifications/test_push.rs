@@ -5,10 +5,11 @@
 //! Invariants: an explanation is a fixed sentence and at most an HTTP status. The user chooses the endpoint, so a response body or an
 //! address from an error could reveal the node's network or credentials; only the log has them.
 
+use super::wake;
 use crate::actor::Actor;
 use messenger_outbound::push::{Display, Notification, PushError, Pusher};
 use messenger_proto::error::Refusal;
-use messenger_proto::ids::Millis;
+use messenger_proto::ids::{Millis, ThreadId};
 use messenger_proto::push::{DropPushTarget, PushPlatform, PushQuery};
 use messenger_proto::thread_id::ClusterSecret;
 use schemars::JsonSchema;
@@ -17,7 +18,7 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::timeout_at;
 
-/// The tag of a test notification. The tag of a thread is longer.
+/// The tag of a test notification, or its prefix in a tenant. The tag of a thread has another length.
 const TAG: &str = "test";
 /// How long a push service keeps the notification for an offline device, in milliseconds.
 const KEPT_MS: u64 = 60_000;
@@ -63,10 +64,19 @@ pub async fn send(
         let detail = "This device is not registered for push notifications. Turn on notifications on this device.";
         return Ok(TestReport { result: TestResult::NotRegistered, detail: detail.to_owned() });
     };
+    let mut payload = json!({ "type": "test", "device_id": device, "sound": true });
+    let tag = if let Some(tenant) = user.tenant_name() {
+        payload["tenant"] = tenant.into();
+        // It must not replace the test notification of another tenant on the same device.
+        format!("{TAG}-{}", wake::tag(&user, &device, ThreadId([0; 16])))
+    } else {
+        TAG.to_owned()
+    };
     let notification = Notification {
         id: rand::random(),
-        tag: TAG.to_owned(),
-        sealed: json!({ "type": "test", "device_id": device, "sound": true }).to_string(),
+        tag,
+        tenant: user.tenant(),
+        sealed: payload.to_string(),
         fallback: None,
         display: Display::Sound,
         badge: None,

@@ -232,6 +232,7 @@ impl Pushes {
         let notification = Notification {
             id: task.id.0,
             tag: tag(&user, &push.device, push.thread),
+            tenant: user.tenant(),
             sealed,
             fallback,
             display,
@@ -353,7 +354,7 @@ fn is_superseded(push: &Push, latest: Option<Millis>) -> bool {
 }
 
 /// By what services tell a thread's notifications at a device from others: of no use beyond that.
-fn tag(user: &UserId, device: &DeviceId, thread: ThreadId) -> String {
+pub(super) fn tag(user: &UserId, device: &DeviceId, thread: ThreadId) -> String {
     let mut hash = ring::digest::Context::new(&ring::digest::SHA256);
     for part in [user.as_str().as_bytes(), b"\0", device.as_str().as_bytes(), b"\0", &thread.0] {
         hash.update(part);
@@ -379,6 +380,9 @@ mod tests {
         let (first, second) = (ThreadId([1; 16]), ThreadId([2; 16]));
         let tags = [tag(&ann, &phone, first), tag(&ann, &phone, second), tag(&bob, &phone, first)];
         assert!(tags[0] != tags[1] && tags[0] != tags[2] && tags.iter().all(|tag| tag.len() == 22));
+        let [of_clinic, of_school] =
+            ["clinic:ann", "school:ann"].map(|id| tag(&UserId::from_internal(id).unwrap(), &phone, first));
+        assert!(of_clinic != of_school && of_clinic != tags[0]);
     }
 
     #[test]

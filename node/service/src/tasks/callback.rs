@@ -30,6 +30,8 @@ struct Body<'a> {
     r#type: String,
     created_at: Rfc3339,
     timestamp: Rfc3339,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<&'a str>,
     data: TaskView<'a>,
 }
 
@@ -47,21 +49,30 @@ pub async fn check_callback_url(actor: Actor<'_>, sender: &WebhookSender, url: &
     sender.check_url(url).map_err(invalid)?;
     let is_allowed = match actor.identity.holder {
         _ if !sender.is_exempt(url) => true,
-        Holder::Key { .. } => actor.identity.scopes.contains(Scope::Webhooks),
+        Holder::Key { .. } | Holder::Backend(_) => actor.identity.scopes.contains(Scope::Webhooks),
         Holder::Device => is_admin(actor.router, &actor.identity.user, actor.deadline).await?,
         _ => false,
     };
     if is_allowed { Ok(()) } else { Err(invalid(RESTRICTED)) }
 }
 
-/// Whether a user is an admin, or has a valid API key with the `webhooks` scope.
+/// Whether a user is an admin, or has a valid API key that may manage webhooks.
 async fn manages_webhooks(router: &Router, user: &UserId, now: Millis) -> Result<bool, Refusal> {
-    if is_admin(router, user, step_deadline()).await? {
-        return Ok(true);
+    if !user.is_backend() {
+        return Ok(is_admin(router, user, step_deadline()).await? || has_webhook_key(router, user, now).await?);
     }
+    // A backend's key is stored under a user of the same name, either in the tenant or outside tenants.
+    let name = user.local_id();
+    let (inside, outside) = (user.peer(&name), name.within(None));
+    Ok(has_webhook_key(router, &inside, now).await? || has_webhook_key(router, &outside, now).await?)
+}
+
+async fn has_webhook_key(router: &Router, user: &UserId, now: Millis) -> Result<bool, Refusal> {
     let query = ApiKeysQuery { user: Some(user.clone()), after: None, limit: API_KEYS_PAGE_MAX };
-    let qualifies =
-        |key: &ApiKey| key.scopes.contains(&KeyScope::Webhooks) && key.expires_at.is_none_or(|end| now < end);
+    let qualifies = |key: &ApiKey| {
+        key.scopes.iter().any(|scope| matches!(scope, KeyScope::Webhooks | KeyScope::Backend))
+            && key.expires_at.is_none_or(|end| now < end)
+    };
     let keys = router.ask_at(Slot::of_user(user), query, step_deadline()).await?.keys;
     Ok(keys.iter().any(|listed| qualifies(&listed.key)))
 }
@@ -88,6 +99,7 @@ pub async fn send_callback(
         r#type: format!("task.{}", task.state.as_str()),
         created_at: ended_at,
         timestamp: ended_at,
+        tenant: user.tenant_name(),
         data: TaskView::of(&task),
     });
     let (body, secrets) = (body.map_err(Failure::for_good)?, [&callback.secret[..]]);

@@ -3,7 +3,8 @@
 //! Owns: who may create, list and revoke them, and their limits.
 //! Must not know: secrets, or what is posted.
 //! Invariants: only a server-readable thread has incoming webhooks. The sender of each is a current member, because the write
-//! that removes a member also deletes that member's webhooks.
+//! that removes a member also deletes that member's webhooks. A deleted thread keeps its webhooks for a restore, but no secret
+//! finds them.
 
 use super::rows::incoming_webhooks::IncomingWebhooksKey;
 use crate::engine::apply::Outcome;
@@ -12,6 +13,7 @@ use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{TableError, Tables};
 use crate::threads::membership;
+use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberRow;
 use crate::threads::rows::thread::ThreadKey;
 use crate::threads::view::View;
@@ -87,7 +89,7 @@ impl Rule for CreateIncomingWebhook {
 impl Rule for RevokeIncomingWebhook {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         step.head(self.thread)?;
-        if !self.moderates {
+        if !self.moderates && !self.actor.is_backend() {
             let actor = membership::present(step, self.thread, &self.actor)?;
             let webhooks = of(&step.rows, self.thread)?;
             let is_foreign = webhooks.iter().any(|webhook| webhook.id == self.id && webhook.sender != self.actor);
@@ -106,7 +108,7 @@ impl Rule for RevokeIncomingWebhook {
 impl Lookup for IncomingWebhooksQuery {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<IncomingWebhooks, Stop> {
         let view = View::open(tables, self.thread, &self.viewer)?;
-        let sees_all = is_group_admin(tables, self.thread, &view.member)?;
+        let sees_all = self.viewer.is_backend() || is_group_admin(tables, self.thread, &view.member)?;
         let mut webhooks = of(tables, self.thread)?;
         webhooks.retain(|webhook| sees_all || webhook.sender == self.viewer);
         Ok(IncomingWebhooks { webhooks })
@@ -115,6 +117,10 @@ impl Lookup for IncomingWebhooksQuery {
 
 impl Lookup for FindIncomingWebhook {
     fn look_up(&self, tables: &dyn Tables, _: Millis) -> Result<IncomingWebhooks, Stop> {
+        // The query names no user, so the gate does not hide a deleted thread from it.
+        if rows::get_shared(tables, &HeadKey { thread: self.thread })?.is_some_and(|head| head.deletion.is_some()) {
+            return Ok(IncomingWebhooks::default());
+        }
         let mut webhooks = of(tables, self.thread)?;
         webhooks.retain(|webhook| webhook.hash == self.hash);
         Ok(IncomingWebhooks { webhooks })

@@ -24,7 +24,7 @@ use crate::{engine, tenants};
 use messenger_proto::command::{Command, CreateThread};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Created, ThreadEventBody};
-use messenger_proto::ids::{Seq, UserId};
+use messenger_proto::ids::{CommandId, Seq, UserId};
 use messenger_proto::limits::THREAD_MEMBERS_MAX;
 use messenger_proto::model::{Role, ThreadKind};
 use std::collections::BTreeSet;
@@ -35,8 +35,8 @@ fn created(step: &Step<'_>) -> Seq {
 }
 
 impl Rule for CreateThread {
-    fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
-        create(step, self)
+    fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
+        create(step, self, command.id)
     }
 
     fn replay(&self, step: &Step<'_>, _: &Command, done: Reference) -> Result<Replay, Stop> {
@@ -48,10 +48,10 @@ impl Rule for CreateThread {
 }
 
 /// Makes a thread, or answers with the one there is.
-fn create(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
+fn create(step: &mut Step<'_>, op: &CreateThread, command: CommandId) -> Result<Outcome, Stop> {
     access::check_creator(step, op)?;
     if let Some(row) = step.get(&ThreadKey { thread: op.thread })? {
-        return existing(step, op, &row);
+        return existing(step, op, &row, command);
     }
     let first = first_members(op)?;
     let members = u32::try_from(first.len()).unwrap_or(u32::MAX);
@@ -135,7 +135,7 @@ pub(super) fn first_members(op: &CreateThread) -> Result<Vec<(&UserId, Role)>, S
 
 /// A pair's thread is shared by both who make it. A group's id is that of one key, so this is a repeat of what made it, or a key
 /// that was used so long ago that nothing else remembers it.
-fn existing(step: &mut Step<'_>, op: &CreateThread, row: &ThreadRow) -> Result<Outcome, Stop> {
+fn existing(step: &mut Step<'_>, op: &CreateThread, row: &ThreadRow, command: CommandId) -> Result<Outcome, Stop> {
     let head = step.head(op.thread)?;
     if op.managed.is_some() {
         // The id is derived from the tenant, and any of its backend keys may repeat the request.
@@ -146,7 +146,7 @@ fn existing(step: &mut Step<'_>, op: &CreateThread, row: &ThreadRow) -> Result<O
         return refuse(ErrorCode::Conflict, "the thread id is taken");
     }
     if head.deletion.is_some() {
-        return deletion::reuse(step, op);
+        return deletion::reuse(step, op, command);
     }
     if op.managed.is_some() {
         return Ok(answer(View::open(&step.rows, op.thread, &op.creator)?.thread()?, false, head.seq, &[]));

@@ -12,6 +12,8 @@ export interface WebhookEnvelope<Type extends string, Data> {
   /** Increases within a thread or a user. Deliveries can arrive out of order. */
   readonly sequence: number;
   readonly api_version: string;
+  /** Absent outside tenants. User ids in `data` belong to this tenant. */
+  readonly tenant?: string;
   readonly data: Data & {
     /** The user who caused the event, if known. */
     readonly actor_id?: string;
@@ -67,6 +69,8 @@ export interface WebhookEventData {
   "reaction.removed": MessageEventData & { readonly emoji: string | null };
   "thread.created": ThreadEventData;
   "thread.updated": ThreadEventData;
+  "thread.deleted": ThreadEventData;
+  "thread.restored": ThreadEventData;
   "member.added": ThreadEventData & { readonly user_id: string };
   "member.removed": ThreadEventData & { readonly user_id: string };
   "member.updated": ThreadEventData & { readonly user_id: string };
@@ -95,5 +99,7 @@ export interface TaskCallback {
   readonly id: string;
   readonly type: "task.ready" | "task.failed" | "task.cancelled";
   readonly created_at: string;
+  /** Absent outside tenants. */
+  readonly tenant?: string;
   readonly data: Task;
 }

@@ -2,9 +2,9 @@
 //!
 //! Owns: who may manage which webhook, and which settings are consistent.
 //! Must not know: HTTP, JSON, or how an event is queued and sent.
-//! Invariants: a webhook that the caller may not manage is reported as missing. Only admins and operators have access to a
-//! webhook that receives all threads. After a change, the registry is copied to the shards before the call returns, unless a
-//! shard is slow; the registry's job then completes the copy.
+//! Invariants: a webhook that the caller may not manage is reported as missing. Only admins, backends and operators have access
+//! to a webhook that receives all threads, and only operators to one of another tenant. After a change, the registry is copied
+//! to the shards before the call returns, unless a shard is slow; the registry's job then completes the copy.
 
 mod deliveries;
 mod listener;
@@ -17,16 +17,17 @@ pub use selection::EventSelector;
 pub use status::QueueStatus;
 
 use crate::webhooks::sync;
-use messenger_base::auth::{Holder, Identity};
+use messenger_base::auth::Identity;
 use messenger_outbound::webhooks::{WebhookSender, signing};
 use messenger_proto::accounts::{AccountQuery, ServerRole};
 use messenger_proto::error::{ErrorCode, Refusal};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::model::TextChange;
 use messenger_proto::request::{CommandHeader, Replied};
 use messenger_proto::webhook::{
-    ChangeWebhook, CreateWebhook, DeleteWebhook, DisabledReason, KeyChange, Notices, PayloadVersion, VersionChange,
-    Webhook, WebhookId, WebhooksQuery,
+    ChangeWebhook, CreateWebhook, DeleteWebhook, DisabledReason, EventType, KeyChange, Notices, PayloadVersion,
+    VersionChange, Webhook, WebhookId, WebhooksQuery,
 };
 use messenger_router::Router;
 use messenger_service::access::credentials::CreatingSession;
@@ -45,6 +46,8 @@ pub struct Authority {
     user: Option<UserId>,
     /// The API key of the request.
     key: Option<DeviceId>,
+    /// The user of that key, if the caller is a backend.
+    key_owner: Option<UserId>,
     /// The session of a person.
     session: CreatingSession,
     is_admin: bool,
@@ -52,8 +55,13 @@ pub struct Authority {
 
 impl Authority {
     /// An operator with the `full` role.
-    pub const OPERATOR: Self =
-        Self { user: None, key: None, session: CreatingSession { password_mark: None, issuer: None }, is_admin: true };
+    pub const OPERATOR: Self = Self {
+        user: None,
+        key: None,
+        key_owner: None,
+        session: CreatingSession { password_mark: None, issuer: None },
+        is_admin: true,
+    };
 
     /// The authority of a caller whose scopes have been checked. The role is read from the account and not from the token,
     /// so a role that was removed stops working immediately.
@@ -62,20 +70,63 @@ impl Authority {
     /// [`ErrorCode::Forbidden`] for a person who is not an admin; a shard's refusal.
     pub async fn of(identity: &Identity, router: &Router, deadline: Instant) -> Result<Self, Refusal> {
         let account = router.ask(AccountQuery { user: identity.user.clone() }, deadline).await?.account;
-        let is_admin = account.as_ref().is_some_and(|account| account.role() == ServerRole::Admin);
-        let key = matches!(identity.holder, Holder::Key { .. }).then(|| identity.device.clone());
+        let is_admin =
+            identity.user.is_plain() && account.as_ref().is_some_and(|account| account.role() == ServerRole::Admin);
+        let key = identity.key_owner().map(|_| identity.device.clone());
+        let key_owner = identity.key_owner().filter(|_| identity.user.is_backend()).cloned();
         if !is_admin && key.is_none() {
             let detail = "Managing webhooks requires the admin role, or an API key with the webhooks scope.";
             return Err(Refusal::new(ErrorCode::Forbidden, detail));
         }
         let session =
             CreatingSession::with_account(Actor::internal(identity, router, deadline), account.as_deref()).await?;
-        Ok(Self { user: Some(identity.user.clone()), key, session, is_admin })
+        Ok(Self { user: Some(identity.user.clone()), key, key_owner, session, is_admin })
     }
 
     fn manages(&self, webhook: &Webhook) -> bool {
         // A Slack app is changed through its manifest.
-        webhook.slack.is_none() && (self.is_admin || (webhook.owner == self.user && !webhook.all_threads))
+        if webhook.slack.is_some() {
+            return false;
+        }
+        let Some(user) = &self.user else { return true };
+        if !user.is_in(webhook.tenant().as_ref()) {
+            return false;
+        }
+        if user.is_backend() {
+            // Outside tenants, the other webhooks belong to the cluster's admins and bots.
+            user.tenant_name().is_some() || webhook.key_owner.is_some()
+        } else if self.is_admin {
+            !webhook.all_tenants
+        } else {
+            self.owns(webhook) && !webhook.all_threads
+        }
+    }
+
+    /// A key for one tenant and a key for all tenants can have the same backend id, so the key's user must match too.
+    fn owns(&self, webhook: &Webhook) -> bool {
+        webhook.owner == self.user && webhook.key_owner == self.key_owner
+    }
+
+    /// Returns whether a new webhook receives all threads, after checking that the caller may receive what it requests.
+    fn check_reach(&self, new: &NewWebhook) -> Result<bool, Refusal> {
+        let is_backend = self.key_owner.is_some();
+        let is_in_tenant = self.user.as_ref().is_some_and(|user| user.tenant_name().is_some());
+        if new.all_tenants && (is_in_tenant || !is_backend) {
+            let detail = "all_tenants requires a backend key for all tenants, and no Messenger-Tenant header.";
+            return Err(Refusal::new(ErrorCode::Forbidden, detail));
+        }
+        let sees_all = self.is_admin || is_backend;
+        let all_threads = new.all_threads.unwrap_or(sees_all);
+        if all_threads && !sees_all {
+            return Err(Refusal::new(ErrorCode::Forbidden, "Only an admin's webhook can receive all threads."));
+        }
+        if !all_threads && self.user.is_none() {
+            return Err(invalid("all_threads", "must be true, because an operator is not a member of any thread"));
+        }
+        if !all_threads && is_backend {
+            return Err(invalid("all_threads", "must be true, because a backend is not a member of any thread"));
+        }
+        Ok(all_threads)
     }
 
     fn origin(&self, path: PostPath, key: Option<&IdempotencyKey>) -> Origin {
@@ -98,6 +149,8 @@ pub struct NewWebhook {
     pub fat: bool,
     /// `None` for everything that the caller may receive.
     pub all_threads: Option<bool>,
+    /// Whether it receives the events of every tenant.
+    pub all_tenants: bool,
 }
 
 impl NewWebhook {
@@ -109,6 +162,10 @@ impl NewWebhook {
         hash.optional(self.version.map(PayloadVersion::as_str));
         hash.integer(u64::from(self.fat));
         hash.integer(self.all_threads.map_or(2, u64::from));
+        // Stored hashes from before this field must stay valid.
+        if self.all_tenants {
+            hash.integer(1);
+        }
         hash.finish()
     }
 }
@@ -170,17 +227,12 @@ impl WebhookManager<'_> {
     /// Creates a webhook. A retry with the same key returns that webhook as it is now.
     ///
     /// # Errors
-    /// A refusal that names a field; [`ErrorCode::Forbidden`] for all threads, unless the caller is an admin;
+    /// A refusal that names a field; [`ErrorCode::Forbidden`] for all threads, unless the caller is an admin or a backend,
+    /// and for all tenants, unless it is a backend outside tenants;
     /// [`ErrorCode::Conflict`] at a limit; the registry's refusal.
     pub async fn create(&self, new: NewWebhook, key: Option<&IdempotencyKey>) -> Result<Replied<Webhook>, Refusal> {
-        let Authority { user, key: api_key, session, is_admin } = self.authority.clone();
-        let all_threads = new.all_threads.unwrap_or(is_admin);
-        if all_threads && !is_admin {
-            return Err(Refusal::new(ErrorCode::Forbidden, "Only an admin's webhook can receive all threads."));
-        }
-        if !all_threads && user.is_none() {
-            return Err(invalid("all_threads", "must be true, because an operator is not a member of any thread"));
-        }
+        let Authority { user, key: api_key, key_owner, session, .. } = self.authority.clone();
+        let all_threads = self.authority.check_reach(&new)?;
         self.check_url(new.url.as_deref())?;
         let (origin, body_hash) = (self.authority.origin(PostPath::Webhooks, key), new.body_hash());
         // A retry derives the same id, which is how it finds the webhook that the first attempt created.
@@ -194,7 +246,7 @@ impl WebhookManager<'_> {
             expires_at: new.url.is_none().then(|| listener::lease_from(self.now)),
             url: new.url,
             description: new.description,
-            events: selection::expand(&new.events, all_threads)?,
+            events: self.expand(&new.events, all_threads)?,
             version: new.version.unwrap_or(PayloadVersion::First),
             next_version: None,
             fat: new.fat,
@@ -209,6 +261,8 @@ impl WebhookManager<'_> {
             slack: None,
             url_revision: None,
             replay: None,
+            all_tenants: new.all_tenants,
+            key_owner,
         };
         let create = CreateWebhook { webhook: Box::new(webhook) };
         let replayed = self.router.run(header(origin, body_hash), create, self.deadline).await?.replayed;
@@ -233,7 +287,7 @@ impl WebhookManager<'_> {
         if url.is_some() && webhook.url.is_none() {
             return Err(invalid("url", "cannot be set on a listener"));
         }
-        let is_owner = webhook.owner == self.authority.user;
+        let is_owner = self.authority.owns(&webhook);
         let is_redirected = url.is_some() && url != webhook.url;
         if is_redirected && !is_owner && self.authority.user.is_some() {
             // The webhook ends with its owner's access, so the new receiver would outlive this admin's.
@@ -262,7 +316,7 @@ impl WebhookManager<'_> {
             id,
             url,
             description,
-            events: selection::expand(&events.unwrap_or_default(), webhook.all_threads)?,
+            events: self.expand(&events.unwrap_or_default(), webhook.all_threads)?,
             version,
             next_version,
             fat,
@@ -298,6 +352,18 @@ impl WebhookManager<'_> {
         Ok(())
     }
 
+    /// The selected event types. A wildcard omits those that the cluster's version cannot store yet.
+    fn expand(&self, selectors: &[EventSelector], all_threads: bool) -> Result<Vec<EventType>, Refusal> {
+        let mut kinds = selection::expand(selectors, all_threads)?;
+        if !self.router.has(Feature::ThreadDeletion) {
+            let is_named = |kind: EventType| selectors.iter().any(|selector| selector.name() == kind.as_str());
+            kinds.retain(|kind| {
+                !matches!(kind, EventType::ThreadDeleted | EventType::ThreadRestored) || is_named(*kind)
+            });
+        }
+        Ok(kinds)
+    }
+
     fn check_url(&self, url: Option<&str>) -> Result<(), Refusal> {
         url.map_or(Ok(()), |url| self.sender.check_url(url)).map_err(|why| invalid("url", why))
     }
@@ -326,4 +392,51 @@ fn invalid(field: &str, complaint: &str) -> Refusal {
 
 fn key_reused(detail: &str) -> Refusal {
     Refusal::new(ErrorCode::IdempotencyKeyReused, detail)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::webhooks::tests::webhook;
+
+    /// A caller with an API key. A backend's key belongs to `ops`.
+    fn caller(name: &str, is_admin: bool) -> Authority {
+        let user = UserId::from_internal(name).unwrap();
+        let key_owner = user.is_backend().then(|| UserId::new("ops").unwrap());
+        Authority { user: Some(user), key: DeviceId::new("key").ok(), key_owner, is_admin, ..Authority::OPERATOR }
+    }
+
+    /// A backend and a bot of one tenant, another tenant's backend, the backend outside tenants, an admin and an operator.
+    fn callers() -> [Authority; 6] {
+        let [backend, bot, foreign, outside] = ["a:ops!", "a:bot", "b:ops!", "ops!"].map(|name| caller(name, false));
+        [backend, bot, foreign, outside, caller("root", true), Authority::OPERATOR]
+    }
+
+    #[test]
+    fn only_an_operator_manages_the_webhook_of_another_tenant() {
+        for (owner, all_tenants, expected) in [
+            ("a:ops!", false, [true, false, false, false, false, true]),
+            ("a:bot", false, [true, true, false, false, false, true]),
+            ("bot", false, [false, false, false, false, true, true]),
+            ("ops!", false, [false, false, false, true, true, true]),
+            ("ops!", true, [false, false, false, true, false, true]),
+        ] {
+            let Authority { user, key_owner, .. } = caller(owner, false);
+            let all_threads = key_owner.is_some();
+            let webhook = Webhook { owner: user, key_owner, all_threads, all_tenants, ..webhook("") };
+            assert_eq!(callers().map(|caller| caller.manages(&webhook)), expected, "{owner} {all_tenants}");
+        }
+    }
+
+    #[test]
+    fn only_a_backend_outside_tenants_creates_a_webhook_for_all_tenants() {
+        let reach = |all_threads, all_tenants| {
+            let (url, description, events) = (None, None, Vec::new());
+            let new = NewWebhook { url, description, events, version: None, fat: false, all_threads, all_tenants };
+            callers().map(|caller| caller.check_reach(&new).ok())
+        };
+        assert_eq!(reach(None, true), [None, None, None, Some(true), None, None]);
+        assert_eq!(reach(None, false), [true, false, true, true, true, true].map(Some));
+        assert_eq!(reach(Some(false), false), [None, Some(false), None, None, Some(false), None]);
+    }
 }

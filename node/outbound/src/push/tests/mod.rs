@@ -159,10 +159,21 @@ pub(super) fn notification(display: Display) -> Notification {
     Notification {
         id: 0x0123_4567_89ab_cdef_0123_4567_89ab_cdef,
         tag: "dGFnIG9mIGEgdGhyZWFkIQ".into(),
+        tenant: None,
         sealed: "{\"type\":\"message\"}".into(),
         fallback: None,
         display,
         badge: Some(3),
         expires: Millis(NOW.0 + 600_000),
     }
+}
+
+#[test]
+fn a_hint_names_a_tenant_only_if_there_is_one() {
+    let hint = |tenant: Option<&str>| {
+        let tenant = tenant.map(|name| messenger_proto::ids::TenantId::new(name).unwrap());
+        serde_json::to_value(super::Hint::of(&Notification { tenant, ..notification(Display::Sound) })).unwrap()
+    };
+    assert_eq!(hint(Some("clinic"))["tenant"], "clinic");
+    assert_eq!(hint(None).get("tenant"), None);
 }

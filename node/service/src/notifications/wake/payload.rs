@@ -28,6 +28,8 @@ struct MessagePayload<'a> {
     kind: &'static str,
     /// Identifies the account, because a browser has one subscription for all of its accounts.
     device_id: &'a DeviceId,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<&'a str>,
     thread_id: ThreadId,
     message_id: MessageId,
     sender_id: &'a UserId,
@@ -65,6 +67,7 @@ impl Addressee<'_> {
         let payload = MessagePayload {
             kind: "message",
             device_id: self.device,
+            tenant: self.user.tenant_name(),
             thread_id: push.thread,
             message_id: found.message,
             sender_id: &found.sender,
@@ -88,6 +91,9 @@ impl Addressee<'_> {
     /// The payload that dismisses the thread's notification, or `None` if the push reports neither a read nor a withdrawal.
     pub(super) fn dismissal(&self, push: &Push) -> Option<Payload> {
         let mut payload = json!({ "device_id": self.device, "thread_id": push.thread, "badge": self.badge });
+        if let Some(tenant) = self.user.tenant_name() {
+            payload["tenant"] = tenant.into();
+        }
         let mut display = Display::Hidden;
         if let Some(withdrawn) = &push.withdrawn {
             payload["type"] = "withdrawn".into();

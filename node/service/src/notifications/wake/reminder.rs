@@ -50,6 +50,9 @@ impl Pushes {
             "sound": !is_quiet,
             "badge": to.badge,
         });
+        if let Some(tenant) = to.user.tenant_name() {
+            payload["tenant"] = tenant.into();
+        }
         if let Some(author) = AuthorView::unless_sender(&message) {
             payload["author"] = json!(author);
         }
@@ -61,6 +64,7 @@ impl Pushes {
             id: job.0,
             // A tag of the reminder instead of its thread, so that it replaces no other notification.
             tag: tag(to.user, to.device, ThreadId(reminder.id.0.to_be_bytes())),
+            tenant: to.user.tenant(),
             fallback: whole.is_some().then(|| short.clone()),
             sealed: whole.unwrap_or(short),
             display: if is_quiet { Display::Quiet } else { Display::Sound },

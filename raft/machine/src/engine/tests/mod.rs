@@ -42,7 +42,7 @@ pub(crate) const GROUP: ThreadId = ThreadId([7; 16]);
 pub(crate) const PAIR: ThreadId = ThreadId([9; 16]);
 
 pub(crate) fn user(name: &str) -> UserId {
-    UserId::new(name).unwrap()
+    UserId::from_internal(name).unwrap()
 }
 
 pub(crate) fn device(name: &str) -> DeviceId {

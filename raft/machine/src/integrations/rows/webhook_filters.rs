@@ -6,7 +6,7 @@
 //! Invariants: the tag and the layout never change; the value only gains fields.
 
 use crate::engine::rows::key::row_key;
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::{Millis, TenantId, UserId};
 use messenger_proto::webhook::{EventType, PayloadVersion, Webhook, WebhookId};
 
 row_key! {
@@ -35,6 +35,7 @@ messenger_proto::wire_struct! {
         5 => versions: Vec<PayloadVersion>,
         /// Set if the webhook is disabled, so that its events are stored as missed.
         60 => kept_since: Option<Millis>,
+        2640 [Tenants] => all_tenants: bool,
     }
 }
 
@@ -54,6 +55,7 @@ impl Filter {
             events: webhook.events.iter().fold(0, |events, kind| events | bit(*kind)),
             versions: [webhook.version].into_iter().chain(next).collect(),
             kept_since,
+            all_tenants: webhook.all_tenants,
         })
     }
 
@@ -61,6 +63,12 @@ impl Filter {
     #[must_use]
     pub fn wants(&self, kind: EventType) -> bool {
         self.events & bit(kind) != 0
+    }
+
+    /// Whether the webhook may receive the events of a tenant. `None` stands for the events outside tenants.
+    #[must_use]
+    pub fn covers(&self, tenant: Option<&TenantId>) -> bool {
+        self.all_tenants || self.owner.as_ref().map_or(tenant.is_none(), |owner| owner.is_in(tenant))
     }
 }
 

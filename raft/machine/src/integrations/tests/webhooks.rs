@@ -19,7 +19,7 @@ use messenger_proto::webhook::{
 pub(crate) const ALL: WebhookId = WebhookId(1);
 const BOT: WebhookId = WebhookId(2);
 
-/// A webhook of all threads, or of one member, that subscribes to every event.
+/// A webhook of all threads, or of one member, that subscribes to every event of version 11.
 pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
     Webhook {
         id,
@@ -28,7 +28,7 @@ pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         all_threads: member.is_none(),
         url: Some("https://example.com/hook".into()),
         description: None,
-        events: Kind::ALL.to_vec(),
+        events: Kind::ALL.iter().copied().filter(|kind| *kind < Kind::ThreadDeleted).collect(),
         version: PayloadVersion::First,
         next_version: None,
         fat: true,
@@ -44,6 +44,8 @@ pub(crate) fn webhook(id: WebhookId, member: Option<&str>) -> Webhook {
         slack: None,
         url_revision: None,
         replay: None,
+        all_tenants: false,
+        key_owner: None,
     }
 }
 

@@ -3,22 +3,26 @@
 //! Owns: which change is which event, and which webhooks receive it.
 //! Must not know: what happens to a delivery afterward.
 //! Invariants: an event is queued in the same write as its change, and not again when the command is repeated. A full queue
-//! drops and counts the event. A webhook of one member receives only what that member's devices may see.
+//! drops and counts the event. A webhook of one member receives only what that member's devices may see. A webhook receives
+//! only the events of its own tenant, unless it is for all tenants.
 
 use super::feed::{self, Feed};
 use super::queue::Queue;
 use super::{recovery, workspace};
 use crate::channels::member_count::hides_members;
+use crate::engine::rows;
 use crate::engine::step::{Step, Stop};
 use crate::integrations::rows::event_sequence::{EventSequenceKey, EventSequenceRow};
 use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey};
+use crate::threads::rows::deleted_member::DeletedMemberKey;
+use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberKey;
 use crate::users::blocks::hidden;
 use messenger_proto::command::{Command, Op};
 use messenger_proto::delivery::{EventId, WebhookEvent};
 use messenger_proto::envelope::are_control;
 use messenger_proto::event::{Event, Subject, ThreadEvent, ThreadEventBody};
-use messenger_proto::ids::{CommandId, Millis, ReportId, ThreadId, UserId};
+use messenger_proto::ids::{CommandId, Millis, ReportId, Rev, ThreadId, UserId};
 use messenger_proto::model::{ReceiptKind, Role};
 use messenger_proto::slot::Slot;
 use messenger_proto::streams::StreamStatus;
@@ -41,16 +45,27 @@ pub(super) fn blank(kind: EventType, at: Millis, sequence: u64) -> WebhookEvent 
         reason: None,
         reaction: None,
         channel: None,
+        tenant: None,
     }
 }
 
-/// The filters that subscribe to an event type.
-pub(super) fn subscribers(step: &Step<'_>, kind: EventType) -> Result<Vec<Filter>, Stop> {
+/// The filters that subscribe to an event's type and cover its tenant. If there are any, the event's tenant is set.
+pub(super) fn subscribers(step: &Step<'_>, event: &mut WebhookEvent) -> Result<Vec<Filter>, Stop> {
     if !step.feeds_webhooks() {
         return Ok(Vec::new());
     }
     let mut filters = step.get(&WebhookFiltersKey)?.unwrap_or_default().filters;
-    filters.retain(|filter| filter.wants(kind));
+    filters.retain(|filter| filter.wants(event.kind));
+    if filters.is_empty() {
+        return Ok(filters);
+    }
+    if let Some(thread) = event.thread {
+        let Some(head) = rows::get_shared(&step.rows, &HeadKey { thread })? else { return Ok(Vec::new()) };
+        event.tenant.clone_from(&head.tenant);
+    } else {
+        event.tenant = event.user.as_ref().and_then(UserId::tenant);
+    }
+    filters.retain(|filter| filter.covers(event.tenant.as_ref()));
     Ok(filters)
 }
 
@@ -70,7 +85,7 @@ pub(crate) fn of_command(step: &mut Step<'_>, command: &Command) -> Result<(), S
                 if let Some(transition) = workspace::transition(&source.body) {
                     workspace::of_channel(step, transition, event.clone(), &hidden_from, command.id)?;
                 }
-                let filters = subscribers(step, event.kind)?;
+                let filters = subscribers(step, &mut event)?;
                 of_thread(step, filters, (thread, event), &hidden_from, command.id)?;
             }
             Event::Profile(profile) if profile.thread.is_none() => {
@@ -94,10 +109,26 @@ pub(crate) fn invoked(step: &mut Step<'_>, bot: &UserId, command: &Command) -> R
     let Some(Event::Thread(source)) = step.events().last() else { return Ok(()) };
     let Some(event) = translate(source, &command.op) else { return Ok(()) };
     let (thread, hidden_from) = (source.thread, source.hidden_from.clone());
-    let mut filters = subscribers(step, EventType::CommandInvoked)?;
+    let mut event = WebhookEvent { kind: EventType::CommandInvoked, ..event };
+    let mut filters = subscribers(step, &mut event)?;
     filters.retain(|filter| filter.owner.as_ref() == Some(bot));
-    let event = WebhookEvent { kind: EventType::CommandInvoked, ..event };
     of_thread(step, filters, (thread, event), &hidden_from, command.id)
+}
+
+/// Queues the deletion, the restoration or the renewed creation of a thread. The shard's stream has no event for these, so the
+/// caller chooses the `sequence`. A member's webhook receives the event only if that member is in the thread now, or is
+/// being restored.
+pub(crate) fn of_lifecycle(
+    step: &mut Step<'_>,
+    kind: EventType,
+    (thread, sequence): (ThreadId, Rev),
+    actor: &UserId,
+    command: CommandId,
+) -> Result<(), Stop> {
+    let mut event =
+        WebhookEvent { thread: Some(thread), actor: Some(actor.clone()), ..blank(kind, step.now, sequence.0) };
+    let filters = subscribers(step, &mut event)?;
+    of_thread(step, filters, (thread, event), &[], command)
 }
 
 /// Queues an event of a user for the webhooks that receive all threads, and for Slack apps.
@@ -108,8 +139,9 @@ pub(crate) fn of_user(
     report: Option<ReportId>,
     command: CommandId,
 ) -> Result<(), Stop> {
+    let mut event = WebhookEvent { user: Some(user.clone()), report, ..blank(kind, step.now, 0) };
     let (mut filters, others): (Vec<_>, Vec<_>) =
-        subscribers(step, kind)?.into_iter().partition(|filter| filter.all_threads);
+        subscribers(step, &mut event)?.into_iter().partition(|filter| filter.all_threads);
     filters.extend(workspace::apps_for_user(step, others, user)?);
     if filters.is_empty() {
         return Ok(());
@@ -117,8 +149,8 @@ pub(crate) fn of_user(
     let key = EventSequenceKey { user: user.clone() };
     let last = step.get(&key)?.unwrap_or_default().last.saturating_add(1);
     step.put(&key, &EventSequenceRow { last });
-    let event = blank(kind, step.now, last.saturating_add(step.shard.ahead));
-    queue(step, &filters, WebhookEvent { user: Some(user.clone()), report, ..event }, Slot::of_user(user), command)
+    event.sequence = last.saturating_add(step.shard.ahead);
+    queue(step, &filters, event, Slot::of_user(user), command)
 }
 
 fn of_thread(
@@ -145,6 +177,11 @@ fn of_thread(
 
 /// Whether a user is in the thread and may see the event. A user who is removed sees the removal.
 pub(super) fn is_witness(step: &Step<'_>, thread: ThreadId, user: &UserId, event: &WebhookEvent) -> Result<bool, Stop> {
+    // The members of a large channel are restored in batches.
+    if event.kind == EventType::ThreadRestored && step.get(&DeletedMemberKey { thread, user: user.clone() })?.is_some()
+    {
+        return Ok(true);
+    }
     let Some(member) = step.get(&MemberKey { thread, user: user.clone() })? else { return Ok(false) };
     let is_own = event.user.as_ref() == Some(user);
     let is_membership = matches!(event.kind, EventType::MemberAdded | EventType::MemberRemoved);
@@ -249,6 +286,9 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
             let (kind, user) = of_update(updated.policy.as_ref())?;
             WebhookEvent { user: user.cloned(), ..about(kind, Some(&updated.by)) }
         }
+        // `thread.deleted` and `thread.restored` stand for these.
+        Body::ParticipantRemoved(removed) if removed.is_deletion => return None,
+        Body::ParticipantAdded(_) if matches!(op, Op::RestoreThread(_) | Op::ContinueThreadDeletion(_)) => return None,
         Body::ParticipantAdded(added) => WebhookEvent {
             user: Some(added.participant.user.clone()),
             ..about(EventType::MemberAdded, Some(&added.by))

@@ -240,7 +240,8 @@ impl Rule for QueueTestEvent {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (webhook, mut queue) = accepting(step, self.webhook)?;
         let first = step.next_message_id(registry_slot(), command.id)?.0;
-        let event = WebhookEvent { id: EventId(first), ..blank(EventType::Test, step.now, 0) };
+        let event =
+            WebhookEvent { id: EventId(first), tenant: webhook.tenant(), ..blank(EventType::Test, step.now, 0) };
         queue.push(step, DeliveryId(first), event.clone(), webhook.version);
         if let Some(version) = webhook.next_version {
             let id = DeliveryId(step.next_message_id(registry_slot(), command.id)?.0);

@@ -2,8 +2,8 @@
 //!
 //! Owns: reading the current message, thread, profile or report of an event.
 //! Must not know: the JSON of a payload.
-//! Invariants: the text and the reactions of a deleted or expired message are never returned. A member's webhook receives
-//! only what that member can currently see.
+//! Invariants: the text and the reactions of a deleted or expired message are never returned, nor is any content of a deleted
+//! thread. A member's webhook receives only what that member can currently see.
 
 use crate::cold;
 use crate::engine::rows;
@@ -36,6 +36,12 @@ pub(super) fn is_present(tables: &dyn Tables, key: MessageKey, now: Millis) -> R
     Ok(!message.meta.deleted && !disappear::is_over(message.expires_at, now))
 }
 
+/// Whether an event belongs to a thread that is now deleted.
+pub(super) fn is_thread_deleted(tables: &dyn Tables, event: &WebhookEvent) -> Result<bool, TableError> {
+    let Some(thread) = event.thread else { return Ok(false) };
+    Ok(rows::get_shared(tables, &HeadKey { thread })?.is_some_and(|head| head.deletion.is_some()))
+}
+
 /// A delivery with its resource, if the webhook's payloads include it.
 pub(super) fn of(
     tables: &dyn Tables,
@@ -47,7 +53,7 @@ pub(super) fn of(
     let mut parcel = Parcel { delivery, message: None, thread: None, profile: None, report: None };
     let event = &parcel.delivery.event;
     let is_receipt = matches!(event.kind, EventType::ReceiptDelivered | EventType::ReceiptRead);
-    if is_receipt || !(webhook.fat || event.kind == EventType::CommandInvoked) {
+    if is_receipt || !(webhook.fat || event.kind == EventType::CommandInvoked) || is_thread_deleted(tables, event)? {
         return Ok(parcel);
     }
     let viewer = webhook.owner.as_ref().filter(|_| !webhook.all_threads);
@@ -69,11 +75,11 @@ pub(super) fn of(
     Ok(parcel)
 }
 
-/// The emoji of a reaction event, unless its message is deleted or has expired.
+/// The emoji of a reaction event, unless its message or thread is deleted, or its message has expired.
 fn emoji(tables: &dyn Tables, event: &WebhookEvent, now: Millis) -> Result<Option<Emoji>, TableError> {
     let is_reaction = matches!(event.kind, EventType::ReactionAdded | EventType::ReactionRemoved);
     let (true, Some(thread), Some(subject)) = (is_reaction, event.thread, &event.message) else { return Ok(None) };
-    if !is_present(tables, MessageKey { thread, seq: subject.seq }, now)? {
+    if !is_present(tables, MessageKey { thread, seq: subject.seq }, now)? || is_thread_deleted(tables, event)? {
         return Ok(None);
     }
     let Some(seq) = event.reaction else { return Ok(event.emoji.clone()) };

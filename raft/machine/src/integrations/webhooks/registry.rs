@@ -20,17 +20,19 @@ use crate::integrations::rows::webhook_filters::{Filter, WebhookFiltersKey, Webh
 use bytes::Bytes;
 use messenger_proto::command::Command;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{CommandId, Millis};
+use messenger_proto::ids::{CommandId, Millis, TenantId};
 use messenger_proto::job::{JobKind, JobSubject, NewJob, WebhooksSubject};
 use messenger_proto::webhook::{
-    ChangeWebhook, CopyWebhooks, CreateWebhook, DESCRIPTION_MAX, DeleteWebhook, Disabled, Notices, OWNER_WEBHOOKS_MAX,
-    PreviousSecret, ROTATION_MS, Registry, ReplayEvents, RequestedReplay, SECRET_MAX, ScheduleWebhookCheck, URL_MAX,
-    WEBHOOK_CHECK, WEBHOOK_SYNC, WEBHOOKS_MAX, Webhook, WebhooksQuery,
+    ALL_TENANTS_WEBHOOKS_MAX, ChangeWebhook, CopyWebhooks, CreateWebhook, DESCRIPTION_MAX, DeleteWebhook, Disabled,
+    Notices, OWNER_WEBHOOKS_MAX, PreviousSecret, ROTATION_MS, Registry, ReplayEvents, RequestedReplay, SECRET_MAX,
+    ScheduleWebhookCheck, TENANT_WEBHOOKS_MAX, URL_MAX, WEBHOOK_CHECK, WEBHOOK_SYNC, WEBHOOKS_MAX, Webhook,
+    WebhooksQuery,
 };
 
 /// The jobs of the registry run one at a time, so one of two has not started and will see the current state.
 const JOBS_MAX: u32 = 2;
-/// The last places in the registry are reserved for webhooks of all threads, so that bots cannot exclude admins.
+/// The last places in the registry are reserved for webhooks of all threads outside tenants, so that neither bots nor tenants can
+/// exclude admins.
 const RESERVED: usize = 20;
 
 pub(super) fn load(tables: &dyn Tables) -> Result<Registry, TableError> {
@@ -120,6 +122,18 @@ pub(super) fn validate(webhook: &Webhook) -> Result<(), Stop> {
     Ok(())
 }
 
+/// Rejects another webhook in a tenant that has reached its limit, or if all tenants together have reached theirs.
+fn check_tenant_limits(registry: &Registry, tenant: &TenantId) -> Result<(), Stop> {
+    let tenants = || registry.webhooks.iter().filter_map(Webhook::tenant);
+    if tenants().filter(|other| other == tenant).count() >= TENANT_WEBHOOKS_MAX {
+        return refuse(ErrorCode::Conflict, &format!("the tenant already has {TENANT_WEBHOOKS_MAX} webhooks"));
+    }
+    if tenants().count() >= ALL_TENANTS_WEBHOOKS_MAX {
+        return refuse(ErrorCode::Conflict, "the cluster has no capacity for another webhook of a single tenant");
+    }
+    Ok(())
+}
+
 /// Adds a webhook whose id is not in the registry.
 pub(super) fn add(
     step: &mut Step<'_>,
@@ -127,7 +141,11 @@ pub(super) fn add(
     new: &Webhook,
     command: CommandId,
 ) -> Result<Outcome, Stop> {
-    let most = if new.all_threads { WEBHOOKS_MAX } else { WEBHOOKS_MAX - RESERVED };
+    let tenant = new.tenant();
+    if let Some(tenant) = &tenant {
+        check_tenant_limits(&registry, tenant)?;
+    }
+    let most = if new.all_threads && tenant.is_none() { WEBHOOKS_MAX } else { WEBHOOKS_MAX - RESERVED };
     if registry.webhooks.len() >= most {
         return refuse(ErrorCode::Conflict, &format!("the cluster already has {most} or more webhooks"));
     }

@@ -3,9 +3,10 @@
 //! Owns: where a delivery's last response is stored.
 //! Must not know: the status of a delivery.
 //! Invariants: an endpoint may echo its request, so the response to an event about a message is stored beside that message and
-//! is deleted with it. The response to an event about a user is not stored. Any other is stored in its delivery.
+//! is deleted with it. The response to an event about a user is not stored. Any other is stored in its delivery. No response
+//! about a deleted thread is returned.
 
-use super::parcels::is_present;
+use super::parcels::{is_present, is_thread_deleted};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::rows::of_message::of_message;
@@ -74,6 +75,9 @@ pub(super) fn attach(
     mut delivery: Delivery,
     now: Millis,
 ) -> Result<Delivery, TableError> {
+    if delivery.response.is_some() && is_thread_deleted(tables, &delivery.event)? {
+        delivery.response = None;
+    }
     if let Some(key) = key_of(webhook, &delivery)
         && delivery.response.take().is_some()
         && has_text(tables, &key, now)?

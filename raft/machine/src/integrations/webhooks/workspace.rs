@@ -63,7 +63,7 @@ pub(super) fn of_channel(
     hidden_from: &[UserId],
     command: CommandId,
 ) -> Result<(), Stop> {
-    let apps = apps(step, subscribers(step, event.kind)?)?;
+    let apps = apps(step, subscribers(step, &mut event)?)?;
     let Some(thread) = event.thread.filter(|_| !apps.is_empty()) else { return Ok(()) };
     let Some(row) = step.get(&ThreadKey { thread })? else { return Ok(()) };
     if !step.head(thread)?.readable {

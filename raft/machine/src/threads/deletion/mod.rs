@@ -30,11 +30,12 @@ use crate::engine::rule::{Lookup, Rule};
 use crate::engine::step::{Step, Stop, refuse};
 use crate::engine::tables::{Direction, Tables};
 use crate::engine::{jobs, outbox};
+use crate::integrations::webhooks::events::of_lifecycle;
 use crate::moderation::user_holds;
 use bytes::Bytes;
 use messenger_proto::command::{AddParticipants, Command, CreateThread, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{CommandId, Millis, ThreadId, UserId};
+use messenger_proto::ids::{CommandId, Millis, Rev, ThreadId, UserId};
 use messenger_proto::job::NewJob;
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::model::{Role, ThreadKind};
@@ -43,6 +44,7 @@ use messenger_proto::thread_deletion::{
     ContinueThreadDeletion, DeleteThread, DeletedThread, DeletedThreads, DeletedThreadsQuery, RESTORABLE_MS,
     RestoreThread, THREAD_DELETION, ThreadDeletionQuery, ThreadDeletionState, UserHoldQuery, UserHoldState,
 };
+use messenger_proto::webhook::EventType;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -67,6 +69,11 @@ fn set_deletion(step: &mut Step<'_>, thread: ThreadId, deletion: Option<Deletion
     let head = step.head(thread)?;
     step.put(&HeadKey { thread }, &HeadRow { deletion: deletion.map(Arc::new), ..head });
     Ok(())
+}
+
+/// The revision of the first removal or return. Webhooks do not receive that event, so their own event takes its number.
+fn next_rev(step: &Step<'_>, thread: ThreadId) -> Result<Rev, Stop> {
+    Ok(Rev(step.head(thread)?.rev.0.saturating_add(1)))
 }
 
 /// Replies once the members' shards have received the changes so far.
@@ -108,6 +115,8 @@ impl Rule for DeleteThread {
                 set_deletion(step, thread, Some(Deletion { by, at, erase_at, blanked_to: None, is_erased: false }))?;
                 step.put(&DeletedThreadKey { thread }, &Nothing {});
                 directory::remove(step, thread, &row);
+                let sequence = next_rev(step, thread)?;
+                of_lifecycle(step, EventType::ThreadDeleted, (thread, sequence), &self.actor, command.id)?;
                 let due = if members::remove(step, thread, &self.actor)? { at } else { erase_at };
                 schedule(step, thread, due, command.id)?;
             }
@@ -131,9 +140,11 @@ impl Rule for RestoreThread {
                 set_deletion(step, thread, None)?;
                 step.delete(&DeletedThreadKey { thread });
                 directory::insert(step, thread, &rows::expect(&step.rows, &ThreadKey { thread })?);
+                let sequence = next_rev(step, thread)?;
                 if members::restore(step, thread, Some(&self.actor))? {
                     schedule(step, thread, step.now, command.id)?;
                 }
+                of_lifecycle(step, EventType::ThreadRestored, (thread, sequence), &self.actor, command.id)?;
             }
         }
         when_indexed(step, thread)
@@ -186,13 +197,14 @@ fn erase_unless_held(
 
 /// Creates a thread under the id of a deleted one of the same kind. Only ids that are derived from a pair or from the application's
 /// own id can recur.
-pub(super) fn reuse(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, Stop> {
+pub(super) fn reuse(step: &mut Step<'_>, op: &CreateThread, command: CommandId) -> Result<Outcome, Stop> {
     let (thread, mut head) = (op.thread, step.head(op.thread)?);
     let is_erased = head.deletion.take().is_some_and(|deletion| deletion.is_erased);
     if !is_erased || (op.managed.is_none() && op.kind != ThreadKind::OneToOne) {
         return refuse(ErrorCode::Conflict, "the thread was deleted; restore it, or wait until it has been erased");
     }
     let members = creation::first_members(op)?;
+    let sequence = head.rev;
     crate::tenants::adopt_thread(step, (thread, &mut head), &op.creator);
     thread_policy::created(step, (thread, &mut head), &op.creator, op.metadata.as_ref())?;
     step.put(&HeadKey { thread }, &head);
@@ -217,6 +229,7 @@ pub(super) fn reuse(step: &mut Step<'_>, op: &CreateThread) -> Result<Outcome, S
         let (actor, users, requests) = (op.creator.clone(), vec![user.clone()], op.requests.clone());
         membership::enroll(step, &AddParticipants { thread, actor, users, requests, shares_history: false }, role)?;
     }
+    of_lifecycle(step, EventType::ThreadCreated, (thread, sequence), &op.creator, command)?;
     let view = View::open(&step.rows, thread, &op.creator)?;
     Ok(super::answer(view.thread()?, true, view.head.seq, &[]))
 }

@@ -23,6 +23,8 @@ const OFFERED: Record<Exclude<EventType, `${string}*`>, true> = {
   "reaction.removed": true,
   "thread.created": true,
   "thread.updated": true,
+  "thread.deleted": true,
+  "thread.restored": true,
   "member.added": true,
   "member.removed": true,
   "member.updated": true,

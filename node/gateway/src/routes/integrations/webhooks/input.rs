@@ -173,9 +173,12 @@ request! {
         /// `thin`, the default, sends ids only. `fat` also sends the resource.
         payload: Option<IsFat>,
         description: Option<Bounded<DESCRIPTION_MAX>>,
-        /// Whether the webhook receives all threads and users, which requires the admin role. The default is true for
-        /// admins. If false, it receives the threads that its owner is in.
+        /// Whether the webhook receives all threads and users, which requires the admin role or a backend key. The
+        /// default is true for those callers. If false, it receives the threads that its owner is in.
         all_threads: Option<bool>,
+        /// Whether the webhook receives the events of every tenant, and those outside tenants. Requires a backend key for all
+        /// tenants, and no `Messenger-Tenant` header. The default is false.
+        all_tenants: Option<bool>,
     }
 }
 
@@ -259,7 +262,7 @@ pub fn key(headers: &HeaderMap) -> Result<Option<IdempotencyKey>, ApiError> {
 pub fn new_webhook(body: &[u8]) -> Result<NewWebhook, ApiError> {
     let mut object = Object::parse(body)?;
     let has_url = object.has("url");
-    let (url, listener, events, version, payload, description, all_threads) = Creation::parts(&mut object);
+    let (url, listener, events, version, payload, description, all_threads, all_tenants) = Creation::parts(&mut object);
     match (has_url, listener == Some(Some(true))) {
         (false, false) => object.complain("url", "is required unless listener is true"),
         (true, true) => object.complain("url", "must not be given for a listener"),
@@ -272,6 +275,7 @@ pub fn new_webhook(body: &[u8]) -> Result<NewWebhook, ApiError> {
         version: version.flatten().map(|ApiVersion(version)| version),
         fat: payload.flatten().is_some_and(|IsFat(fat)| fat),
         all_threads: all_threads.flatten(),
+        all_tenants: all_tenants.flatten().unwrap_or(false),
     });
     object.finish_with(new)
 }

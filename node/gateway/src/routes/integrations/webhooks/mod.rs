@@ -39,8 +39,8 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, create),
         id: "createWebhook",
         summary: "Create a webhook",
-        about: "Requires an admin's token with both chat scopes, or an API key with the `webhooks` scope. The response \
-            contains the signing secret, which cannot be retrieved later.",
+        about: "Requires an admin's token with both chat scopes, or an API key with the `webhooks` or `backend` scope. \
+            The response contains the signing secret, which cannot be retrieved later.",
         key: Key::Honoured,
         body: body::<input::Creation>(
             || json!({ "url": "https://crm.example.com/hooks", "events": ["message.created"], "payload": "fat" }),
@@ -54,7 +54,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, list),
         id: "listWebhooks",
         summary: "List webhooks",
-        about: "Admins get all webhooks of the cluster. Other callers get their own.",
+        about: "Admins get the webhooks outside tenants, and a backend key those of its tenant. Other callers get their own.",
         successes: &[success::<WebhookList>(200, "The webhooks and the state of their queues.")],
         errors: &[E::Forbidden],
         ..READS

@@ -10,7 +10,7 @@ use messenger_integrations::webhooks::management::{ListenerRequest, LoggedDelive
 use messenger_outbound::webhooks::signing::secret_text;
 use messenger_proto::delivery::{Attempt, DeadReason, DeliveryId};
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::{Millis, UserId};
+use messenger_proto::ids::{Millis, TenantId, UserId};
 use messenger_proto::webhook::{EventType, PayloadVersion, Webhook, WebhookId};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -33,6 +33,12 @@ pub struct WebhookView {
     payload: &'static str,
     /// Whether the webhook receives all threads and users, or only the threads that its owner is in.
     all_threads: bool,
+    /// Present and true if the webhook receives the events of every tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    all_tenants: Option<bool>,
+    /// The tenant whose events the webhook receives. Absent outside tenants.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tenant: Option<TenantId>,
     /// Null if an operator created the webhook.
     owner_id: Option<UserId>,
     enabled: bool,
@@ -57,6 +63,7 @@ impl WebhookView {
     /// The settings alone.
     #[must_use]
     pub fn of(webhook: Webhook, now: Millis) -> Self {
+        let tenant = webhook.tenant();
         let previous_until = webhook.previous_secret.map(|previous| previous.until);
         Self {
             id: webhook.id.to_string(),
@@ -67,6 +74,8 @@ impl WebhookView {
             next_api_version: webhook.next_version.map(PayloadVersion::as_str),
             payload: if webhook.fat { "fat" } else { "thin" },
             all_threads: webhook.all_threads,
+            all_tenants: webhook.all_tenants.then_some(true),
+            tenant,
             owner_id: webhook.owner,
             enabled: webhook.disabled.is_none(),
             disabled_reason: webhook.disabled.map(|disabled| disabled.reason.as_str()),
