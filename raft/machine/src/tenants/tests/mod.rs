@@ -6,3 +6,4 @@ mod fixtures;
 mod indexes;
 mod isolation;
 mod moderation;
+mod webhooks;
