@@ -65,7 +65,7 @@ async fn list(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<R
     // No id has a slash.
     let place = |text: &str| {
         let (user, device) = text.split_once('/')?;
-        Some(ApiKeyPlace { user: user.parse().ok()?, device: device.parse().ok()? })
+        Some(ApiKeyPlace { user: UserId::from_internal(user).ok()?, device: device.parse().ok()? })
     };
     let ask = |after: Option<&str>, limit| {
         let after = match after {
@@ -86,7 +86,7 @@ async fn list(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<R
 fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewApiKey, ApiError> {
     let ApiKeyRequest { name, scopes, networks, seconds, .. } = asked;
     let mut errors = Vec::new();
-    if user.is_none() {
+    if user.as_ref().is_none_or(UserId::is_backend) {
         errors.push(FieldError::new("user", "must be a username or a user id"));
     }
     let name = name.and_then(|name| tidy(&name));
@@ -98,8 +98,11 @@ fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewAp
     if scopes.is_empty() || scopes.iter().any(|scope| KeyScope::parse(scope).is_none()) {
         errors.push(FieldError::new(
             "scopes",
-            "must be one or more of chat.read, chat.write, act, webhooks, moderation, system, scim",
+            "must be one or more of chat.read, chat.write, act, webhooks, moderation, system, scim, backend",
         ));
+    }
+    if known.contains(&KeyScope::Scim) && user.as_ref().is_some_and(|user| !user.is_in(None)) {
+        errors.push(FieldError::new("scopes", "must not include scim for a user of a tenant"));
     }
     let parsed: Result<Vec<Network>, _> = networks.iter().map(|network| network.parse()).collect();
     if parsed.is_err() || networks.len() > API_KEY_NETWORKS_MAX {
@@ -128,7 +131,7 @@ async fn create(
 ) -> Result<Response, Problem> {
     let asked = body(request)?;
     let user = match &asked.user_id {
-        Some(id) => id.parse().ok(),
+        Some(id) => UserId::from_internal(id).ok(),
         None => meant(&context, &asked.user).await?,
     };
     let display_name = asked.display_name.clone();
@@ -148,7 +151,7 @@ async fn revoke(
     params: RawPathParams,
 ) -> Result<Response, Problem> {
     let part = |name: &str| params.iter().find(|(param, _)| *param == name).map_or("", |(_, text)| text);
-    let user: UserId = part("user_id").parse().map_err(|_| ApiError::field("user_id", "must be a user id"))?;
+    let user = UserId::from_internal(part("user_id")).map_err(|_| ApiError::field("user_id", "must be a user id"))?;
     let device: DeviceId =
         part("device_id").parse().map_err(|_| ApiError::field("device_id", "must be a device id"))?;
     let (ways, key) = ((&context.router, &context.revocations), (user.clone(), device.clone()));

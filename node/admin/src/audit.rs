@@ -49,7 +49,7 @@ fn short(max: usize) -> impl FnOnce(&str) -> Option<String> {
 
 /// Whose records are wanted. An id is enough where nobody can say whose name it is: the log is there to be read then, too.
 async fn whose(context: &AdminContext, text: &str) -> Result<UserId, Problem> {
-    match (meant(context, text).await, text.parse().ok()) {
+    match (meant(context, text).await, UserId::from_internal(text).ok()) {
         (Ok(Some(user)), _) | (_, Some(user)) => Ok(user),
         (Err(problem), None) => Err(problem),
         (Ok(None), None) => {

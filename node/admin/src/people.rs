@@ -36,7 +36,7 @@ const NAME_MAX: usize = 1_024;
 /// All whom a name may mean, the one it does mean first.
 pub(super) async fn candidates(context: &AdminContext, name: &str) -> Result<Vec<UserId>, Problem> {
     let mut found = Vec::new();
-    if let Ok(id) = name.trim().parse::<UserId>() {
+    if let Ok(id) = UserId::from_internal(name.trim()) {
         let suspended = state_of(context, &id).await?;
         if suspended.since.is_some() || !suspended.devices.is_empty() || is_known(context, &id).await? {
             found.push(id);
@@ -50,7 +50,7 @@ pub(super) async fn candidates(context: &AdminContext, name: &str) -> Result<Vec
 
 /// Who is meant; where nobody is known, perhaps the user who is to have the id.
 pub(super) async fn meant(context: &AdminContext, name: &str) -> Result<Option<UserId>, Problem> {
-    Ok(candidates(context, name).await?.into_iter().next().or_else(|| name.trim().parse().ok()))
+    Ok(candidates(context, name).await?.into_iter().next().or_else(|| UserId::from_internal(name.trim()).ok()))
 }
 
 fn row(user: &UserId, known: &AccountAnswer) -> PersonRow {
@@ -76,7 +76,7 @@ async fn rows(context: &AdminContext, users: &[UserId]) -> Vec<Result<PersonRow,
 }
 
 fn ids(text: &str) -> Option<Vec<UserId>> {
-    let ids: Vec<UserId> = text.split(',').map(str::parse).collect::<Result<_, _>>().ok()?;
+    let ids: Vec<UserId> = text.split(',').map(UserId::from_internal).collect::<Result<_, _>>().ok()?;
     (ids.len() <= PROFILES_MAX).then_some(ids)
 }
 

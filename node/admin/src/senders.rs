@@ -67,7 +67,7 @@ fn sum(answers: impl IntoIterator<Item = SenderCounts>) -> BTreeMap<UserId, Send
 /// `GET /admin/senders`
 pub(super) async fn top(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<Response, Problem> {
     let mut asked = Asked::of(&uri)?;
-    let user = asked.id("user");
+    let user = asked.take("user", "must be a single id", |text| UserId::from_internal(text).ok());
     let order = asked.take("by", "must be one of sends, recipients, new_threads, refused", SendersOrder::parse);
     let limit = asked.page_size();
     asked.finish()?;

@@ -22,6 +22,7 @@ use messenger_base::operator_api::{
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_proto::accounts::ServerRole;
+use messenger_proto::ids::UserId;
 use messenger_service::organization::groups::{GroupFilter, GroupSource, GroupUpdate, Groups, NewGroup, UserGroup};
 use std::str::FromStr;
 
@@ -172,7 +173,7 @@ async fn change_members(
     }
     let (mut add, mut remove) = (Vec::new(), Vec::new());
     for name in &change.add {
-        let user = people::candidates(&context, name).await?.into_iter().next();
+        let user = people::candidates(&context, name).await?.into_iter().find(UserId::is_plain);
         add.push(user.ok_or_else(|| ApiError::field("add", format!("has an unknown user, {name}")))?);
     }
     for name in &change.remove {

@@ -105,7 +105,15 @@ pub(super) fn param<T: FromStr>(params: &RawPathParams, name: &str) -> Result<Op
     read.map_err(|_| ApiError::field(name, "must be an id").into())
 }
 
-pub(super) fn user_of(params: &RawPathParams) -> Result<UserId, Problem> {
+/// The path's user, who may belong to a tenant.
+fn user_of(params: &RawPathParams) -> Result<UserId, Problem> {
+    let text: String = param(params, "user_id")?.unwrap_or_default();
+    let user = UserId::from_internal(&text).ok().filter(|user| !user.is_backend());
+    user.ok_or_else(|| ApiError::field("user_id", "must be an id").into())
+}
+
+/// The path's user in an operation on accounts, which exist only outside tenants.
+pub(super) fn plain_user_of(params: &RawPathParams) -> Result<UserId, Problem> {
     param(params, "user_id")?.ok_or_else(|| ApiError::internal("the route has no user id").into())
 }
 

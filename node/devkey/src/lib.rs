@@ -81,7 +81,7 @@ impl DevKey {
     /// # Errors
     /// [`MintError::Sign`] when the signer refuses.
     pub fn mint(&self, grant: &Grant) -> Result<String, MintError> {
-        self.mint_as(grant.user.as_str(), grant)
+        self.mint_as(grant.user.local(), grant)
     }
 
     /// The user that a subject is, by the file of the key.

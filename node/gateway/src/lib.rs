@@ -22,7 +22,7 @@ pub use middleware::edge::HEADERS_MAX;
 pub use middleware::held::TakeLimits;
 pub use middleware::in_flight::InFlightLimits;
 pub use middleware::limited::peer_of;
-pub use middleware::programs::ACTS_FOR;
+pub use middleware::programs::{ACTS_FOR, ACTS_IN};
 pub use parse::extract::bearer_of;
 pub use routes::pages::Pages;
 

@@ -35,6 +35,8 @@ crate::wire_struct! {
         14 [AuditSearch] => actions: Vec<String>,
         /// Read only the log of rejected writes, or only the other.
         15 [AuditSearch] => refused: Option<bool>,
+        /// Skip the records whose user or target belongs to a tenant.
+        2610 [Tenants] => omits_tenants: bool,
     }
 }
 

@@ -9,7 +9,7 @@ use crate::accounts::body;
 use crate::answer::{Problem, json, with_detail};
 use crate::auth::{Named, name_of};
 use crate::routes::Route;
-use crate::users::{user_of, with_owner};
+use crate::users::{plain_user_of, with_owner};
 use axum::Json;
 use axum::extract::{FromRequest, RawPathParams, Request, State};
 use axum::response::{IntoResponse, Response};
@@ -129,14 +129,14 @@ fn repairs<'a>(context: &'a AdminContext, record: &'a (dyn Fn(Target) + Sync)) -
 
 /// `GET /admin/users/{id}/links`
 async fn links(State(context): Context, params: RawPathParams) -> Result<Response, Problem> {
-    let user = user_of(&params)?;
+    let user = plain_user_of(&params)?;
     let found = repairs(&context, &drop::<Target>)?.links(&user).await?;
     json(&with_owner(&context, &user, found).await?)
 }
 
 /// `POST /admin/users/{id}/rename`
 async fn rename(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, RENAME, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, RENAME, &request));
     let request: RenameRequest = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = Box::pin(repairs(&context, &record)?.rename(&changes.user, &request)).await;
@@ -145,7 +145,7 @@ async fn rename(State(context): Context, _: Named, path: RawPathParams, request:
 
 /// `POST /admin/users/{id}/detach`
 async fn detach(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, DETACH, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, DETACH, &request));
     let request: DetachRequest = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = Box::pin(repairs(&context, &record)?.detach(&changes.user, &request)).await;
@@ -154,7 +154,7 @@ async fn detach(State(context): Context, _: Named, path: RawPathParams, request:
 
 /// `POST /admin/users/{id}/relink`
 async fn relink(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, RELINK, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, RELINK, &request));
     let request: RelinkRequest = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = Box::pin(repairs(&context, &record)?.relink(&changes.user, &request)).await;
@@ -168,12 +168,12 @@ async fn pending(State(context): Context) -> Result<Response, Problem> {
 
 /// `GET /admin/users/{id}/access`
 async fn access(State(context): Context, params: RawPathParams) -> Result<Response, Problem> {
-    json(&repairs(&context, &drop::<Target>)?.access(&user_of(&params)?).await?)
+    json(&repairs(&context, &drop::<Target>)?.access(&plain_user_of(&params)?).await?)
 }
 
 /// `POST /admin/users/{id}/access/keep`
 async fn keep(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, KEEP, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, KEEP, &request));
     let request: ReviewRequest = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = repairs(&context, &record)?.keep(&changes.user, request.change_id).await;
@@ -182,7 +182,7 @@ async fn keep(State(context): Context, _: Named, path: RawPathParams, request: R
 
 /// `POST /admin/users/{id}/access/undo`
 async fn undo(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, UNDO, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, UNDO, &request));
     let request: ReviewRequest = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = repairs(&context, &record)?.undo(&changes.user, request.change_id).await;
@@ -196,7 +196,7 @@ async fn link_requests(State(context): Context) -> Result<Response, Problem> {
 
 /// `POST /admin/users/{id}/link-decisions`
 async fn decide(State(context): Context, _: Named, path: RawPathParams, request: Request) -> Result<Response, Problem> {
-    let changes = Changes::new(user_of(&path)?, recorder(&context, DECIDE, &request));
+    let changes = Changes::new(plain_user_of(&path)?, recorder(&context, DECIDE, &request));
     let decision: LinkDecision = body(Json::from_request(request, &()).await)?;
     let record = |target: Target| changes.add(target);
     let result = Box::pin(repairs(&context, &record)?.decide(&changes.user, &decision)).await;

@@ -18,7 +18,7 @@ use messenger_base::api::peer::PeerAddress;
 use messenger_base::api::trace::TraceId;
 use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{MessageId, NodeId, ReportId, ShardId, ThreadId};
+use messenger_proto::ids::{MessageId, NodeId, ReportId, ShardId, ThreadId, UserId};
 use messenger_proto::moderation::DeletedMessage;
 use messenger_proto::user_groups::GroupId;
 use messenger_service::moderation::audit::{Audit, Ending, Kind, Payload, Record, Target};
@@ -139,7 +139,8 @@ impl Gathered {
     }
 }
 
-/// The ids that stand in a path where its route names them; those that are none are left out.
+/// The ids that stand in a path where its route names them; those that are none are left out. A user id is read in its internal
+/// form, which operators use.
 #[must_use]
 pub fn target_of(route: &str, path: &str) -> Target {
     let mut target = Target::default();
@@ -147,7 +148,7 @@ pub fn target_of(route: &str, path: &str) -> Target {
         match name {
             "{thread_id}" => target.thread = part.parse().ok(),
             "{message_id}" => target.message = part.parse().ok(),
-            "{user_id}" => target.user = part.parse().ok(),
+            "{user_id}" => target.user = UserId::from_internal(part).ok(),
             "{device_id}" | "{incoming_webhook_id}" => target.device = part.parse().ok(),
             "{node_id}" => target.node = part.parse().ok().map(NodeId),
             "{webhook_id}" => target.webhook = part.parse().ok(),
@@ -210,6 +211,10 @@ impl Audited {
         };
         let thread = target.thread.or(self.parts.thread.get().copied());
         let described = self.parts.described.get().cloned().unwrap_or_default();
+        // A client's path has a local id.
+        let caller = self.parts.identity.get().map(|who| &who.user);
+        let named = target.user.as_ref().filter(|user| user.is_plain());
+        let named = named.map(|user| caller.map_or_else(|| user.clone(), |caller| caller.peer(&user.local_id())));
         let record = Record {
             at: self.state.now(),
             kind: Kind::Request,
@@ -223,7 +228,7 @@ impl Audited {
             target: Target {
                 thread: thread.or(created.thread).or(described.thread),
                 message: target.message.or(told.message),
-                user: target.user.or(described.user),
+                user: named.or(described.user),
                 device: target.device.or(described.device),
                 detail: described.detail.or(target.detail),
                 report: told.report.or(described.report),
@@ -277,7 +282,6 @@ impl GatewayState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use messenger_proto::ids::UserId;
 
     #[test]
     fn ids_are_taken_out_of_a_path_and_nothing_else() {

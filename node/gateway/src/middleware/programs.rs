@@ -22,6 +22,7 @@ pub const ACTS_FOR: &str = "Messenger-User";
 static ACTS_FOR_NAME: HeaderName = HeaderName::from_static("messenger-user");
 
 /// Names the tenant that a backend key for all tenants acts in.
+pub const ACTS_IN: &str = "Messenger-Tenant";
 static TENANT_NAME: HeaderName = HeaderName::from_static("messenger-tenant");
 
 /// Whether an admitted caller also needs `chat.read` or `chat.write`.

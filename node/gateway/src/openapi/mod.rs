@@ -162,7 +162,10 @@ const ABOUT: &str = "The API for the threads, messages and receipts of a Messeng
     applied. After a 5xx response or a timeout, the outcome is unknown unless the error's `code` indicates otherwise; \
     retry with the same keys. Errors are problem documents (RFC 9457); see `ErrorCode` for the meaning of each code. \
     Every path that supports GET also supports HEAD. Responses to OPTIONS, and 405 responses to unsupported methods, \
-    list the supported methods in `Allow`.";
+    list the supported methods in `Allow`. An API key with the `act` or `backend` scope can act for another user of \
+    its tenant by sending that user's id in the `Messenger-User` header. A `backend` key whose owner has no tenant \
+    selects one with the `Messenger-Tenant` header. Every user id in a request or response refers to the request's \
+    tenant.";
 
 /// What a token says, and how long it is good.
 const TOKEN: &str = "`sub` is the user id, `did` is the device id, and `scope` contains `chat.read`, `chat.write` or \

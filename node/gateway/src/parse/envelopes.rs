@@ -19,7 +19,7 @@ use messenger_base::api::view::{Ciphertext, KindView};
 use messenger_proto::edit_history::EDIT_REASON_MAX;
 use messenger_proto::envelope::{Envelope, EnvelopeKind, Envelopes, KindName, KindNumber};
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{DeviceId, RegistrationId, UserId};
+use messenger_proto::ids::{DeviceId, LocalUserId, RegistrationId, UserId};
 use messenger_proto::limits::{
     CIPHERTEXT_MAX, ENVELOPE_KIND_MAX, ENVELOPE_KIND_NAME_MAX, ENVELOPES_BYTES_MAX, ENVELOPES_MAX,
 };
@@ -175,10 +175,15 @@ impl FromJson for EditReason {
 
 impl MessageChange {
     /// The update that a valid body describes.
-    pub(crate) fn into_update(self, allow_mismatch: bool, if_match: Option<Precondition>) -> MessageUpdate {
+    pub(crate) fn into_update(
+        self,
+        editor: &UserId,
+        allow_mismatch: bool,
+        if_match: Option<Precondition>,
+    ) -> MessageUpdate {
         let content = Content::of((self.content, self.card), self.ciphertext, self.envelopes, self.device_list_version);
         let reason = self.edit_reason.map(|EditReason(reason)| reason);
-        let edit = content.map(|content| (content.sealed(allow_mismatch), reason));
+        let edit = content.map(|content| (content.sealed(editor, allow_mismatch), reason));
         MessageUpdate { edit, metadata: self.metadata.metadata(), if_match }
     }
 }
@@ -193,7 +198,7 @@ request! {
     /// The ciphertext for one device.
     #[schemars(rename = "Envelope")]
     struct NewEnvelope {
-        user_id: UserId,
+        user_id: LocalUserId,
         device_id: DeviceId,
         registration_id: Option<RegistrationId>,
         #[schemars(with = "Option<KindView>")]
@@ -208,7 +213,7 @@ request! {
 #[schemars(rename = "Envelopes")]
 pub(crate) struct EnvelopeList(#[schemars(with = "List<NewEnvelope, 0, ENVELOPES_MAX>")] Vec<Envelope>);
 
-/// What a message says.
+/// What a message says. The ids in its envelopes have no tenant until [`Self::sealed`] resolves them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Content {
     /// Text for a server-readable thread.
@@ -299,8 +304,11 @@ impl Content {
         }
     }
 
-    /// As commands carry it.
-    pub(crate) fn sealed(self, allow_mismatch: bool) -> messenger_service::messages::Sealed {
+    /// Converts it to the form that commands carry, with envelopes for users of the sender's tenant.
+    pub(crate) fn sealed(mut self, sender: &UserId, allow_mismatch: bool) -> messenger_service::messages::Sealed {
+        if let Self::Sealed(envelopes) | Self::Listed { envelopes, .. } = &mut self {
+            resolve(sender, envelopes.iter_mut().map(|envelope| &mut envelope.user));
+        }
         let (ciphertext, envelopes) = match self {
             Self::Text(text) => return messenger_service::messages::Sealed::text(text),
             Self::Card { text, card } => {
@@ -316,6 +324,15 @@ impl Content {
             }
         };
         messenger_service::messages::Sealed { ciphertext, envelopes, readable: false, card: None, slack_source: None }
+    }
+}
+
+/// Adds the sender's tenant to ids that were parsed without one. This preserves their order.
+pub(super) fn resolve<'a>(sender: &UserId, users: impl Iterator<Item = &'a mut UserId>) {
+    if sender.tenant_name().is_some() {
+        for user in users {
+            *user = sender.peer(&user.local_id());
+        }
     }
 }
 
@@ -353,8 +370,8 @@ impl FromJson for EnvelopeList {
 
 impl NewEnvelope {
     fn into_envelope(self) -> Envelope {
-        let Self { user_id: user, device_id: device, registration_id: registration, r#type: kind, ciphertext } = self;
-        Envelope { user, device, registration, kind, ciphertext: ciphertext.0 }
+        let Self { user_id, device_id: device, registration_id: registration, r#type: kind, ciphertext } = self;
+        Envelope { user: user_id.within(None), device, registration, kind, ciphertext: ciphertext.0 }
     }
 }
 
@@ -451,7 +468,10 @@ mod tests {
             &json!({ "ciphertext": "aGk=", "device_list_version": version, "envelopes": [envelope("bob", "pc")] }),
         );
         assert_eq!(
-            both.unwrap().sealed(false).envelopes.map(|sent| (sent.list.len(), sent.device_list)),
+            both.unwrap()
+                .sealed(&UserId::new("ann").unwrap(), false)
+                .envelopes
+                .map(|sent| (sent.list.len(), sent.device_list)),
             Some((1, Some(255)))
         );
         assert_eq!(read(&json!({ "envelopes": [], "device_list_version": version })).unwrap_err().1, ["ciphertext"]);

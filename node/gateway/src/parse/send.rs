@@ -6,7 +6,7 @@
 //! Invariants: two bodies that say the same have one hash, however they are written.
 
 use super::body::parse_with;
-use super::envelopes::{Content, DeviceListVersion, EnvelopeList, FORMS, MessageText, Sealed};
+use super::envelopes::{Content, DeviceListVersion, EnvelopeList, FORMS, MessageText, Sealed, resolve};
 use super::input::{Complaint, Object, integer, text};
 use super::metadata::MetadataInput;
 use super::read::{FromJson, Members, Wrong, request};
@@ -17,7 +17,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::schema::described_as;
 use messenger_base::api::view::AttachmentView;
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{ClientSeq, LocalUserId, MessageId, ThreadId, UserId};
 use messenger_proto::limits::{ATTACHMENT_MAX, ATTACHMENTS_MAX, TTL_MAX};
 use messenger_proto::model::ContentType;
 use messenger_proto::polls::{self, POLL_OPTION_BYTES_MAX, POLL_OPTIONS_MAX, POLL_OPTIONS_MIN};
@@ -60,7 +60,7 @@ request! {
         /// Makes the message a reply in the reply thread under this message, which must not be such a reply itself.
         root_id: Option<MessageId>,
         /// The users to notify even if they have muted the thread. The server does not look for mentions in the text.
-        mentions: Option<List<UserId, 0, MENTIONS_MAX>>,
+        mentions: Option<List<LocalUserId, 0, MENTIONS_MAX>>,
         /// The user groups to mention. Their members who are in the thread, up to 250, are treated like `mentions`. Unknown
         /// ids are ignored.
         group_mentions: Option<GroupMentions>,
@@ -146,7 +146,7 @@ struct AttachmentId(#[schemars(length(min = 1, max = 256))] String);
 #[schemars(inline)]
 struct Ttl(#[schemars(range(min = 1, max = TTL_MAX.as_secs()))] u32);
 
-/// A message to be stored.
+/// A message to be stored. The user ids in it have no tenant until [`Self::into_draft`] resolves them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SendRequest {
     client_seq: Option<ClientSeq>,
@@ -179,7 +179,8 @@ impl SendRequest {
     #[must_use]
     pub fn of(message: NewMessage) -> Option<Self> {
         let short = message.attachment_id.map(Attachment::of_id);
-        let mut mentions = message.mentions.map_or(Vec::new(), |List(users)| users);
+        let mut mentions: Vec<UserId> =
+            message.mentions.into_iter().flat_map(|List(users)| users).map(|user| user.within(None)).collect();
         mentions.sort_unstable();
         mentions.dedup();
         let extras = SendExtras {
@@ -268,11 +269,15 @@ impl SendRequest {
 
     /// The message to store. If it has no number and was not [`Self::numbered`], it gets a random one.
     #[must_use]
-    pub fn into_draft(self) -> Draft {
+    pub fn into_draft(mut self, sender: &UserId) -> Draft {
+        let body_hash = self.body_hash();
+        if let Some(extras) = &mut self.extras {
+            resolve(sender, extras.audience.mentions.iter_mut());
+        }
         Draft {
-            body_hash: self.body_hash(),
+            body_hash,
             client_seq: self.client_seq.unwrap_or_else(|| ClientSeq::picked(Origin::minted().id)),
-            content: self.content.sealed(self.allow_mismatch),
+            content: self.content.sealed(sender, self.allow_mismatch),
             content_type: self.content_type,
             assets: self.attachments.iter().filter_map(Attachment::asset).collect(),
             attachments: self.attachments.into_iter().map(|attachment| attachment.text).collect(),
@@ -391,6 +396,18 @@ mod tests {
         let (code, fields) = read(body).unwrap_err();
         assert_eq!(code, ErrorCode::InvalidRequest);
         fields
+    }
+
+    #[test]
+    fn mentions_and_envelopes_name_users_of_the_senders_tenant() {
+        let envelope = json!({ "user_id": "cat", "device_id": "pc", "ciphertext": "aGk=" });
+        let body = json!({ "client_seq": 1, "envelopes": [envelope], "mentions": ["bob"] });
+        for (sender, prefix) in [("ann", ""), ("clinic:ann", "clinic:"), ("clinic:ops!", "clinic:")] {
+            let draft = read(&body).unwrap().into_draft(&UserId::from_internal(sender).unwrap());
+            assert_eq!(draft.extras.unwrap().audience.mentions[0].as_str(), format!("{prefix}bob"));
+            assert_eq!(draft.content.envelopes.unwrap().list[0].user.as_str(), format!("{prefix}cat"));
+        }
+        assert_eq!(refused(&json!({ "content": "hi", "mentions": ["clinic:bob"] })), ["mentions[0]"]);
     }
 
     #[test]

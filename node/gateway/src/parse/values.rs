@@ -15,9 +15,7 @@ use messenger_proto::asset::AssetId;
 use messenger_proto::backend::ProfileField;
 use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::decision::Level;
-use messenger_proto::ids::{
-    ClientSeq, DeviceId, KeyId, LocalUserId, MessageId, Millis, RegistrationId, ThreadId, UserId,
-};
+use messenger_proto::ids::{ClientSeq, DeviceId, KeyId, LocalUserId, MessageId, Millis, RegistrationId, ThreadId};
 use messenger_proto::inbox::{Contacts, ThreadState};
 use messenger_proto::leaving::LeftMessages;
 use messenger_proto::limits::PICTURE_MAX;
@@ -43,7 +41,6 @@ macro_rules! of_text {
 }
 
 of_text!(
-    UserId: "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"",
     LocalUserId: "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"",
     DeviceId: "must be a device id",
     ThreadId: "must be a thread id",

@@ -308,7 +308,7 @@ impl World {
 
     fn issued(&self, user: &str, device: &str, scopes: Scopes, at: u64) -> Client<'_> {
         let grant = Grant {
-            user: UserId::new(user).unwrap(),
+            user: UserId::from_internal(user).unwrap(),
             device: DeviceId::new(device).unwrap(),
             scopes,
             lifetime: Duration::from_hours(1),

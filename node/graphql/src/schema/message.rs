@@ -14,7 +14,7 @@ use async_graphql::{Context, ID, Object, SimpleObject};
 use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::api::view::{ContentView, KindView, MessageView};
-use messenger_proto::ids::{MessageId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId};
 use messenger_proto::model::{self, ContentType};
 use messenger_service::messages;
 use serde::Deserialize;
@@ -30,7 +30,7 @@ struct Fields {
     id: Parsed<MessageId>,
     thread_id: String,
     seq: u64,
-    sender_id: Parsed<UserId>,
+    sender_id: Parsed<LocalUserId>,
     sender_device_id: String,
     incoming_webhook: Option<PostingWebhook>,
     client_seq: u64,
@@ -43,7 +43,7 @@ struct Fields {
     root_id: Option<String>,
     replies: Option<Replies>,
     #[serde(default)]
-    mentions: Vec<Parsed<UserId>>,
+    mentions: Vec<Parsed<LocalUserId>>,
     #[serde(default)]
     group_mentions: Vec<GroupMention>,
     #[serde(default)]
@@ -114,7 +114,7 @@ impl Message {
     }
 
     async fn sender(&self) -> User {
-        User::of(&self.0.sender_id.0)
+        User::named(self.0.sender_id.0.clone())
     }
 
     async fn sender_device_id(&self) -> ID {
@@ -352,7 +352,7 @@ impl MediaAttachment {
 #[derive(Debug, Deserialize)]
 pub(crate) struct Reaction {
     emoji: String,
-    by: Vec<Parsed<UserId>>,
+    by: Vec<Parsed<LocalUserId>>,
     reacted_at: Vec<Option<Rfc3339>>,
 }
 
@@ -369,7 +369,7 @@ impl Reaction {
 
     /// In the order in which they reacted.
     async fn users(&self) -> Vec<User> {
-        self.by.iter().map(|user| User::of(&user.0)).collect()
+        self.by.iter().map(|user| User::named(user.0.clone())).collect()
     }
 
     /// When each of `users` reacted. Null for a reaction from before cluster version 8.

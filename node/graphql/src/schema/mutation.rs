@@ -287,7 +287,7 @@ async fn send(run: &Run, input: &SendMessageInput) -> Result<Applied<Message>, A
     let thread = parse_id("conversationId", &input.conversation_id)?;
     let key = key_of(run, input.idempotency_key.as_deref())?;
     let request = SendRequest::parse(input.body().as_bytes())?;
-    let draft = request.numbered(&run.client.identity.user, thread, key.as_ref()).into_draft();
+    let draft = request.numbered(&run.client.identity.user, thread, key.as_ref()).into_draft(&run.client.identity.user);
     let rates = rest::rates(&run.api.gateway);
     let hook = run.api.gateway.send_hook();
     let Replied { replayed, body: reply } =

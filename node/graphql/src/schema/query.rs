@@ -45,7 +45,7 @@ impl Query {
 
     /// Null if the user does not exist or has never signed in.
     async fn user(&self, ctx: &Context<'_>, id: ID) -> Result<Option<User>, Failure> {
-        let user = User::of(&parse_id("id", &id)?);
+        let user = User::named(parse_id("id", &id)?);
         Ok(user.seen(ctx).await?.map(|_| user))
     }
 

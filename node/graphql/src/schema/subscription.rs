@@ -19,7 +19,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::view::MessageView;
 use messenger_proto::ephemeral::{self, Presence};
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId, ThreadId, UserId};
 use messenger_proto::model;
 use messenger_proto::query::{HistoryRange, IdBound, SeqBound};
 use messenger_proto::slot::Slot;
@@ -73,7 +73,8 @@ impl Subscription {
 
     /// The user's current presence, and then each change. You must share a conversation.
     async fn presence_changed(&self, ctx: &Context<'_>, user_id: ID) -> Result<Events<PresenceUpdate>, Failure> {
-        let (run, user): (_, UserId) = (Run::of(ctx), parse_id("userId", &user_id)?);
+        let (run, user): (_, LocalUserId) = (Run::of(ctx), parse_id("userId", &user_id)?);
+        let user = run.client.identity.user.peer(&user);
         let _turn = admit(run, "getPresence", Priority::Resume).await?;
         let feed = PresenceFeed::open(&run.api.realtime, &run.client.identity, user.clone()).await?;
         let last = users::presence(run.actor(), user).await?;
@@ -241,14 +242,14 @@ impl EventSource for Typing {
         #[derive(Deserialize)]
         struct Frame {
             thread_id: String,
-            user_id: Parsed<UserId>,
+            user_id: Parsed<LocalUserId>,
             ttl_s: u64,
         }
         loop {
             let FeedItem::Typing(frame) = self.0.next().await? else { continue };
             let Frame { thread_id, user_id: Parsed(user_id), ttl_s } =
                 serde_json::from_str(&frame).map_err(ApiError::internal)?;
-            let (user, user_id) = (User::of(&user_id), ID(user_id.as_str().to_owned()));
+            let (user_id, user) = (ID(user_id.as_str().to_owned()), User::named(user_id));
             return Ok(TypingIndicator { conversation_id: ID(thread_id), user_id, user, is_typing: ttl_s > 0 });
         }
     }
@@ -272,7 +273,7 @@ impl EventSource for Presences {
         }
         self.is_delivered = true;
         let Presence { user, status, last_seen } = &self.last;
-        let (user_id, status) = (ID(user.as_str().to_owned()), (*status).into());
+        let (user_id, status) = (ID(user.local().to_owned()), (*status).into());
         Ok(PresenceUpdate { user_id, user: User::of(user), status, last_seen: last_seen.map(DateTime) })
     }
 }

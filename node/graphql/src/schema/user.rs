@@ -7,36 +7,44 @@
 use super::scalars::DateTime;
 use crate::failure::Failure;
 use crate::loaders::Loaders;
+use crate::run::Run;
 use async_graphql::{Context, ID, Object};
 use messenger_proto::ephemeral::PresenceStatus;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{LocalUserId, UserId};
 use messenger_proto::profile::{Name, Profile};
 use messenger_service::users::profiles::SeenUser;
 use std::sync::Arc;
 
 #[derive(Debug, Clone)]
 pub(crate) struct User {
-    id: UserId,
+    /// Resolved in the viewer's tenant when the profile is read.
+    id: LocalUserId,
     seen: Option<Arc<SeenUser>>,
 }
 
 impl From<SeenUser> for User {
     fn from(seen: SeenUser) -> Self {
-        Self { id: seen.user.clone(), seen: Some(Arc::new(seen)) }
+        Self { id: seen.user.local_id(), seen: Some(Arc::new(seen)) }
     }
 }
 
 impl User {
     pub(super) fn of(id: &UserId) -> Self {
-        Self { id: id.clone(), seen: None }
+        Self::named(id.local_id())
+    }
+
+    /// The user whom an argument or the JSON of a message names.
+    pub(super) fn named(id: LocalUserId) -> Self {
+        Self { id, seen: None }
     }
 
     /// `None` for a user who has never signed in.
     pub(super) async fn seen(&self, ctx: &Context<'_>) -> Result<Option<Arc<SeenUser>>, Failure> {
-        match &self.seen {
-            Some(seen) => Ok(Some(Arc::clone(seen))),
-            None => Ok(Loaders::of(ctx).users.load_one(self.id.clone()).await?.flatten()),
+        if let Some(seen) = &self.seen {
+            return Ok(Some(Arc::clone(seen)));
         }
+        let user = Run::of(ctx).client.identity.user.peer(&self.id);
+        Ok(Loaders::of(ctx).users.load_one(user).await?.flatten())
     }
 
     async fn name(&self, ctx: &Context<'_>, pick: fn(&Profile) -> Option<&Name>) -> Result<Option<String>, Failure> {

@@ -62,7 +62,7 @@ async fn is_allowed(actor: Actor<'_>, source: &Source, action: &Action, budget: 
     let too_many = || invalid("inputs", &format!("must have at most {PICKED_MAX} picked values in total"));
     *budget = budget.checked_sub(ids.len()).ok_or_else(too_many)?;
     if picker.source == PickerSource::Users {
-        let users: Vec<UserId> = ids.iter().filter_map(|id| UserId::new(id).ok()).collect();
+        let users: Vec<UserId> = ids.iter().filter_map(|id| actor.identity.user.parse_peer(id).ok()).collect();
         return Ok(actor.visible(&users).await?.len() == ids.len());
     }
     let mut lookups = Vec::new();

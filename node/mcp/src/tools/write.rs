@@ -57,7 +57,10 @@ impl Outgoing {
     async fn send(mut self, call: &Call) -> Result<Written, ApiError> {
         let key = given(self.key.take()).map(|key| IdempotencyKey::new(&key)).transpose();
         let key = key.map_err(|complaint| ApiError::field("idempotency_key", complaint))?;
-        let draft = self.request()?.numbered(&call.identity().user, self.thread, key.as_ref()).into_draft();
+        let draft = self
+            .request()?
+            .numbered(&call.identity().user, self.thread, key.as_ref())
+            .into_draft(&call.identity().user);
         let (rates, hook) = (rest::rates(&call.gateway), call.gateway.send_hook());
         let Replied { replayed, body: reply } =
             messages::send(call.actor(), rates, hook, key.as_ref(), self.thread, draft).await?;

@@ -39,7 +39,8 @@ pub(super) fn joined(head: Head, added: &ParticipantAdded) -> Bytes {
 pub(super) fn left(head: Head, removed: &ParticipantRemoved) -> Bytes {
     let frame = ThreadFrame::new(ThreadOp::ParticipantRemoved, head, &removed.by);
     let (promoted, member_count) = (Some(removed.promoted.as_ref()), removed.count.map(|count| count.members));
-    members(&ThreadFrame { user_id: Some(&removed.user), promoted, member_count, ..frame })
+    let thread_deleted = removed.is_deletion;
+    members(&ThreadFrame { user_id: Some(&removed.user), promoted, member_count, thread_deleted, ..frame })
 }
 
 pub(super) fn member_count(head: Head, member_count: u32) -> Bytes {

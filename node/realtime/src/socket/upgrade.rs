@@ -25,7 +25,7 @@ use messenger_admission::rates::{Class, Standing, Unknown};
 use messenger_base::api::error::{ApiError, FieldError};
 use messenger_base::auth::{AuthError, Identity, Scope};
 use messenger_gateway::server::ConnectionRoom;
-use messenger_gateway::{ACTS_FOR, bearer_of, peer_of};
+use messenger_gateway::{ACTS_FOR, ACTS_IN, bearer_of, peer_of};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, MessageId};
 use messenger_service::access::revocations::Decides;
@@ -167,7 +167,7 @@ pub(super) async fn check(
     standing: &mut Option<Standing>,
 ) -> Result<Ask, ApiError> {
     check_origin(node, headers)?;
-    if headers.contains_key(ACTS_FOR) {
+    if headers.contains_key(ACTS_FOR) || headers.contains_key(ACTS_IN) {
         let detail =
             "A WebSocket connection always acts as the API key's own user; to act for other users, use the HTTP API.";
         return Err(ApiError::new(ErrorCode::Forbidden, detail));

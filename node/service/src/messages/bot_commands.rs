@@ -94,8 +94,8 @@ pub fn invocation_of(all: &[OfferedCommand], command: &OfferedCommand) -> String
         return format!("/{name}");
     }
     // A user id takes precedence over a username that is spelled the same.
-    let username = command.username.as_deref().filter(|username| rivals().all(|it| it.bot.as_str() != *username));
-    format!("/{name}@{}", username.unwrap_or(command.bot.as_str()))
+    let username = command.username.as_deref().filter(|username| rivals().all(|it| it.bot.local() != *username));
+    format!("/{name}@{}", username.unwrap_or(command.bot.local()))
 }
 
 /// Returns the bot that an invocation is for, or `None` if the message is ordinary text.
@@ -106,7 +106,7 @@ pub fn resolve(all: &[OfferedCommand], invocation: &Invocation<'_>) -> Result<Op
     let mut named: Vec<&OfferedCommand> = all.iter().filter(|it| it.command.name == invocation.name).collect();
     if let Some(bot) = invocation.bot {
         let folded = bot.to_lowercase();
-        let by_id = named.iter().find(|it| it.bot.as_str() == bot);
+        let by_id = named.iter().find(|it| it.bot.local() == bot);
         let by_username = || named.iter().find(|it| it.username.as_ref().is_some_and(|it| it.to_lowercase() == folded));
         return Ok(by_id.or_else(by_username).map(|it| it.bot.clone()));
     }

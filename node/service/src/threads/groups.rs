@@ -46,7 +46,8 @@ pub async fn set_ban(actor: Actor<'_>, thread: ThreadId, user: UserId, banned: b
     actor.refuse_guest().await?;
     if let Err(refusal) = Box::pin(mistaken_names::reject(actor, "user_id", std::slice::from_ref(&user))).await {
         // A ban that exists can always be lifted. Its id follows every prefix of itself in the list.
-        let prefix = user.as_str().char_indices().last().and_then(|(end, _)| UserId::new(&user.as_str()[..end]).ok());
+        let prefix =
+            user.as_str().char_indices().last().and_then(|(end, _)| UserId::from_internal(&user.as_str()[..end]).ok());
         if banned || !bans(actor, thread, prefix, PAGE_MAX).await?.bans.iter().any(|ban| ban.user == user) {
             return Err(refusal);
         }

@@ -52,7 +52,7 @@ pub(crate) async fn requests(
     };
     refused.extend(wary.into_iter().filter(|user| strangers.contains(user)));
     if !refused.is_empty() {
-        let names: Vec<_> = refused.iter().map(UserId::as_str).collect();
+        let names: Vec<_> = refused.iter().map(UserId::local).collect();
         let detail = format!("These users do not allow you to add them to new threads: {}.", names.join(", "));
         return Err(Refusal::new(ErrorCode::ContactRefused, detail));
     }

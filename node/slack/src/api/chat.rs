@@ -79,13 +79,13 @@ pub(super) async fn send(call: Call<'_>, thread: &Thread, post: Post) -> Result<
         // Slack's requests have no idempotency key, so the number is random.
         body["client_seq"] = (u128::from_be_bytes(Origin::minted().id.0) as u64 & ClientSeq::MAX).into();
         body["root_id"] = post.root.map(|root| root.to_string()).into();
-        body["mentions"] = post.content.mentions.iter().map(UserId::as_str).collect();
+        body["mentions"] = post.content.mentions.iter().map(UserId::local).collect();
         body["mention_all"] =
             (post.content.mentions_everyone && may_mention_everyone(thread, &call.identity().user)).into();
         for (name, value) in post.members {
             body[name] = value;
         }
-        SendRequest::parse(body.to_string().as_bytes())?.into_draft()
+        SendRequest::parse(body.to_string().as_bytes())?.into_draft(&call.identity().user)
     };
     let mut extras = *draft.extras.take().unwrap_or_default();
     extras.audience.groups = groups;

@@ -31,7 +31,7 @@ pub(super) async fn create_root(slack: &Slack, app: &App, thread: ThreadId) -> R
         json!({ "client_seq": client_seq, "content": "New chat", "notify": "silent", "metadata": { MARKER: true } });
     let draft = SendRequest::parse(body.to_string().as_bytes())
         .map_err(|_| Refusal::new(ErrorCode::Internal, "the root of an assistant thread is invalid"))?
-        .into_draft();
+        .into_draft(&identity.user);
     let (gateway, bot) = (&slack.gateway, rest::actor(&slack.gateway, &identity));
     let sent = messages::send(bot, rest::rates(gateway), gateway.send_hook(), None, thread, draft);
     Ok(sent.await?.body.message.id)

@@ -24,11 +24,14 @@ const CREATE_EXAMPLES: &str = "Examples:
   messenger key create --user helper --scopes chat.read,chat.write
   messenger key create --user helper --scopes chat.write --cidr 10.0.0.0/8 --expires 90d --name deploys
   messenger key create --id backend --scopes chat.read,chat.write,act
+  messenger key create --id ops --scopes backend
+  messenger key create --id clinic:ops --scopes backend
 
 Prints the key once; it is not stored and cannot be shown again. The `act` scope allows acting on behalf of other
 users. The `webhooks` scope allows managing webhooks, which receive the events of the owner's threads. The
 `moderation` scope allows deleting any message, and listing and resolving reports. The `system` scope allows
-posting system messages into any server-readable thread.";
+posting system messages into any server-readable thread. The `backend` scope includes all of these, and allows
+managing the threads and users of the owner's tenant, or of all tenants if the owner has none.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:
@@ -79,10 +82,10 @@ struct CreateArgs {
     /// yet
     #[arg(long, required_unless_present = "id")]
     user: Option<String>,
-    /// Specify the owner by user id, without a name lookup; the user need not exist yet
-    #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
+    /// Specify the owner by user id, or as `TENANT:ID`, without a name lookup; the user need not exist yet
+    #[arg(long, value_name = "USER_ID", conflicts_with = "user", value_parser = UserId::from_internal)]
     id: Option<UserId>,
-    /// Scopes of the key: chat.read, chat.write, act, webhooks, moderation, system; or scim alone
+    /// Scopes of the key: chat.read, chat.write, act, webhooks, moderation, system, backend; or scim alone
     #[arg(long, value_delimiter = ',', required = true, value_parser = scope)]
     scopes: Vec<KeyScope>,
     /// Addresses or networks allowed to use the key, comma-separated, such as 10.0.0.7 or 10.0.0.0/8 [default: any]
@@ -124,7 +127,7 @@ struct RevokeArgs {
 
 fn scope(text: &str) -> Result<KeyScope, String> {
     KeyScope::parse(text)
-        .ok_or_else(|| "must be chat.read, chat.write, act, webhooks, moderation, system or scim".to_owned())
+        .ok_or_else(|| "must be chat.read, chat.write, act, webhooks, moderation, system, backend or scim".to_owned())
 }
 
 /// Runs the command.

@@ -7,7 +7,8 @@ use super::{CliError, DataArgs};
 use crate::dev_key::{DevKey, Grant};
 use clap::Args;
 use messenger_base::auth::Scopes;
-use messenger_proto::ids::DeviceId;
+use messenger_proto::ids::{DeviceId, TenantId};
+use messenger_proto::user_roles::UserRole;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ Examples:
   messenger token alice
   messenger token alice --device phone --ttl 1h
   messenger token bob --scope chat.read
+  messenger token ann --tenant clinic --role participant
   messenger token alice --keys /etc/messenger/keys.json
   messenger token 'auth0|5f7c8ec7' --keys /etc/messenger/keys.json
   curl -H \"Authorization: Bearer $(messenger token alice)\" http://127.0.0.1:7401/v1/threads";
@@ -28,6 +30,12 @@ pub struct TokenArgs {
     /// id
     #[arg(value_name = "USER")]
     subject: String,
+    /// Tenant of the user [default: none]
+    #[arg(long)]
+    tenant: Option<TenantId>,
+    /// Role of the user: member, collaborator, contact or participant [default: the role in the user's profile]
+    #[arg(long, value_parser = role)]
+    role: Option<UserRole>,
     /// Device id
     #[arg(long, default_value = "cli")]
     device: DeviceId,
@@ -50,6 +58,10 @@ fn scope(text: &str) -> Result<Scopes, String> {
         Some(name) => Err(format!("{name:?} is neither chat.read nor chat.write")),
         None => Ok(Scopes::parse(text)),
     }
+}
+
+fn role(text: &str) -> Result<UserRole, String> {
+    UserRole::parse(text).ok_or_else(|| "must be member, collaborator, contact or participant".to_owned())
 }
 
 /// Reads `90s`, `15m`, `24h` or `7d`. A bare number is refused: who writes it may mean any unit.
@@ -94,7 +106,9 @@ pub fn run(args: &TokenArgs) -> Result<(), CliError> {
             args.subject
         ))
     })?;
-    let grant = Grant { user, device: args.device.clone(), scopes: args.scope, lifetime: args.ttl };
+    let user = user.local_id().within(args.tenant.as_ref());
+    let grant =
+        Grant { user, device: args.device.clone(), scopes: args.scope.with_role(args.role), lifetime: args.ttl };
     outln!("{}", key.mint_as(&args.subject, &grant)?);
     Ok(())
 }

@@ -24,7 +24,8 @@ pub enum ThreadOp {
 frame! {
     /// A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has
     /// `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id`
-    /// and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`,
+    /// and `promoted` (the user who became admin as a result, or null), and may have `thread_deleted`.
+    /// `updated` has whichever of `title`,
     /// `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated`
     /// frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and
     /// `participant` (a new role).
@@ -45,6 +46,9 @@ frame! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "Option<UserId>")]
         promoted: Option<Option<&'a UserId>>,
+        /// Present and true in `participant_removed` if the user was removed because the thread was deleted.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        thread_deleted: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schemars(with = "Option<String>")]
         title: Option<Option<&'a str>>,
@@ -106,6 +110,7 @@ impl<'a> ThreadFrame<'a> {
             channel: None,
             imported: None,
             member_count: None,
+            thread_deleted: false,
             policy: PolicyUpdateView::default(),
             op,
             head,

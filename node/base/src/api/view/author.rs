@@ -45,9 +45,11 @@ impl AuthorView {
         let (kind, name, created_by) = match author {
             Author::User(_) => (AuthorType::User, None, None),
             Author::System => (AuthorType::System, None, None),
-            Author::IncomingWebhook(webhook) => (AuthorType::IncomingWebhook, webhook.name, Some(sender.to_string())),
+            Author::IncomingWebhook(webhook) => {
+                (AuthorType::IncomingWebhook, webhook.name, Some(sender.local().to_owned()))
+            }
         };
-        Self { kind, id: author.id().unwrap_or(sender.as_str()).to_owned(), name: name.map(str::to_owned), created_by }
+        Self { kind, id: author.id().unwrap_or(sender.local()).to_owned(), name: name.map(str::to_owned), created_by }
     }
 
     /// The author of a message.

@@ -4,9 +4,11 @@
 //! Must not know: how it was read, or who may see what.
 
 use crate::api::time::Rfc3339;
+use messenger_proto::backend::ProfileField;
 use messenger_proto::emoji::Emoji;
 use messenger_proto::ids::{Millis, UserId};
 use messenger_proto::profile::{Name, Profile};
+use messenger_proto::user_roles::UserRole;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -90,9 +92,14 @@ pub struct UserView<'a> {
     profile: ProfileView<'a>,
     /// Visible only to users who can see this user's presence.
     last_active_at: Option<Rfc3339>,
-    /// The fields that a directory manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any.
+    /// The fields that a directory or the application's backend manages, which you cannot change. Only `GET /v1/users/me` returns
+    /// it, and only if there are any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     managed_fields: Vec<&'static str>,
+    /// The role that restricts what the user can do. `GET /v1/users/me` returns it unless it is `member`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "UserRole")]
+    role: Option<UserRole>,
 }
 
 impl<'a> UserView<'a> {
@@ -103,6 +110,7 @@ impl<'a> UserView<'a> {
             profile: ProfileView::of(user, profile, true),
             last_active_at: last_active_at.map(Rfc3339),
             managed_fields: Vec::new(),
+            role: None,
         }
     }
 
@@ -112,6 +120,18 @@ impl<'a> UserView<'a> {
         let mut managed_fields = vec!["username", "email", "display_name", "first_name", "last_name"];
         managed_fields.extend(includes_password.then_some("password"));
         Self { managed_fields, ..self }
+    }
+
+    /// Adds the user's role and the fields that the backend has locked.
+    #[must_use]
+    pub fn restricted(mut self, role: UserRole, locked: &[ProfileField]) -> Self {
+        for field in locked {
+            let name = if *field == ProfileField::Status { "status_message" } else { field.as_str() };
+            if !self.managed_fields.contains(&name) {
+                self.managed_fields.push(name);
+            }
+        }
+        Self { role: role.stored(), ..self }
     }
 
     /// About how many bytes it takes as JSON, unless there is much to escape.

@@ -24,7 +24,7 @@ use messenger_admission::rates::{Charged, Class};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_proto::error::ErrorCode;
-use messenger_proto::ids::{DeviceId, UserId};
+use messenger_proto::ids::{DeviceId, LocalUserId, UserId};
 use messenger_proto::keys::{Bundle, DeviceInfo};
 use messenger_proto::limits::{
     ATTESTATION_MAX, CLAIMED_DEVICES_MAX, CURVE_KEY_MAX, PQ_KEY_MAX, THREAD_MEMBERS_MAX, USER_DEVICES_MAX,
@@ -73,10 +73,16 @@ request! {
 request! {
     /// The prekeys to claim for one user.
     struct KeyClaim {
-        user_id: UserId,
+        user_id: LocalUserId,
         /// The devices to claim prekeys for. Default: all, except the calling device. An empty list claims none.
         device_ids: Option<List<DeviceId, 0, USER_DEVICES_MAX>>,
     }
+}
+
+/// A [`KeyClaim`] whose user is resolved in the caller's tenant.
+struct Claim {
+    user_id: UserId,
+    device_ids: Option<List<DeviceId, 0, USER_DEVICES_MAX>>,
 }
 
 /// The devices and prekey bundles of several users.
@@ -107,7 +113,7 @@ type Listed = Result<Vec<DeviceInfo>, ErrorCode>;
 type Claimed = Result<(Vec<DeviceInfo>, Replied<Vec<Bundle>>), ErrorCode>;
 
 impl<'a> ClaimView<'a> {
-    fn of((claim, claimed): (&'a KeyClaim, &'a Claimed)) -> Self {
+    fn of((claim, claimed): (&'a Claim, &'a Claimed)) -> Self {
         let (devices, bundles) =
             claimed.as_ref().map_or((&[][..], &[][..]), |(devices, bundles)| (devices, &bundles.body));
         Self {
@@ -119,7 +125,7 @@ impl<'a> ClaimView<'a> {
     }
 }
 
-impl KeyClaim {
+impl Claim {
     /// The requested devices among those that exist, except the calling device.
     fn targets(&self, caller: &Identity, devices: &[DeviceInfo]) -> Vec<DeviceId> {
         let is_wanted = |device: &&DeviceId| {
@@ -140,6 +146,8 @@ async fn claim(
     let address = state.rates().client_address(peer_of(&request), request.headers());
     let (KeyClaims { users: List(claims) }, key) =
         read_with(&state, request, |object| KeyClaims::take(object).zip(object.beside(key))).await?;
+    let resolve = |KeyClaim { user_id, device_ids }| Claim { user_id: caller.user.peer(&user_id), device_ids };
+    let claims: Vec<Claim> = claims.into_iter().map(resolve).collect();
     if claims.iter().map(|claim| &claim.user_id).collect::<BTreeSet<_>>().len() < claims.len() {
         return Err(ApiError::field("users", "must name each user only once"));
     }
@@ -159,7 +167,7 @@ async fn claim_all(
     state: &GatewayState,
     caller: &Identity,
     key: Option<&IdempotencyKey>,
-    claims: &[KeyClaim],
+    claims: &[Claim],
 ) -> Result<Response, ApiError> {
     let lists = join_all(claims.iter().map(|claim| devices_with_keys(state, caller, claim))).await;
     let (mut devices, mut targets) = (0, 0);
@@ -185,7 +193,7 @@ async fn claim_all(
 }
 
 /// The calling device is included, because it is excluded from the claims.
-fn body_hash(caller: &Identity, claims: &[KeyClaim]) -> u64 {
+fn body_hash(caller: &Identity, claims: &[Claim]) -> u64 {
     let mut hash = BodyHash::new("prekey batch");
     hash.bytes(caller.device.as_str().as_bytes());
     for claim in claims {
@@ -196,7 +204,7 @@ fn body_hash(caller: &Identity, claims: &[KeyClaim]) -> u64 {
     hash.finish()
 }
 
-async fn devices_with_keys(state: &GatewayState, caller: &Identity, claim: &KeyClaim) -> Listed {
+async fn devices_with_keys(state: &GatewayState, caller: &Identity, claim: &Claim) -> Listed {
     let mut devices =
         users::devices(state.actor(caller), claim.user_id.clone()).await.map_err(|refusal| refusal.code)?;
     devices.retain(|device| !device.keyless);
@@ -207,7 +215,7 @@ async fn claim_one(
     state: &GatewayState,
     caller: &Identity,
     key: Option<&IdempotencyKey>,
-    claim: &KeyClaim,
+    claim: &Claim,
     devices: Listed,
 ) -> Claimed {
     let devices = devices?;

@@ -73,7 +73,8 @@ pub async fn edit_message(
 ) -> Result<Message, ApiError> {
     let change = parse_with(body, MessageChange::take)?;
     let if_match = expected.map(|json| expecting(id, json)).transpose()?;
-    Ok(messages::update(state.actor(editor), state.send_hook(), id, change.into_update(false, if_match)).await?)
+    Ok(messages::update(state.actor(editor), state.send_hook(), id, change.into_update(&editor.user, false, if_match))
+        .await?)
 }
 
 /// The precondition that a message's metadata equals a JSON object.

@@ -21,7 +21,7 @@ use messenger_identity::organization::map_file::ROWS_MAX;
 use messenger_imports::{ImportConfirmation, ImportOptions, MappedUser};
 use messenger_proto::asset::AssetId;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::LocalUserId;
 use messenger_service::moderation::audit::Target;
 use serde_json::json;
 
@@ -98,7 +98,7 @@ request! {
     struct ImportedUser {
         /// The Slack id, the username or the email address in the export.
         name: Bounded<256>,
-        user_id: UserId,
+        user_id: LocalUserId,
         /// Whether the import fails, before it imports anything, if the name matches no user of the export.
         required: Option<bool>,
     }
@@ -169,7 +169,9 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         download_files: new.download_files.unwrap_or_default(),
         profile_properties: new.profile_properties,
         confirmation: None,
-        users: users.map(|it| MappedUser { name: it.name.0, user: it.user_id, required: it.required }).collect(),
+        users: users
+            .map(|it| MappedUser { name: it.name.0, user: who.user.peer(&it.user_id), required: it.required })
+            .collect(),
     };
     let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;
     tasks::accepted(&state, messenger_imports::begin(state.actor(&who), key.as_ref(), &options, callback_url).await?)

@@ -122,7 +122,7 @@ pub(crate) async fn edit(
         path.beside(object).zip(object.beside(allowed)).zip(MessageChange::take(object))
     })
     .await?;
-    let update = change.into_update(allowed, if_match);
+    let update = change.into_update(&actor.user, allowed, if_match);
     let message = messages::update(state.actor(&actor), state.send_hook(), id, update).await?;
     let (view, size) = (MessageView::of(&message), MessageView::size_hint(&message));
     json_updated(&state, &actor, precondition::of_message(&message), &view, size)

@@ -154,7 +154,8 @@ async fn send(
     .await?;
     let draft = |item: Item<BatchMessage>| -> Parsed {
         let BatchMessage { key, message } = item.valid()?;
-        let draft = message.allowing_mismatch(allowed).numbered(&sender.user, thread, Some(&key)).into_draft();
+        let draft =
+            message.allowing_mismatch(allowed).numbered(&sender.user, thread, Some(&key)).into_draft(&sender.user);
         Ok((Some(key), draft))
     };
     let items: Vec<Parsed> = items.into_iter().map(draft).collect();

@@ -200,7 +200,7 @@ fn parse_send(
         (Err(errors), Err(error)) => return Err(errors.and_field(error)),
         (Err(errors), Ok(_)) => return Err(errors),
     };
-    let draft = message.allowing_mismatch(allowed).numbered(sender, thread, Some(&key)).into_draft();
+    let draft = message.allowing_mismatch(allowed).numbered(sender, thread, Some(&key)).into_draft(sender);
     Ok((thread, key, draft))
 }
 

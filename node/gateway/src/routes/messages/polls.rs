@@ -152,7 +152,7 @@ async fn votes(
     params.finish()?;
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, cursor::List::Votes(id));
     let user = |cursor: String| -> Result<UserId, ApiError> {
-        String::from_utf8(seal.open(&cursor)?).ok().and_then(|user| user.parse().ok()).ok_or_else(invalid_cursor)
+        UserId::from_internal(&String::from_utf8_lossy(&seal.open(&cursor)?)).map_err(|_| invalid_cursor())
     };
     let found = polls::votes(state.actor(&viewer), id, cursor.map(user).transpose()?, limit).await?;
     let next_cursor = NextCursor(found.next.as_ref().map(|user| seal.seal(user.as_str().as_bytes())));

@@ -20,7 +20,7 @@ use axum::response::Response;
 use messenger_admission::rates::Class;
 use messenger_base::api::error::ApiError;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{MessageId, ReportId, ThreadId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId, ReportId, ThreadId, UserId};
 use messenger_proto::limits::REPORT_NOTE_MAX;
 use messenger_proto::moderation::ReportReason;
 use messenger_proto::request::Replied;
@@ -54,7 +54,7 @@ request! {
     struct NewReport {
         message_id: Option<MessageId>,
         thread_id: Option<ThreadId>,
-        user_id: Option<UserId>,
+        user_id: Option<LocalUserId>,
         reason: ReportReason,
         note: Option<Bounded<REPORT_NOTE_MAX>>,
     }
@@ -73,6 +73,7 @@ const SIZE: usize = 48;
 /// Reads a report of this user's.
 fn take_new(object: &mut Object<'_>, reporter: &UserId) -> Option<reports::NewReport> {
     let (message, thread, user, reason, note) = NewReport::parts(object);
+    let user = user.map(|user| user.map(|user| reporter.peer(&user)));
     if user.as_ref().is_some_and(|user| user.as_ref() == Some(reporter)) {
         object.complain("user_id", "must not be your own user id");
     }

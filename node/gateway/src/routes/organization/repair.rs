@@ -20,7 +20,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::repair::{AccountLinks, DetachRequest, RelinkRequest, RenameRequest, RepairReport};
 use messenger_identity::organization::repair::Repairs;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{LocalUserId, UserId};
 use messenger_proto::people::IDENTIFIER_MAX;
 use messenger_service::moderation::audit::Target;
 use messenger_service::users::names::Username;
@@ -109,7 +109,7 @@ request! {
         /// The new id or subject. By default, SAML keeps the subject, and LDAP finds the entry by its user name.
         external_id: Option<Bounded<IDENTIFIER_MAX>>,
         /// The duplicate account whose identity is taken over. It implies `replace`.
-        from_user_id: Option<UserId>,
+        from_user_id: Option<LocalUserId>,
         /// The provider's former issuer, whose link is removed.
         from_issuer: Option<Bounded<IDENTIFIER_MAX>>,
         /// Takes the identity from an account that already has it. That account is deactivated, unless it has a password

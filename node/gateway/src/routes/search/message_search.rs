@@ -159,7 +159,7 @@ pub(crate) async fn find(state: &GatewayState, viewer: &Identity, uri: &Uri) -> 
     let mut params = Params::of(uri)?;
     let criteria = Criteria {
         text: params.take("q", words).unwrap_or_default(),
-        sender: params.take("from", |text| UserId::new(text).map_err(|_| "must be a user id".into())),
+        sender: params.take("from", |text| viewer.user.parse_peer(text).map_err(|_| "must be a user id".into())),
         after: params.take("since", since),
         before: params.take("until", |text| bound(text, first_id_at)),
         has: params.take("has", |text| Has::parse(text).ok_or_else(|| "must be attachment or link".into())),

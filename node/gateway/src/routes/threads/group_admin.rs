@@ -165,7 +165,7 @@ async fn list_bans(
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     params.finish()?;
     let seal = CursorSeal::new(&state.secret()?, &who.user, List::Bans(thread));
-    let user = |place: Vec<u8>| UserId::new(&String::from_utf8_lossy(&place)).map_err(|_| invalid_cursor());
+    let user = |place: Vec<u8>| UserId::from_internal(&String::from_utf8_lossy(&place)).map_err(|_| invalid_cursor());
     let after = cursor.map(|cursor| seal.open(&cursor).and_then(user)).transpose()?;
     let BansAnswer { bans, more } = groups::bans(state.actor(&who), thread, after, limit).await?;
     let next_cursor = NextCursor(bans.last().filter(|_| more).map(|last| seal.seal(last.user.as_str().as_bytes())));

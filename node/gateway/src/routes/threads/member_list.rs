@@ -59,8 +59,8 @@ struct Page<'a> {
     next_cursor: NextCursor,
 }
 
-fn parse_users(text: &str) -> Result<Vec<UserId>, Complaint> {
-    let users: Option<Vec<UserId>> = text.split(',').map(|id| id.parse().ok()).collect();
+fn parse_users(viewer: &UserId, text: &str) -> Result<Vec<UserId>, Complaint> {
+    let users: Option<Vec<UserId>> = text.split(',').map(|id| viewer.parse_peer(id).ok()).collect();
     let users = users.filter(|users| users.len() <= PAGE_MAX as usize);
     users.ok_or_else(|| format!("must be 1 to {PAGE_MAX} user ids, separated by commas").into())
 }
@@ -75,7 +75,7 @@ async fn list(
     let mut params = Params::of(&uri)?;
     let thread = path.among(&mut params);
     let role = params.take("role", |text| Role::parse(text).ok_or_else(|| "must be one of admin, member".into()));
-    let users = params.take("user_ids", parse_users).unwrap_or_default();
+    let users = params.take("user_ids", |text| parse_users(&viewer.user, text)).unwrap_or_default();
     let limit = params.page_size();
     let cursor = params.take("cursor", |text| Ok(text.to_owned()));
     let thread = params.finish_with(thread)?;

@@ -166,7 +166,7 @@ pub(crate) async fn several(
 ) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
     let ids = params.take("ids", |text| {
-        let ids: Result<Vec<UserId>, _> = text.split(',').map(str::parse).collect();
+        let ids: Result<Vec<UserId>, _> = text.split(',').map(|id| viewer.user.parse_peer(id)).collect();
         let ids = ids.map_err(|_| "must be user ids, separated by commas")?;
         if ids.len() > PROFILES_MAX {
             Err(format!("must contain at most {PROFILES_MAX} user ids").into())
@@ -194,14 +194,16 @@ pub(crate) async fn own(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let seen = profiles::own(state.actor(&viewer), state.now()).await?;
+    let role = viewer.scopes.role().or(seen.profile.role).unwrap_or_default();
+    let mut views = [view(&seen), tagged_view(&seen)];
     if let Ok(context) = state.accounts()
         && context.is_managed(&viewer.user).await?
     {
         let includes_password = !context.may_set_password(&viewer.user).await?;
-        let (view, tagged) = (view(&seen).managed(includes_password), tagged_view(&seen).managed(includes_password));
-        return json_tagged_by(&state, &headers, (&tagged, Some(digest(&seen))), &view, view.size_hint());
+        views = views.map(|view| view.managed(includes_password));
     }
-    respond(&state, &headers, &seen)
+    let [view, tagged] = views.map(|view| view.restricted(role, &seen.profile.locked));
+    json_tagged_by(&state, &headers, (&tagged, Some(digest(&seen))), &view, view.size_hint())
 }
 
 /// `GET /v1/users/{id}`

@@ -6,3 +6,4 @@ mod mistaken_names;
 pub(crate) mod presence;
 pub(crate) mod profiles;
 mod service_accounts;
+mod tenant_ids;

@@ -159,7 +159,7 @@ impl Connection {
             return;
         }
         let (bytes, until) = (request.size(), self.until());
-        let draft = request.numbered(&self.identity.user, thread, key.as_ref()).into_draft();
+        let draft = request.numbered(&self.identity.user, thread, key.as_ref()).into_draft(&self.identity.user);
         self.sends.enter(Send {
             thread,
             request_id,

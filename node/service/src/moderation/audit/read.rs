@@ -63,17 +63,24 @@ impl Seen<'_> {
 }
 
 fn fits(query: &AuditQuery, line: &[u8]) -> bool {
-    let AuditQuery { user, device, thread, message, address, status, trace, actions, .. } = query;
-    let unasked = user.is_none() && device.is_none() && thread.is_none() && message.is_none();
+    let AuditQuery { user, device, thread, message, address, status, trace, actions, omits_tenants, .. } = query;
+    let unasked = !omits_tenants && user.is_none() && device.is_none() && thread.is_none() && message.is_none();
     if unasked && address.is_none() && status.is_none() && trace.is_none() && actions.is_empty() {
         return true;
     }
     let Ok(seen) = serde_json::from_slice::<Seen>(line) else { return false };
+    let ids = [seen.user, seen.target_user].map(|id| id.and_then(|id| UserId::from_internal(id).ok()));
+    if *omits_tenants && ids.iter().flatten().any(|id| id.tenant_name().is_some()) {
+        return false;
+    }
+    // The requests of a backend key are also found under the id that clients see for it.
+    let is_named =
+        |user: &UserId| ids.iter().flatten().any(|id| id == user || (id.is_backend() && *id == user.to_backend()));
     let either = |asked: Option<&str>, one: Option<&str>, other: Option<&str>| {
         asked.is_none_or(|asked| one == Some(asked) || other == Some(asked))
     };
     let same = |asked: Option<&str>, one: Option<&str>| either(asked, one, None);
-    either(user.as_ref().map(UserId::as_str), seen.user, seen.target_user)
+    user.as_ref().is_none_or(is_named)
         && either(device.as_ref().map(DeviceId::as_str), seen.device, seen.target_device)
         && same(thread.map(|it| it.to_string()).as_deref(), seen.thread_id)
         && same(message.map(|it| it.to_string()).as_deref(), seen.message_id)

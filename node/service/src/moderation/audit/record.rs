@@ -267,7 +267,7 @@ pub fn write_record(buf: &mut Vec<u8>, place: Place, record: &Record, before: Ch
         user: who.map(|who| who.user.as_str()),
         device: who.map(|who| who.device.as_str()),
         acted_by: who.and_then(|who| match &who.holder {
-            Holder::ActsBy(account) => Some(account.as_str()),
+            Holder::ActsBy(account) | Holder::Backend(account) => Some(account.as_str()),
             _ => None,
         }),
         operator: record.operator.as_deref(),

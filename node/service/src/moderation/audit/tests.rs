@@ -46,6 +46,23 @@ fn pages(audit: &Audit, query: &AuditQuery, limit: usize) -> Vec<AuditLine> {
 }
 
 #[test]
+fn a_query_can_omit_the_records_about_tenants() {
+    let data = tempfile::tempdir().unwrap();
+    let audit = Audit::start(parts(data.path()), clock()).unwrap();
+    for target in ["bob", "bob!", "clinic:bob"] {
+        let target = Target { user: Some(UserId::from_internal(target).unwrap()), ..Target::default() };
+        audit.note(Record { target, ..record("ann") });
+    }
+    audit.close();
+    let count = |user: &str, omits_tenants| {
+        let user = Some(UserId::from_internal(user).unwrap());
+        pages(&audit, &AuditQuery { user, omits_tenants, ..everything() }, 200).len()
+    };
+    assert_eq!((count("ann", false), count("ann", true)), (3, 2));
+    assert_eq!((count("bob", false), count("clinic:bob", false)), (2, 1));
+}
+
+#[test]
 fn what_was_noted_is_read_back_and_nothing_else_is_in_the_files() {
     let data = tempfile::tempdir().unwrap();
     let audit = Audit::start(parts(data.path()), clock()).unwrap();

@@ -20,11 +20,11 @@ const ASKED_MAX: usize = 100;
 /// The user that a command applies to.
 #[derive(Debug, Args)]
 pub struct PersonArgs {
-    /// Username, email address or user id
+    /// Username, email address or user id; `TENANT:ID` for a user of a tenant
     #[arg(value_name = "USER", required_unless_present = "id")]
     user: Option<String>,
     /// Specify the user by id, without a name lookup; the cluster need not know the user yet
-    #[arg(long, value_name = "USER_ID", conflicts_with = "user")]
+    #[arg(long, value_name = "USER_ID", conflicts_with = "user", value_parser = UserId::from_internal)]
     id: Option<UserId>,
 }
 
@@ -96,14 +96,14 @@ fn named(username: Option<&str>, id: &str) -> String {
 }
 
 async fn candidates(admin: &AdminArgs, name: &str) -> Result<Candidates, CliError> {
-    let id = UserId::new(name.trim()).ok();
+    let id = UserId::from_internal(name.trim()).ok();
     let by_id = |id: &Option<UserId>| id.clone().map(Person::unnamed).into_iter().collect();
     let call = Call::new(Method::GET, Query::default().with("name", Some(name)).of("/admin/people"));
     let People { people, has_accounts } = admin.ask(&call).await?.read()?;
     if people.is_empty() && !has_accounts {
         return Ok(Candidates { people: by_id(&id), id });
     }
-    let person = |row: PersonRow| Some(Person { id: UserId::new(&row.user_id).ok()?, row });
+    let person = |row: PersonRow| Some(Person { id: UserId::from_internal(&row.user_id).ok()?, row });
     Ok(Candidates { people: people.into_iter().filter_map(person).collect(), id })
 }
 
@@ -170,7 +170,7 @@ impl Usernames {
     /// Asks for those that are not known yet. Where no node says, ids have to do.
     pub async fn learn(&mut self, admin: &AdminArgs, ids: impl IntoIterator<Item = String>) {
         let unknown: BTreeSet<String> = ids.into_iter().filter(|id| !self.0.contains_key(id)).collect();
-        let unknown: Vec<String> = unknown.into_iter().filter(|id| UserId::new(id).is_ok()).collect();
+        let unknown: Vec<String> = unknown.into_iter().filter(|id| UserId::from_internal(id).is_ok()).collect();
         for some in unknown.chunks(ASKED_MAX) {
             let query = Query::default().with("ids", Some(some.join(",")));
             let said = admin.ask(&Call::new(Method::GET, query.of("/admin/people"))).await;

@@ -78,7 +78,7 @@ fn authenticate(state: &GatewayState, request: &Request) -> Result<(AssetId, Arc
     let invalid = || Refusal::new(E::Unauthenticated, "The upload URL is invalid or has expired.");
     let mut params = Params::of(request.uri())?;
     let [user, ticket] = ["user", "ticket"].map(|name| params.take(name, |text| Ok(text.to_owned())));
-    let (user, ticket) = user.and_then(|user| UserId::new(&user).ok()).zip(ticket).ok_or_else(invalid)?;
+    let (user, ticket) = user.and_then(|user| UserId::from_internal(&user).ok()).zip(ticket).ok_or_else(invalid)?;
     let keys = state.ticket_keys()?.accepted;
     let mut seals = keys.iter().map(|key| CursorSeal::new(key, &user, List::UploadTicket));
     let (file, identity) =

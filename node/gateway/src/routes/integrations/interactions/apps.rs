@@ -22,7 +22,7 @@ use messenger_base::api::error::ApiError;
 use messenger_integrations::interactions::UserEvent;
 use messenger_integrations::slack_apps::App;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{MessageId, ThreadId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId, ThreadId, UserId};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
@@ -98,7 +98,7 @@ request! {
     /// A shortcut to run.
     #[allow(clippy::struct_field_names, reason = "these are the names in JSON")]
     struct ShortcutRun {
-        bot_id: UserId,
+        bot_id: LocalUserId,
         callback_id: Bounded<BLOCK_ID_MAX>,
         /// Required for a message shortcut, and omitted for a global one.
         message_id: Option<MessageId>,
@@ -209,7 +209,8 @@ async fn run_shortcut(
     let thread = path.id()?;
     let ShortcutRun { bot_id, callback_id, message_id } = read_body(&state, request).await?;
     require_read(&user)?;
-    let shortcut = (&bot_id, callback_id.0.as_str());
+    let bot = user.user.peer(&bot_id);
+    let shortcut = (&bot, callback_id.0.as_str());
     Box::pin(state.interactions().run_shortcut(state.actor(&user), (thread, message_id), shortcut)).await?;
     Ok(no_content())
 }

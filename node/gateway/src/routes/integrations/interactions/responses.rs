@@ -21,7 +21,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::time::Rfc3339;
 use messenger_integrations::interactions::{Content, NewForm, Outcome};
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{MessageId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId};
 use messenger_proto::limits::CIPHERTEXT_MAX;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -135,7 +135,7 @@ request! {
 request! {
     /// A message for one participant. It needs `content` or `card`.
     struct NewPrivateMessage {
-        user_id: UserId,
+        user_id: LocalUserId,
         content: Option<Bounded<CIPHERTEXT_MAX>>,
         card: Option<Card>,
         /// The root of the reply thread in which to show it.
@@ -239,8 +239,9 @@ async fn send_private(
 ) -> Result<Response, ApiError> {
     let thread = path.id()?;
     let NewPrivateMessage { user_id, content, card, root_id } = read_body(&state, request).await?;
+    let user = bot.user.peer(&user_id);
     let (bot, content) = (state.actor(&bot), Content { content: or_empty(content), card });
-    let sent = Box::pin(state.interactions().send_private(bot, thread, &user_id, root_id, content)).await?;
+    let sent = Box::pin(state.interactions().send_private(bot, thread, &user, root_id, content)).await?;
     receipt(&state, Some(sent.id))
 }
 

@@ -24,7 +24,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::view::ScheduledView;
 use messenger_proto::changed::Collection;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{MessageId, UserId};
+use messenger_proto::ids::{LocalUserId, MessageId, UserId};
 use messenger_proto::later::{LaterRef, ScheduledChange, ScheduledContent};
 use messenger_proto::limits::ATTACHMENTS_MAX;
 use messenger_proto::replies::{Audience, MENTIONS_MAX};
@@ -92,7 +92,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
     },
 ];
 
-type Mentions = List<UserId, 0, MENTIONS_MAX>;
+type Mentions = List<LocalUserId, 0, MENTIONS_MAX>;
 
 request! {
     /// The message to send later. Its fields have the same meaning as in `sendMessage`.
@@ -127,10 +127,10 @@ struct ScheduledMessagePage<'a> {
     next_cursor: NextCursor,
 }
 
-fn distinct(List(mut users): Mentions) -> Vec<UserId> {
+fn distinct(sender: &UserId, List(mut users): Mentions) -> Vec<UserId> {
     users.sort_unstable();
     users.dedup();
-    users
+    sender.peers(&users)
 }
 
 /// `POST /v1/threads/{id}/scheduled-messages`
@@ -151,7 +151,7 @@ async fn create(
         attachments,
     } = read_body(&state, request).await?;
     let attachments = attachments.map_or(Vec::new(), |List(attachments)| attachments);
-    let mentions = mentions.map(distinct).unwrap_or_default();
+    let mentions = mentions.map(|users| distinct(&who.user, users)).unwrap_or_default();
     let content = ScheduledContent {
         text,
         audience: Audience {
@@ -191,7 +191,7 @@ async fn edit(
     let change = ScheduledChange {
         send_at: send_at.map(|Time(at)| at),
         text: content.map(|Bounded(text)| text),
-        mentions: mentions.map(distinct),
+        mentions: mentions.map(|users| distinct(&who.user, users)),
         everyone: mention_all,
         groups: group_mentions.map(mentioned_groups),
     };

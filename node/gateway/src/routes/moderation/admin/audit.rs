@@ -2,7 +2,7 @@
 //!
 //! Owns: `GET /v1/admin/audit`: its filters, the routes in each category, its cursor and its JSON.
 //! Must not know: how records are stored or merged.
-//! Invariants: only server admins are admitted. A cursor is valid only with the filters of its first page.
+//! Invariants: only server admins are admitted, and they see no record of a tenant's user. A cursor is valid only with the filters of its first page.
 
 use super::{ADMIN_READ, Admin};
 use crate::GatewayState;
@@ -158,6 +158,17 @@ struct RecordView {
     detail: Option<String>,
 }
 
+impl RecordView {
+    /// Converts the record's user ids to local ones, or returns `None` if one belongs to a tenant.
+    fn outside_tenants(mut self) -> Option<Self> {
+        for id in [&mut self.user_id, &mut self.acted_by, &mut self.target_user_id].into_iter().flatten() {
+            let user = UserId::from_internal(id).ok().filter(|user| user.is_in(None))?;
+            user.local().clone_into(id);
+        }
+        Some(self)
+    }
+}
+
 /// A page of audit records.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "AuditRecordPage")]
@@ -230,11 +241,12 @@ async fn list(State(state): State<GatewayState>, Admin(staff): Admin, uri: Uri) 
         PagePosition { until, nodes: Vec::new() }
     };
     let (transport, nodes) = state.peers()?;
-    let found =
-        cluster::page(transport, &nodes, &AuditQuery { until: Millis(from.until), limit, ..query }, from.seen()).await;
+    let omits_tenants = state.router().has(Feature::Tenants);
+    let query = AuditQuery { until: Millis(from.until), limit, omits_tenants, ..query };
+    let found = cluster::page(transport, &nodes, &query, from.seen()).await;
     let records = found.records.iter().filter_map(|json| serde_json::from_str::<RecordView>(json).ok());
     let page = Page {
-        records: records.filter(|record| record.kind != "segment").collect(),
+        records: records.filter(|record| record.kind != "segment").filter_map(RecordView::outside_tenants).collect(),
         unavailable_nodes: found.unanswered.into_iter().map(|node| node.0).collect(),
         enabled: !found.ends.is_empty(),
         next_cursor: NextCursor(found.next.map(|seen| seal.seal(&PagePosition::encode(from.until, seen)))),

@@ -26,7 +26,7 @@ use messenger_identity::accounts::flows::{CLAIM_LINKS_MAX, ClaimStatus, ClaimTer
 use messenger_identity::accounts::invite_codes::claim_url;
 use messenger_proto::accounts::ListedAccount;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{LocalUserId, UserId};
 use messenger_service::moderation::audit::Target;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -69,7 +69,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 request! {
     /// The people to invite.
     struct NewClaimLinks {
-        user_ids: List<UserId, 1, CLAIM_LINKS_MAX>,
+        user_ids: List<LocalUserId, 1, CLAIM_LINKS_MAX>,
         /// The origin of the web client, such as `https://chat.example.org`.
         #[schemars(extend("pattern" = "^https?://[^/A-Z ]+$"))]
         origin: Bounded<ORIGIN_MAX>,
@@ -162,7 +162,7 @@ async fn create(
         by_mail: new.send_mail.unwrap_or_default(),
         replaces: new.replace.unwrap_or_default(),
     };
-    let List(mut users) = new.user_ids;
+    let mut users = staff.who.user.peers(&new.user_ids.0);
     users.sort_unstable();
     users.dedup();
     // The users are recorded first, because a request that fails or is abandoned may have issued some of the links.

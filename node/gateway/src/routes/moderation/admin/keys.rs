@@ -2,8 +2,8 @@
 //!
 //! Owns: `/v1/admin/keys` and `/v1/admin/bots`.
 //! Must not know: how a key is stored or verified.
-//! Invariants: an admin cannot create a key that reads as another person: the owner is a bot or the admin, and the scope `act` is
-//! reserved for operators. A key appears only in the response that creates it.
+//! Invariants: the owner of a key is a bot or the admin, and is outside tenants. The scope `act` is reserved for operators, so only a
+//! `backend` key of an admin reads as another person. A key appears only in the response that creates it.
 
 use super::users::AccountView;
 use super::{ADMIN_READ, ADMIN_WRITE, Admin, Paging};
@@ -28,7 +28,7 @@ use messenger_identity::accounts::flows::{NewAccount, new_user};
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::api_key::{API_KEY_NAME_MAX, KeyScope, ListedApiKey};
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{DeviceId, Millis, UserId};
+use messenger_proto::ids::{DeviceId, LocalUserId, Millis, UserId};
 use messenger_proto::limits::PROFILE_NAME_MAX;
 use messenger_service::access::api_keys::{self, NewApiKey};
 use messenger_service::moderation::administration;
@@ -100,13 +100,15 @@ struct GrantedScope(KeyScope);
 impl FromJson for GrantedScope {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
         let scope = KeyScope::parse(&text(value)?).filter(|scope| *scope != KeyScope::Act);
-        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
+        scope
+            .map(Self)
+            .ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim, backend".into())
     }
 }
 
 impl JsonSchema for GrantedScope {
     inline_schema!("GrantedScope", _generator => {
-        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim"] })
+        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim", "backend"] })
     });
 }
 
@@ -115,10 +117,11 @@ request! {
     #[schemars(rename = "NewApiKey")]
     struct KeyRequest {
         /// The owner.
-        user_id: UserId,
+        user_id: LocalUserId,
         /// The purpose of the key.
         name: Option<Bounded<API_KEY_NAME_MAX>>,
-        /// `scim` cannot be combined with another scope.
+        /// `scim` cannot be combined with another scope. `backend` includes all others except `scim`, and gives access to every
+        /// user and thread, in all tenants.
         scopes: List<GrantedScope, 1, 8>,
         /// By default, the key does not expire.
         expires_in_seconds: Option<Count<SECONDS_MAX>>,
@@ -184,7 +187,8 @@ struct CreatedKey {
 async fn list(State(state): State<GatewayState>, Admin(staff): Admin, uri: Uri) -> Result<Response, ApiError> {
     let paging = Paging::finish(&state, &staff, Params::of(&uri)?, b"keys")?;
     let (found, next) = administration::api_keys(state.actor(&staff.who), paging.from.clone()).await?;
-    let page = KeyPage { keys: found.into_iter().map(KeyView::of).collect(), next_cursor: paging.cursor(next) };
+    let keys = found.into_iter().filter(|listed| listed.user.is_plain()).map(KeyView::of).collect();
+    let page = KeyPage { keys, next_cursor: paging.cursor(next) };
     json(&state, StatusCode::OK, &page, 64 + 512 * page.keys.len())
 }
 
@@ -194,6 +198,7 @@ async fn create(
     Admin(staff): Admin,
     JsonBody(KeyRequest { user_id, name, scopes: List(granted), expires_in_seconds }): JsonBody<KeyRequest>,
 ) -> Result<Response, ApiError> {
+    let user_id = user_id.within(None);
     if user_id != staff.who.user && !state.accounts()?.is_bot(&user_id).await? {
         let detail = "You can create API keys only for yourself and for bots. If this account is a bot, an operator \
                       can record that with `messenger user kind`.";

@@ -19,7 +19,7 @@ use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::error::ErrorCode as E;
-use messenger_proto::ids::{ThreadId, UserId};
+use messenger_proto::ids::{LocalUserId, ThreadId, UserId};
 use messenger_proto::user_groups::{GROUP_DESCRIPTION_MAX, GROUP_NAME_MAX, MEMBER_CHANGES_MAX, UserGroup};
 use messenger_service::organization::groups::{GroupUpdate, NewGroup};
 use messenger_service::users::mistaken_names;
@@ -109,7 +109,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 /// These bound the bytes. The use case checks the characters.
 type Name = Bounded<{ 4 * GROUP_NAME_MAX }>;
 type Description = Bounded<{ 4 * GROUP_DESCRIPTION_MAX }>;
-type Users = List<UserId, 0, MEMBER_CHANGES_MAX>;
+type Users = List<LocalUserId, 0, MEMBER_CHANGES_MAX>;
 
 request! {
     /// A user group to create.
@@ -219,7 +219,8 @@ async fn change_members(
 ) -> Result<Response, ApiError> {
     let id = group_id(&path)?;
     let UserGroupMembersChange { add, remove } = read_body(&state, request).await?;
-    let [add, remove] = [add, remove].map(|users| users.map_or_else(Vec::new, |List(users)| users));
+    let [add, remove] =
+        [add, remove].map(|users| users.map_or_else(Vec::new, |List(users)| staff.who.user.peers(&users)));
     staff.note(format!("group={id} add={} remove={}", audited(&add), audited(&remove)));
     let groups = groups_for(&state, &staff.who);
     let actor = state.actor(&staff.who);

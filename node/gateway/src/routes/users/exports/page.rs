@@ -50,7 +50,7 @@ impl Names {
     /// Reads the profiles that are not known yet.
     async fn load(&mut self, state: &GatewayState, who: &Identity, users: BTreeSet<&UserId>) -> Result<(), Broken> {
         let new: Vec<UserId> = users.into_iter().filter(|user| !self.0.contains_key(*user)).cloned().collect();
-        self.0.extend(new.iter().map(|user| (user.clone(), user.to_string())));
+        self.0.extend(new.iter().map(|user| (user.clone(), user.local().to_owned())));
         for some in new.chunks(PROFILES_MAX) {
             for SeenUser { user, profile, .. } in profiles::without_presence(state.actor(who), some).await? {
                 if let Some(name) = profile.display_name.as_ref().or(profile.username.as_ref()) {
@@ -64,7 +64,7 @@ impl Names {
     /// The names of some users, separated by commas. `bdi` keeps a name's writing direction from affecting the rest.
     fn list<'a>(&self, users: impl IntoIterator<Item = &'a UserId>) -> String {
         let name =
-            |user: &UserId| format!("<bdi>{}</bdi>", Escaped(self.0.get(user).map_or(user.as_str(), String::as_str)));
+            |user: &UserId| format!("<bdi>{}</bdi>", Escaped(self.0.get(user).map_or(user.local(), String::as_str)));
         users.into_iter().map(name).collect::<Vec<_>>().join(", ")
     }
 }

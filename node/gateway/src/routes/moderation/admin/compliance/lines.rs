@@ -216,7 +216,7 @@ pub(super) fn push_row(
             &files.iter().map(file_cell).collect::<Vec<_>>().join("\n"),
             &Card::of(message).map(|card| card.fallback()).unwrap_or_default(),
             author.r#type,
-            author.created_by.map_or("", UserId::as_str),
+            author.created_by.map_or("", UserId::local),
         ],
     );
 }

@@ -32,7 +32,7 @@ use messenger_base::api::view::TaskView;
 use messenger_proto::compliance::{EXPORT_REASON_MAX, EXPORT_THREADS_MAX, EXPORT_USERS_MAX};
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::export::TaskId;
-use messenger_proto::ids::{Millis, ThreadId, UserId};
+use messenger_proto::ids::{LocalUserId, Millis, ThreadId, UserId};
 use messenger_proto::task::{TaskKind, TaskRef};
 use messenger_proto::wire::Wire;
 use messenger_service::moderation::administration::ListPosition;
@@ -91,7 +91,7 @@ request! {
     /// The criteria of a compliance export. It needs at least one user or thread.
     struct NewComplianceExport {
         /// Exports every thread that one of these users is or was in, with the messages of all its members.
-        user_ids: Option<List<UserId, 0, EXPORT_USERS_MAX>>,
+        user_ids: Option<List<LocalUserId, 0, EXPORT_USERS_MAX>>,
         /// Also exports these channels or other threads.
         thread_ids: Option<List<ThreadId, 0, EXPORT_THREADS_MAX>>,
         /// Exports only messages that were sent at or after this time.
@@ -169,7 +169,7 @@ async fn begin(State(state): State<GatewayState>, Admin(staff): Admin, request: 
     let (new, key) =
         read_with(&state, request, |object| NewComplianceExport::take(object).zip(object.beside(key))).await?;
     let criteria = Criteria {
-        users: distinct(new.user_ids),
+        users: staff.who.user.peers(&distinct(new.user_ids)),
         threads: distinct(new.thread_ids),
         from: new.from.map(|Time(time)| time),
         to: new.to.map(|Time(time)| time),
