@@ -2,8 +2,8 @@
 //!
 //! Owns: `/v1/admin/keys` and `/v1/admin/bots`.
 //! Must not know: how a key is stored or verified.
-//! Invariants: the owner of a key is a bot or the admin, and is outside tenants. The scope `act` is reserved for operators, so only a
-//! `backend` key of an admin reads as another person. A key appears only in the response that creates it.
+//! Invariants: the owner of a key is a bot or the admin, and is outside tenants. The scopes `act` and `backend` are reserved for
+//! operators, so an admin cannot read as another person. A key appears only in the response that creates it.
 
 use super::users::AccountView;
 use super::{ADMIN_READ, ADMIN_WRITE, Admin, Paging};
@@ -99,16 +99,16 @@ struct GrantedScope(KeyScope);
 
 impl FromJson for GrantedScope {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
-        let scope = KeyScope::parse(&text(value)?).filter(|scope| *scope != KeyScope::Act);
+        let scope = KeyScope::parse(&text(value)?).filter(|scope| !matches!(scope, KeyScope::Act | KeyScope::Backend));
         scope
             .map(Self)
-            .ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim, backend".into())
+            .ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
     }
 }
 
 impl JsonSchema for GrantedScope {
     inline_schema!("GrantedScope", _generator => {
-        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim", "backend"] })
+        json_schema!({ "type": "string", "enum": ["chat.read", "chat.write", "webhooks", "moderation", "system", "scim"] })
     });
 }
 
@@ -120,8 +120,7 @@ request! {
         user_id: LocalUserId,
         /// The purpose of the key.
         name: Option<Bounded<API_KEY_NAME_MAX>>,
-        /// `scim` cannot be combined with another scope. `backend` includes all others except `scim`, and gives access to every
-        /// user and thread, in all tenants.
+        /// `scim` cannot be combined with another scope.
         scopes: List<GrantedScope, 1, 8>,
         /// By default, the key does not expire.
         expires_in_seconds: Option<Count<SECONDS_MAX>>,
