@@ -7,6 +7,7 @@
 use messenger_proto::ids::UserId;
 use std::cell::Cell;
 use std::net::IpAddr;
+use std::num::NonZeroU64;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -24,6 +25,8 @@ pub struct Claimant {
     client: Option<u64>,
     /// The IPv4 address or the IPv6 /48 network, which is the most that one subscriber usually receives.
     site: Option<u64>,
+    /// The user's tenant.
+    tenant: Option<NonZeroU64>,
     is_user: bool,
 }
 
@@ -40,13 +43,14 @@ impl Claimant {
             Some(IpAddr::V6(address)) => (key(1, &address.octets()[..8]), key(2, &address.octets()[..6])),
             None => return Self::default(),
         };
-        Self { client: Some(client), site: Some(site), is_user: false }
+        Self { client: Some(client), site: Some(site), tenant: None, is_user: false }
     }
 
     /// A user at the same address.
     #[must_use]
     pub fn signed_in(self, user: &UserId) -> Self {
-        Self { client: Some(key(3, user.as_str().as_bytes())), is_user: true, ..self }
+        let tenant = user.tenant_name().and_then(|name| NonZeroU64::new(key(4, name.as_bytes())));
+        Self { client: Some(key(3, user.as_str().as_bytes())), tenant, is_user: true, ..self }
     }
 
     /// Only the address, for a connection or a request whose client may yet authenticate.
@@ -65,6 +69,11 @@ impl Claimant {
     #[must_use]
     pub fn keys(self) -> [Option<u64>; 2] {
         [self.client, self.site]
+    }
+
+    /// The keys of the client, of its site and of its tenant.
+    pub(super) fn share_keys(self) -> [Option<u64>; 3] {
+        [self.client, self.site, self.tenant.map(NonZeroU64::get)]
     }
 
     /// Runs a request, within which [`Self::current`] returns this claimant.

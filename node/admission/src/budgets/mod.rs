@@ -3,7 +3,8 @@
 //! A share depends on what is free. A user, or the anonymous clients of one address, can take more while they hold less than a
 //! quarter of the free part, so a client that is alone stops at a fifth of the budget, and the next one at a fifth of the rest. All
 //! clients of one address can take more while they hold less than three times the free part, which leaves a quarter for other
-//! addresses and still lets an office use most of the node.
+//! addresses and still lets an office use most of the node. All users of one tenant can take more while they hold less than nine
+//! times the free part. A claim cannot be revoked, so the last tenth is all that guarantees other tenants a share.
 //!
 //! Owns: that rule, and what each client holds. [`FairQueue`] is its counterpart for resources that clients wait for.
 //! Must not know: what a budget counts.
@@ -89,24 +90,28 @@ impl Usage {
 
     /// The scope whose share does not allow `amount` more.
     fn exceeded_share(&self, claimant: Claimant, amount: usize, client_max: usize) -> Option<&'static str> {
-        let [client, site] = claimant.keys().map(|key| key.map(|key| self.held.get(&key).copied().unwrap_or(0)));
+        let [client, site, tenant] =
+            claimant.share_keys().map(|key| key.map(|key| self.held.get(&key).copied().unwrap_or(0)));
         let free = self.free();
         if client.is_some_and(|held| held >= free.div_ceil(4).max(SHARE_MIN) || held + amount > client_max) {
             return Some(if claimant.is_user() { "user" } else { "address" });
+        }
+        if tenant.is_some_and(|held| held >= free.saturating_mul(9).max(SHARE_MIN)) {
+            return Some("tenant");
         }
         site.is_some_and(|held| held >= free.saturating_mul(3).max(SHARE_MIN)).then_some("address")
     }
 
     fn add(&mut self, claimant: Claimant, amount: usize) {
         self.used += amount;
-        for key in claimant.keys().into_iter().flatten().filter(|_| amount > 0) {
+        for key in claimant.share_keys().into_iter().flatten().filter(|_| amount > 0) {
             *self.held.entry(key).or_default() += amount;
         }
     }
 
     fn remove(&mut self, claimant: Claimant, amount: usize) {
         self.used -= amount;
-        for key in claimant.keys().into_iter().flatten() {
+        for key in claimant.share_keys().into_iter().flatten() {
             match self.held.get_mut(&key) {
                 Some(held) if *held > amount => *held -= amount,
                 _ => drop(self.held.remove(&key)),

@@ -1,7 +1,8 @@
 //! Fair waiting for a resource that serves its waiters in order, such as a semaphore.
 //!
 //! A client takes its [`Place`], waits for the resource, and drops the place. Its other requests wait for that place, so the
-//! resource serves the clients in rotation, and a client that is alone can use all of it.
+//! resource serves the clients in rotation, and a client that is alone can use all of it. A tenant has one place, for which its
+//! users wait in rotation.
 //!
 //! Owns: the place of each client.
 //! Must not know: the resource, or how long a caller may wait.
@@ -27,6 +28,13 @@ struct Line {
 #[derive(Debug)]
 #[must_use]
 pub struct Place<'a> {
+    _tenant: Option<LinePlace<'a>>,
+    _client: LinePlace<'a>,
+}
+
+/// A request in one line, until it is dropped.
+#[derive(Debug)]
+struct LinePlace<'a> {
     queue: &'a FairQueue,
     key: Option<u64>,
     front: Option<OwnedMutexGuard<()>>,
@@ -37,10 +45,22 @@ impl FairQueue {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until the client's earlier requests have left its place. Cancel-safe; the caller must bound the wait.
+    /// Waits until the earlier requests of the client, and then those of its tenant, have left their place. Cancel-safe; the caller
+    /// must bound the wait.
     pub async fn enter(&self, claimant: Claimant) -> Place<'_> {
-        let [key, _] = claimant.keys();
-        let mut place = Place { queue: self, key, front: None };
+        let [client, _, tenant] = claimant.share_keys();
+        let client = self.join(client).await;
+        Place { _tenant: Some(self.join(tenant).await), _client: client }
+    }
+
+    /// Like [`Self::enter`], but does not wait for the tenant's other users. Use it for a place that is held while the work runs.
+    pub async fn enter_alone(&self, claimant: Claimant) -> Place<'_> {
+        let [client, _] = claimant.keys();
+        Place { _tenant: None, _client: self.join(client).await }
+    }
+
+    async fn join(&self, key: Option<u64>) -> LinePlace<'_> {
+        let mut place = LinePlace { queue: self, key, front: None };
         if let Some(key) = key {
             let front = {
                 let mut lines = self.lock();
@@ -59,7 +79,7 @@ impl FairQueue {
     }
 }
 
-impl Drop for Place<'_> {
+impl Drop for LinePlace<'_> {
     fn drop(&mut self) {
         let Some(key) = self.key else { return };
         drop(self.front.take());

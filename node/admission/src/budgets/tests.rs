@@ -13,6 +13,10 @@ fn user(number: usize, address: &str) -> Claimant {
     at(address).signed_in(&UserId::new(&format!("u{number}")).unwrap())
 }
 
+fn tenant_user(tenant: &str, number: usize) -> Claimant {
+    Claimant::default().signed_in(&UserId::from_internal(&format!("{tenant}:u{number}")).unwrap())
+}
+
 fn fill(budget: &Budget, claimant: Claimant) -> Vec<Claim> {
     std::iter::from_fn(|| budget.take(claimant, 1).ok()).collect()
 }
@@ -51,6 +55,17 @@ fn an_office_or_an_ipv6_site_gets_three_quarters() {
 }
 
 #[test]
+fn a_tenant_leaves_a_tenth_to_other_tenants() {
+    let budget = Budget::new("units", 1_000);
+    let held: Vec<_> = (0..1_000).flat_map(|n| fill(&budget, tenant_user("clinic", n))).collect();
+    assert_eq!(held.len(), 900);
+    assert_eq!(code(&budget, tenant_user("clinic", 1_000), 1), Some(ErrorCode::RateLimited));
+    assert_eq!(fill(&budget, tenant_user("school", 0)).len(), 20);
+    drop(held);
+    assert!(budget.lock().held.is_empty());
+}
+
+#[test]
 fn a_claim_moves_only_within_the_new_share() {
     let budget = Budget::with_client_max("units", 1_000, 1);
     let mut first = budget.take(at("192.0.2.1"), 1).unwrap();
@@ -84,6 +99,19 @@ async fn a_client_waits_only_for_its_own_requests() {
     assert!(second.as_mut().now_or_never().is_none());
     assert!(queue.enter(busy).now_or_never().is_none());
     assert!(queue.enter(at("192.0.2.2")).now_or_never().is_some());
+    drop(first);
+    drop(second.await);
+    assert!(queue.is_empty());
+}
+
+#[tokio::test]
+async fn the_users_of_a_tenant_share_one_place() {
+    let queue = FairQueue::default();
+    let first = queue.enter(tenant_user("clinic", 1)).await;
+    let mut second = Box::pin(queue.enter(tenant_user("clinic", 2)));
+    assert!(second.as_mut().now_or_never().is_none());
+    assert!(queue.enter(tenant_user("school", 1)).now_or_never().is_some());
+    assert!(queue.enter_alone(tenant_user("clinic", 3)).now_or_never().is_some());
     drop(first);
     drop(second.await);
     assert!(queue.is_empty());

@@ -17,9 +17,11 @@ mod window;
 
 pub use queue::Priority;
 
+use messenger_proto::ids::UserId;
 use messenger_raft::background::{self, Background};
 use messenger_raft::blocking;
 use queue::{Arrival, Grant, Queue, Request, Ticket};
+use std::num::NonZeroU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::oneshot;
@@ -102,8 +104,29 @@ impl Drop for Place<'_> {
     }
 }
 
-fn request(priority: Priority, client: &[u8], count: u32) -> Request {
-    Request { priority, client: xxh3_64_with_seed(client, priority as u64), count, is_paced: false }
+/// The user or the network that a request counts for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Client<'a> {
+    name: &'a [u8],
+    tenant: Option<&'a str>,
+}
+
+impl<'a> Client<'a> {
+    pub(crate) fn user(user: &'a UserId) -> Self {
+        Self { name: user.as_str().as_bytes(), tenant: user.tenant_name() }
+    }
+
+    /// A client outside tenants.
+    pub(crate) fn named(name: &'a [u8]) -> Self {
+        Self { name, tenant: None }
+    }
+}
+
+fn request(priority: Priority, client: Client<'_>, count: u32) -> Request {
+    // The seeds differ, because a user outside tenants can have the name of a tenant.
+    let seed = priority as u64;
+    let tenant = client.tenant.and_then(|name| NonZeroU64::new(xxh3_64_with_seed(name.as_bytes(), !seed)));
+    Request { priority, client: xxh3_64_with_seed(client.name, seed), tenant, count, is_paced: false }
 }
 
 impl Admission {
@@ -134,7 +157,7 @@ impl Admission {
     }
 
     /// Adds the further items of a batch to its client's usage.
-    pub(crate) fn add_usage(&self, priority: Priority, client: &[u8], count: u32) {
+    pub(crate) fn add_usage(&self, priority: Priority, client: Client<'_>, count: u32) {
         let (mut state, now) = self.lock();
         state.queue.add_usage(request(priority, client, count), now);
     }
@@ -147,12 +170,17 @@ impl Admission {
     }
 
     /// Waits for a turn for a request. Returns `None` if it is rejected.
-    pub(crate) fn enter(&self, priority: Priority, client: &[u8]) -> impl Future<Output = Option<Turn>> {
+    pub(crate) fn enter(&self, priority: Priority, client: Client<'_>) -> impl Future<Output = Option<Turn>> {
         self.enter_since(request(priority, client, 1), Instant::now())
     }
 
     /// Like [`Self::enter`], for `count` sends from a socket that arrived at `since`.
-    pub(crate) fn enter_sends(&self, client: &[u8], count: u32, since: Instant) -> impl Future<Output = Option<Turn>> {
+    pub(crate) fn enter_sends(
+        &self,
+        client: Client<'_>,
+        count: u32,
+        since: Instant,
+    ) -> impl Future<Output = Option<Turn>> {
         self.enter_since(Request { is_paced: true, ..request(Priority::Send, client, count) }, since)
     }
 
@@ -166,7 +194,7 @@ impl Admission {
         }
     }
 
-    pub(crate) fn rejects(&self, priority: Priority, client: &[u8], is_crowded: bool) -> bool {
+    pub(crate) fn rejects(&self, priority: Priority, client: Client<'_>, is_crowded: bool) -> bool {
         let (mut state, now) = self.lock();
         state.queue.rejects(request(priority, client, 1), is_crowded, now)
     }

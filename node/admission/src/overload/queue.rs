@@ -13,6 +13,7 @@ use super::resumes::Resumes;
 use super::usage::{Usage, level_of};
 use super::window::{Sample, Window};
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 /// While the queue is shedding, it holds the requests that complete in this time.
@@ -64,6 +65,8 @@ pub(super) struct Request {
     pub(super) priority: Priority,
     /// A hash of the client and the priority.
     pub(super) client: u64,
+    /// A hash of the client's tenant and the priority.
+    pub(super) tenant: Option<NonZeroU64>,
     pub(super) count: u32,
     /// Whether the requests come from a socket, which is read more slowly when they wait.
     pub(super) is_paced: bool,
@@ -152,11 +155,11 @@ impl<W> Queue<W> {
         if self.rejects(request, false, now) {
             return Arrival::Rejected;
         }
-        let level = self.usage.level_after(request.client, request.count, now);
-        let rank = level + request.priority.penalty();
+        let levels = self.usage.after(request.client, request.tenant, request.count, now);
+        let rank = levels.effective + request.priority.penalty();
         let ticket = Ticket { rank: rank.to_bits(), number: self.arrivals };
         let is_resume = request.priority == Priority::Resume;
-        self.usage.set(request.client, level);
+        self.usage.store(levels);
         self.highest_rank = self.highest_rank.max(rank);
         let is_eligible = !is_resume || self.resumes.has_slot(self.window.transit, now);
         if is_eligible && self.first(now).is_none_or(|first| ticket < first) && self.has_room(ticket, now) {
@@ -174,7 +177,7 @@ impl<W> Queue<W> {
     /// Whether a request is rejected on arrival. It then still counts toward its client's usage.
     pub(super) fn rejects(
         &mut self,
-        Request { priority, client, count, is_paced }: Request,
+        Request { priority, client, tenant, count, is_paced }: Request,
         is_crowded: bool,
         now: Duration,
     ) -> bool {
@@ -184,9 +187,9 @@ impl<W> Queue<W> {
         if priority == Priority::Resume || !(is_crowded || self.is_shedding(now)) {
             return false;
         }
-        let level = self.usage.level_after(client, count, now);
-        let rank = level + priority.penalty();
-        let is_heavy = level > level_of(HEAVY_REQUESTS_MIN, now) && rank + LIGHT >= self.highest_rank;
+        let levels = self.usage.after(client, tenant, count, now);
+        let rank = levels.effective + priority.penalty();
+        let is_heavy = levels.effective > level_of(HEAVY_REQUESTS_MIN, now) && rank + LIGHT >= self.highest_rank;
         // A slightly lower rank does not replace the last request, because rejecting one that has been queued costs more.
         let is_last = |last: &Ticket| rank + REPLACES > f64::from_bits(last.rank);
         // A request that must wait adds no work yet. It starts with others, and they share the cost of a log entry.
@@ -196,15 +199,15 @@ impl<W> Queue<W> {
         let rejects = (is_heavy && (is_crowded || is_lagging))
             || (self.is_full(count, 1, now) && self.requests.keys().next_back().is_some_and(is_last));
         if rejects {
-            self.usage.set(client, level);
+            self.usage.store(levels);
             self.sheds_until = now + SHEDDING_TIME;
         }
         rejects
     }
 
-    pub(super) fn add_usage(&mut self, Request { client, count, .. }: Request, now: Duration) {
+    pub(super) fn add_usage(&mut self, Request { client, tenant, count, .. }: Request, now: Duration) {
         if count > 0 {
-            self.usage.set(client, self.usage.level_after(client, count, now));
+            self.usage.store(self.usage.after(client, tenant, count, now));
         }
     }
 

@@ -7,7 +7,9 @@
 
 use super::bucket::Verdict;
 use super::bucket_table::Key;
+use super::tenants::Audience;
 use super::{Charged, Class, Rates, Rule, Standing, refusal, turned_away};
+use crate::overload::Client;
 use messenger_base::auth::Identity;
 use std::net::IpAddr;
 
@@ -16,10 +18,11 @@ impl Rates {
     #[must_use]
     pub fn charge_rest(&self, class: Class, identity: &Identity, address: Option<IpAddr>, cost: u32) -> Charged {
         let (rules, now) = (self.0.rules.load(), (self.0.clock)());
-        let standing = |rule, verdict| Standing::new(rule, verdict, rules.policies[class as usize].clone(), now);
+        let policy = &rules.policies[class as usize][Audience::of(identity) as usize];
+        let standing = |rule, verdict| Standing::new(rule, verdict, policy.clone(), now);
         let mut taken: Vec<(Rule, Key)> = Vec::new();
         let mut tightest = None;
-        for (rule, key) in self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address)) {
+        for (rule, key) in self.of_caller(&rules, class, identity, address) {
             let cost = cost.min(rule.quota.tokens());
             for paid in 1..cost {
                 let verdict = rules.buckets(rule.scope).take(key, rule.quota, now);
@@ -40,7 +43,7 @@ impl Rates {
                 return Charged { standing: Some(standing(rule, verdict)), outcome: Err(refusal(&what, verdict)) };
             }
         }
-        self.0.admission.add_usage(class.priority(), identity.user.as_str().as_bytes(), cost.saturating_sub(1));
+        self.0.admission.add_usage(class.priority(), Client::user(&identity.user), cost.saturating_sub(1));
         Charged { standing: tightest, outcome: Ok(()) }
     }
 }

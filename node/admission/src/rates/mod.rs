@@ -16,6 +16,7 @@ mod fields;
 mod new_clients;
 mod sharing;
 mod target;
+mod tenants;
 mod test_push;
 mod turns;
 
@@ -37,6 +38,7 @@ use sharing::{LimitId, Signals};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use tenants::Audience;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 /// Where a proof of who asks is looked at.
@@ -55,9 +57,14 @@ enum Scope {
     Device,
     Address,
     Target,
+    /// All users of a tenant, and its backend.
+    Tenant,
+    /// A backend in one tenant.
+    Backend,
 }
 
 impl Scope {
+    /// The scopes that a class configures itself, in the order of their numbers.
     const ALL: [Self; 4] = [Self::User, Self::Device, Self::Address, Self::Target];
 
     fn name(self) -> &'static str {
@@ -66,6 +73,8 @@ impl Scope {
             Self::Device => "device",
             Self::Address => "address",
             Self::Target => "target",
+            Self::Tenant => "tenant",
+            Self::Backend => "backend",
         }
     }
 }
@@ -83,9 +92,9 @@ struct Rule {
 #[derive(Debug)]
 struct Rules {
     /// By class, then scope.
-    quotas: [[Option<Quota>; 4]; Class::ALL.len()],
-    /// What `RateLimit-Policy` says, by class.
-    policies: [Option<HeaderValue>; Class::ALL.len()],
+    quotas: [[Option<Quota>; 6]; Class::ALL.len()],
+    /// What `RateLimit-Policy` lists, by class, then audience.
+    policies: [[Option<HeaderValue>; Audience::ALL.len()]; Class::ALL.len()],
     failed_auth: Option<Quota>,
     proxies: ProxiesConfig,
     users: BucketTable,
@@ -117,6 +126,11 @@ impl Rules {
             Class::Appends => row(&limits.appends, 0),
             Class::Codes => row(&limits.codes, 0),
         });
+        let quotas = Class::ALL.map(|class| {
+            let [user, device, address, target] = quotas[class as usize];
+            let [tenant, backend] = [&limits.tenants, &limits.backends].map(|limits| tenants::quota(limits, class));
+            [user, device, address, target, tenant, backend]
+        });
         let mut rules = Self {
             quotas,
             policies: Default::default(),
@@ -127,8 +141,7 @@ impl Rules {
             addresses: BucketTable::shared(limits.remembered_keys, signals),
             epoch: rand::random(),
         };
-        rules.policies =
-            Class::ALL.map(|class| fields::policy(Scope::ALL.into_iter().filter_map(|scope| rules.rule(class, scope))));
+        rules.policies = Class::ALL.map(|class| Audience::ALL.map(|audience| audience.policy(&rules, class)));
         rules
     }
 
@@ -139,7 +152,7 @@ impl Rules {
 
     fn buckets(&self, scope: Scope) -> &BucketTable {
         match scope {
-            Scope::User | Scope::Target => &self.users,
+            Scope::User | Scope::Target | Scope::Tenant | Scope::Backend => &self.users,
             Scope::Device => &self.devices,
             Scope::Address => &self.addresses,
         }
@@ -247,7 +260,7 @@ impl Rates {
     #[must_use]
     pub fn charge_identity(&self, class: Class, identity: &Identity) -> Charged {
         let rules = self.0.rules.load();
-        self.charge(&rules, class, self.of_identity(&rules, class, identity))
+        self.charge_as(&rules, class, Audience::of(identity), self.of_identity(&rules, class, identity))
     }
 
     /// Charges a try to prove who somebody is to the name that is tried, wherever it comes from.
@@ -262,22 +275,21 @@ impl Rates {
     #[must_use]
     pub fn charge_frame(&self, class: Class, identity: &Identity, address: Option<IpAddr>) -> Charged {
         let rules = self.0.rules.load();
-        let limits = self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address));
-        self.charge(&rules, class, limits)
+        self.charge_as(&rules, class, Audience::of(identity), self.of_caller(&rules, class, identity, address))
     }
 
     /// Whether [`Self::charge_frame`] would succeed now. It charges nothing, and counts no rejection.
     #[must_use]
     pub fn allows(&self, class: Class, identity: &Identity, address: Option<IpAddr>) -> bool {
         let (rules, now) = (self.0.rules.load(), (self.0.clock)());
-        let mut limits = self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address));
+        let mut limits = self.of_caller(&rules, class, identity, address);
         limits.all(|(rule, key)| rules.buckets(rule.scope).look(key, rule.quota, now).granted)
     }
 
     /// Reverses a successful [`Self::charge_frame`].
     pub fn refund(&self, class: Class, identity: &Identity, address: Option<IpAddr>) {
         let rules = self.0.rules.load();
-        for (rule, key) in self.of_identity(&rules, class, identity).chain(self.of_address(&rules, class, address)) {
+        for (rule, key) in self.of_caller(&rules, class, identity, address) {
             rules.buckets(rule.scope).give_back(key, rule.quota);
         }
     }
@@ -285,13 +297,6 @@ impl Rates {
     fn of_address(&self, rules: &Rules, class: Class, address: Option<IpAddr>) -> impl Iterator<Item = (Rule, Key)> {
         let limit = |address| Some((rules.rule(class, Scope::Address)?, self.address_key(class, address)));
         address.and_then(limit).into_iter()
-    }
-
-    fn of_identity(&self, rules: &Rules, class: Class, identity: &Identity) -> impl Iterator<Item = (Rule, Key)> {
-        let user = self.key(class, Scope::User, identity.user.as_str().as_bytes(), 0);
-        let device = self.key(class, Scope::Device, identity.device.as_str().as_bytes(), user as u64);
-        let pairs = [(rules.rule(class, Scope::User), user), (rules.rule(class, Scope::Device), device)];
-        pairs.into_iter().filter_map(|(rule, key)| Some((rule?, key)))
     }
 
     /// Whose token it is. An address from which too many came that were not believed is only heard with tokens that were
@@ -345,12 +350,22 @@ impl Rates {
         })
     }
 
-    /// Takes a token from each bucket, or from none.
     fn charge(&self, rules: &Rules, class: Class, limits: impl Iterator<Item = (Rule, Key)>) -> Charged {
+        self.charge_as(rules, class, Audience::User, limits)
+    }
+
+    /// Takes a token from each bucket, or from none.
+    fn charge_as(
+        &self,
+        rules: &Rules,
+        class: Class,
+        audience: Audience,
+        limits: impl Iterator<Item = (Rule, Key)>,
+    ) -> Charged {
         let now = (self.0.clock)();
-        let policy = || rules.policies[class as usize].clone();
+        let policy = || rules.policies[class as usize][audience as usize].clone();
         let mut tightest: Option<(Rule, Verdict)> = None;
-        let mut taken: [Option<(Rule, Key)>; 3] = [None; 3];
+        let mut taken: [Option<(Rule, Key)>; 4] = [None; 4];
         for (rule, key) in limits {
             let verdict = rules.buckets(rule.scope).take(key, rule.quota, now);
             if !verdict.granted {

@@ -2,7 +2,7 @@
 
 use super::*;
 use messenger_base::auth::{KeyMark, Scopes};
-use messenger_base::config::FailedAuthLimits;
+use messenger_base::config::{FailedAuthLimits, TenantLimits};
 use messenger_fixtures::keys;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
@@ -35,7 +35,7 @@ fn world(limits: &RateLimitsConfig) -> World {
 
 fn identity(user: &str, device: &str) -> Identity {
     Identity {
-        user: UserId::new(user).unwrap(),
+        user: UserId::from_internal(user).unwrap(),
         device: DeviceId::new(device).unwrap(),
         scopes: Scopes::ALL,
         issued_at: Millis(0),
@@ -229,4 +229,48 @@ fn a_request_that_counts_as_several_succeeds_after_the_reported_wait() {
         world.clock.fetch_add(wait_s * 1_000, Ordering::SeqCst);
         assert!(passes(&attempt()), "{cost}");
     }
+}
+
+fn tenant_sends(sends: u32) -> TenantLimits {
+    TenantLimits { window_s: 10, sends, writes: 0, reads: 0, threads: 0, searches: 0 }
+}
+
+#[test]
+fn the_users_and_the_backend_of_a_tenant_share_its_limit() {
+    let world = world(&RateLimitsConfig { sends: class(2, 0, 0), tenants: tenant_sends(3), ..unlimited() });
+    assert!(["clinic:ann", "clinic:bob", "clinic:ops!"].iter().all(|user| world.sends(user, "phone")));
+    let Charged { standing, outcome } = world.rates.charge_identity(Class::Sends, &identity("clinic:cy", "phone"));
+    assert_eq!(outcome.unwrap_err().code(), ErrorCode::RateLimited);
+    let mut headers = HeaderMap::new();
+    standing.unwrap().set_headers(&mut headers);
+    assert_eq!(headers["ratelimit"], r#""sends-tenant";r=0;t=4"#);
+    assert_eq!(headers["ratelimit-policy"], r#""sends-user";q=2;w=10, "sends-tenant";q=3;w=10"#);
+    assert!(["school:ann", "clinic", "ann", "bob", "cy"].iter().all(|user| world.sends(user, "phone")));
+}
+
+#[test]
+fn a_backend_has_its_own_limit_in_each_tenant_and_none_per_address() {
+    let world = world(&RateLimitsConfig { sends: class(1, 1, 1), backends: tenant_sends(3), ..unlimited() });
+    let address = Some("192.0.2.1".parse().unwrap());
+    for backend in ["clinic:ops!", "school:ops!", "ops!"] {
+        let sends = || passes(&world.rates.charge_frame(Class::Sends, &identity(backend, "key"), address));
+        assert_eq!([sends(), sends(), sends(), sends()], [true, true, true, false], "{backend}");
+    }
+    assert!(passes(&world.rates.charge_address(Class::Sends, address)));
+    world.rates.refund_address(Class::Sends, address);
+    assert!(passes(&world.rates.charge_address(Class::Sends, address)));
+}
+
+#[test]
+fn the_usage_of_a_tenant_and_of_a_backend_on_other_nodes_counts() {
+    let world = world(&RateLimitsConfig { tenants: tenant_sends(3), backends: tenant_sends(2), ..unlimited() });
+    let used = [(Scope::Tenant, "clinic", 3), (Scope::Backend, "school:ops!", 2)];
+    let keys = used.map(|(scope, name, tokens)| {
+        sharing::usage_of(world.rates.key(Class::Sends, scope, name.as_bytes(), 0), tokens)
+    });
+    assert!(world.rates.absorb(&messenger_proto::rpc::RateUsage { keys: keys.into() }).is_none());
+    assert_eq!(
+        ["clinic:ann", "school:ops!", "school:ann"].map(|user| world.sends(user, "phone")),
+        [false, false, true]
+    );
 }

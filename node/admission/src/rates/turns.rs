@@ -4,7 +4,7 @@
 //! Must not know: how the queue decides.
 
 use super::{Class, Rates, network_of};
-use crate::overload::{Priority, Turn};
+use crate::overload::{Client, Priority, Turn};
 use messenger_base::api::error::ApiError;
 use messenger_base::auth::Identity;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -56,7 +56,7 @@ impl Rates {
     /// # Errors
     /// [`ErrorCode::Overloaded`].
     pub fn check_load(&self, priority: Priority, identity: &Identity, is_crowded: bool) -> Result<(), ApiError> {
-        let rejects = self.0.admission.rejects(priority, identity.user.as_str().as_bytes(), is_crowded);
+        let rejects = self.0.admission.rejects(priority, Client::user(&identity.user), is_crowded);
         if rejects { Err(self.rejection(priority)) } else { Ok(()) }
     }
 
@@ -102,7 +102,7 @@ impl Rates {
     /// # Errors
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_user(&self, priority: Priority, user: &UserId) -> Result<Turn, ApiError> {
-        let turn = self.0.admission.enter(priority, user.as_str().as_bytes()).await;
+        let turn = self.0.admission.enter(priority, Client::user(user)).await;
         turn.ok_or_else(|| self.rejection(priority))
     }
 
@@ -112,7 +112,7 @@ impl Rates {
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_from(&self, priority: Priority, address: Option<IpAddr>) -> Result<Turn, ApiError> {
         let network = address.map(network_of).unwrap_or_default();
-        self.0.admission.enter(priority, &network).await.ok_or_else(|| self.rejection(priority))
+        self.0.admission.enter(priority, Client::named(&network)).await.ok_or_else(|| self.rejection(priority))
     }
 
     /// Like [`Self::enter`], for `count` sends from a socket that run together and have been waiting since `since`.
@@ -121,7 +121,7 @@ impl Rates {
     /// [`ErrorCode::Overloaded`].
     pub async fn enter_sends(&self, identity: &Identity, count: usize, since: Instant) -> Result<Turn, Refusal> {
         let count = u32::from(u16::try_from(count).unwrap_or(u16::MAX));
-        let turn = self.0.admission.enter_sends(identity.user.as_str().as_bytes(), count, since).await;
+        let turn = self.0.admission.enter_sends(Client::user(&identity.user), count, since).await;
         turn.ok_or_else(|| {
             self.count_rejected(Priority::Send, count);
             Refusal::new(ErrorCode::Overloaded, OVERLOADED)

@@ -63,7 +63,7 @@ pub use providers::{
 pub use push::{ApnsConfig, FcmConfig, PushConfig};
 pub use rates::{
     ClassLimits, FailedAuthLimits, ForwardedHeader, KeyFetchLimits, Network, ProxiesConfig, RateLimitsConfig,
-    TOKENS_MAX, WINDOW_S_MAX,
+    TOKENS_MAX, TenantLimits, WINDOW_S_MAX,
 };
 pub use search::SearchConfig;
 pub use send_hook::{HookFailure, SendHookConfig};

@@ -22,6 +22,21 @@ const APPENDS: ClassLimits = ClassLimits { window_s: 10, per_user: 50_000, per_d
 /// Leaves most of the smallest daily limit of a mail provider, which is 500, to other addresses.
 const CODES: ClassLimits = ClassLimits { window_s: 86_400, per_user: 20, per_device: 0, per_address: 100 };
 
+/// No limits: customers differ too much in size for one default, and the overload queue already keeps them apart.
+const TENANTS: TenantLimits = TenantLimits { window_s: 60, sends: 0, writes: 0, reads: 0, threads: 0, searches: 0 };
+
+/// Allows a server to create a tenant's 50,000 users, and a thread for each, in two minutes.
+const BACKENDS: TenantLimits =
+    TenantLimits { window_s: 60, sends: 60_000, writes: 60_000, reads: 120_000, threads: 60_000, searches: 600 };
+
+fn is_default_for_tenants(limits: &TenantLimits) -> bool {
+    *limits == TENANTS
+}
+
+fn is_default_for_backends(limits: &TenantLimits) -> bool {
+    *limits == BACKENDS
+}
+
 fn is_default_for_codes(limits: &ClassLimits) -> bool {
     *limits == CODES
 }
@@ -69,6 +84,30 @@ pub struct RateLimitsConfig {
     pub codes: ClassLimits,
     /// Tokens that are not believed.
     pub failed_auth: FailedAuthLimits,
+    /// The total of each tenant's users and backend.
+    #[serde(skip_serializing_if = "is_default_for_tenants")]
+    pub tenants: TenantLimits,
+    /// The requests of a backend key in each tenant. These limits replace those per user and per device.
+    #[serde(skip_serializing_if = "is_default_for_backends")]
+    pub backends: TenantLimits,
+}
+
+/// Limits that apply to each tenant separately, by class. 0 disables a limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TenantLimits {
+    /// The time in which an exhausted limit refills, in seconds: 1 to 86,400.
+    pub window_s: u32,
+    /// Messages sent.
+    pub sends: u32,
+    /// Other changes.
+    pub writes: u32,
+    /// Reads, and new sockets.
+    pub reads: u32,
+    /// New threads, and additions of participants.
+    pub threads: u32,
+    /// Searches for people and for messages.
+    pub searches: u32,
 }
 
 /// Limits of one class of requests: so many at once, and as many again in each window. 0 is for no limit.
@@ -144,6 +183,8 @@ impl Default for RateLimitsConfig {
             scim: SCIM,
             appends: APPENDS,
             codes: CODES,
+            tenants: TENANTS,
+            backends: BACKENDS,
             failed_auth: FailedAuthLimits { window_s: 60, per_address: 300 },
         }
     }
@@ -175,6 +216,8 @@ impl RateLimitsConfig {
             scim: SCIM,
             appends: APPENDS,
             codes: class,
+            tenants: TENANTS,
+            backends: BACKENDS,
             failed_auth: FailedAuthLimits { window_s, per_address: most },
         }
     }
@@ -184,6 +227,17 @@ impl RateLimitsConfig {
         let class = |name: &'static str, limits: ClassLimits| {
             let ClassLimits { window_s, per_user, per_device, per_address } = limits;
             (name, window_s, vec![("per_user", per_user), ("per_device", per_device), ("per_address", per_address)])
+        };
+        let per_tenant = |name: &'static str, limits: TenantLimits| {
+            let TenantLimits { window_s, sends, writes, reads, threads, searches } = limits;
+            let limits = vec![
+                ("sends", sends),
+                ("writes", writes),
+                ("reads", reads),
+                ("threads", threads),
+                ("searches", searches),
+            ];
+            (name, window_s, limits)
         };
         let (keys, failed) = (self.key_fetches, self.failed_auth);
         let (name, window_s, mut of_keys) = class("key_fetches", keys.by_class());
@@ -200,6 +254,8 @@ impl RateLimitsConfig {
             class("scim", self.scim),
             class("appends", self.appends),
             class("codes", self.codes),
+            per_tenant("tenants", self.tenants),
+            per_tenant("backends", self.backends),
             (name, window_s, of_keys),
             ("failed_auth", failed.window_s, vec![("per_address", failed.per_address)]),
         ];

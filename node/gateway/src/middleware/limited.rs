@@ -296,6 +296,10 @@ async fn admit(
     if let Some(turn) = turn.take_if(|_| charged.outcome.is_err() || endpoint.queueing == Queueing::Start) {
         turn.release();
     }
+    if identity.user.is_backend() && charged.outcome.is_ok() {
+        rates.refund_address(class, address);
+        return (charged.standing, Ok((identity, turn)));
+    }
     (Standing::tighter(standing, charged.standing), charged.outcome.map(|()| (identity, turn)))
 }
 

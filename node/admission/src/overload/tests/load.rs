@@ -3,6 +3,7 @@
 use super::super::queue::{Arrival, Grant, Priority, Queue, Request, Ticket};
 use super::super::window::{Sample, Window};
 use std::collections::VecDeque;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 const MS: Duration = Duration::from_millis(1);
@@ -16,10 +17,16 @@ struct Crowd {
     rate: u64,
     /// Their shard has no leader.
     is_stuck: bool,
+    tenant: Option<NonZeroU64>,
 }
 
 fn senders(users: u64, rate: u64) -> Crowd {
-    Crowd { priority: Priority::Send, users, rate, is_stuck: false }
+    Crowd { priority: Priority::Send, users, rate, is_stuck: false, tenant: None }
+}
+
+/// Senders in the tenant with this number.
+fn tenant_senders(tenant: u64, users: u64, rate: u64) -> Crowd {
+    Crowd { tenant: NonZeroU64::new(tenant.wrapping_mul(0x9e37_79b9_7f4a_7c15)), ..senders(users, rate) }
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -65,7 +72,7 @@ impl Node {
                 for _ in 0..(crowd.rate + self.below(1_000)) / 1_000 {
                     let client = 1 + index as u64 * 100_000 + self.below(crowd.users);
                     match self.queue.arrive(
-                        Request { priority: crowd.priority, client, count: 1, is_paced: false },
+                        Request { priority: crowd.priority, client, tenant: crowd.tenant, count: 1, is_paced: false },
                         now,
                         || (index, now),
                     ) {
@@ -142,6 +149,38 @@ fn quiet_users_succeed_beside_many_busy_users() {
 }
 
 #[test]
+fn a_tenant_that_offers_twice_the_capacity_through_many_users_does_not_displace_another() {
+    // Each user of the other tenant sends less, as much, or far more than each of the 1,000.
+    for (seed, users, rate) in [(1, 100, 20), (2, 100, 200), (3, 5, 100), (4, 1, 300)] {
+        let crowds = [tenant_senders(1, 1_000, 2_000), tenant_senders(2, users, rate)];
+        let all @ [busy, other] = Node::new(1_000, MS, seed).run(crowds, 30);
+        assert!(other.rejected * 100 < other.served, "{users} users: {all:?}");
+        assert!(busy.served + other.served > 28_000, "{users} users: {all:?}");
+    }
+}
+
+#[test]
+fn a_busy_tenant_does_not_displace_a_user_outside_tenants() {
+    let [_, outsider] = Node::new(1_000, MS, 1).run([tenant_senders(1, 1_000, 2_000), senders(1, 100)], 30);
+    assert!(outsider.rejected * 100 < outsider.served, "{outsider:?}");
+}
+
+#[test]
+fn a_lone_tenant_can_use_the_whole_node() {
+    assert_eq!(Node::new(1_000, MS, 1).run([tenant_senders(1, 1_000, 950)], 20)[0].rejected, 0);
+    assert!(Node::new(1_000, MS, 1).run([tenant_senders(1, 1_000, 2_000)], 20)[0].served > 19_000);
+}
+
+#[test]
+fn heavy_users_do_not_displace_the_quiet_users_of_their_own_tenant() {
+    for heavy_users in [1, 10] {
+        let crowds = [tenant_senders(1, heavy_users, 2_000), tenant_senders(1, 200, 100)];
+        let [_, quiet] = Node::new(1_000, MS, 1).run(crowds, 30);
+        assert!(quiet.rejected * 100 < quiet.served, "{heavy_users} heavy users: {quiet:?}");
+    }
+}
+
+#[test]
 fn among_equal_users_reads_are_rejected_before_sends() {
     let readers = Crowd { priority: Priority::Read, ..senders(5_000, 1_300) };
     let [sends, reads] = Node::new(1_000, MS, 1).run([senders(5_000, 700), readers], 30);
@@ -184,7 +223,8 @@ fn a_shard_without_a_leader_delays_no_other_request() {
 #[test]
 fn a_lasting_wait_for_a_thread_rejects_heavy_users_but_one_pause_does_not() {
     let mut queue = Queue::new(2);
-    let [heavy, quiet] = [1, 2].map(|client| Request { priority: Priority::Send, client, count: 1, is_paced: false });
+    let [heavy, quiet] =
+        [1, 2].map(|client| Request { priority: Priority::Send, client, tenant: None, count: 1, is_paced: false });
     let mut now = Duration::ZERO;
     for (wait_ms, is_rejected) in
         [(2_000, false), (1, false), (400, false), (400, false), (400, true), (1, false), (200, true)]

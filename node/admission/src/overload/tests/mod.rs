@@ -15,7 +15,7 @@ fn node() -> Admission {
 }
 
 async fn resume(node: &Admission, user: u8) -> Option<Turn> {
-    node.enter(Priority::Resume, &[user]).await
+    node.enter(Priority::Resume, Client::named(&[user])).await
 }
 
 /// The time in which 40 resumes of 10 ms each complete.
@@ -48,7 +48,7 @@ async fn a_stuck_resume_blocks_no_send_and_loses_its_slot() {
     sleep(TICK).await;
     let mut next = Box::pin(resume(&node, 2));
     assert!((&mut next).now_or_never().is_none());
-    assert!(node.enter(Priority::Send, b"ann").now_or_never().unwrap().is_some());
+    assert!(node.enter(Priority::Send, Client::named(b"ann")).now_or_never().unwrap().is_some());
     assert!(next.await.is_some());
     assert_eq!(began.elapsed(), 500 * MS);
 }
@@ -61,7 +61,7 @@ async fn a_canceled_or_expired_wait_keeps_neither_its_place_nor_its_turn() {
     let first = resume(&node, 1).await;
     sleep(MS).await;
     assert!(resume(&node, 2).now_or_never().is_none());
-    assert!(node.enter_since(request(Priority::Resume, b"late", 1), began).await.is_none());
+    assert!(node.enter_since(request(Priority::Resume, Client::named(b"late"), 1), began).await.is_none());
     assert!(node.lock().0.queue.is_empty());
     let mut granted_but_canceled = Box::pin(resume(&node, 3));
     assert!((&mut granted_but_canceled).now_or_never().is_none());
@@ -76,9 +76,9 @@ async fn a_canceled_or_expired_wait_keeps_neither_its_place_nor_its_turn() {
 async fn shard_leaders_are_informed_for_as_long_as_busy_threads_reject_requests() {
     let (node, background) = (node(), Background::default());
     node.govern(background.clone());
-    node.enter_sends(b"ann", 100, Instant::now()).await.unwrap().release();
-    assert!(node.rejects(Priority::Send, b"ann", true));
-    node.enter(Priority::Send, b"ben").await.unwrap().release();
+    node.enter_sends(Client::named(b"ann"), 100, Instant::now()).await.unwrap().release();
+    assert!(node.rejects(Priority::Send, Client::named(b"ann"), true));
+    node.enter(Priority::Send, Client::named(b"ben")).await.unwrap().release();
     for (lag_ms, after_ms, is_overloaded) in [(1, 10, false), (50, 2_900, true), (50, 100, false)] {
         node.lock().0.queue.window.lag = lag_ms * MS;
         sleep(after_ms * MS).await;

@@ -54,8 +54,16 @@ impl LimitId {
     /// Key fetches that found no keys.
     pub(super) const KEY_MISSES: Self = Self(0xff);
 
+    /// The first id of the limits of tenants, and of backends. The number of the class is added.
+    const TENANTS: u8 = 0x80;
+    const BACKENDS: u8 = 0xc0;
+
     pub(super) fn of(class: Class, scope: Scope) -> Self {
-        Self((class as u8) << 2 | scope as u8)
+        Self(match scope {
+            Scope::Tenant => Self::TENANTS + class as u8,
+            Scope::Backend => Self::BACKENDS + class as u8,
+            Scope::User | Scope::Device | Scope::Address | Scope::Target => (class as u8) << 2 | scope as u8,
+        })
     }
 
     fn of_key(key: Key) -> Self {
@@ -83,7 +91,12 @@ impl Rules {
             LimitId::TEST_PUSHES => Some((&self.users, super::test_push::quota()?)),
             LimitId::KEY_MISSES => Some((self.buckets(Scope::Target), self.key_misses()?)),
             LimitId(id) => {
-                let (class, scope) = (*Class::ALL.get(usize::from(id >> 2))?, Scope::ALL[usize::from(id & 3)]);
+                let (class, scope) = match id {
+                    LimitId::BACKENDS.. => (id - LimitId::BACKENDS, Scope::Backend),
+                    LimitId::TENANTS..LimitId::BACKENDS => (id - LimitId::TENANTS, Scope::Tenant),
+                    _ => (id >> 2, Scope::ALL[usize::from(id & 3)]),
+                };
+                let class = *Class::ALL.get(usize::from(class))?;
                 Some((self.buckets(scope), self.rule(class, scope)?.quota))
             }
         }

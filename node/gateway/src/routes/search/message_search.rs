@@ -182,7 +182,7 @@ pub(crate) async fn find(state: &GatewayState, viewer: &Identity, uri: &Uri) -> 
     let seal = CursorSeal::new(&state.secret()?, &viewer.user, List::Search(hash.finish()));
     let rank = |cursor: String| Rank::from_wire(&seal.open(&cursor)?).map_err(|_| invalid_cursor());
     let after = cursor.map(rank).transpose()?;
-    let place = state.in_flight().searches.enter(Claimant::default().signed_in(&viewer.user));
+    let place = state.in_flight().searches.enter_alone(Claimant::default().signed_in(&viewer.user));
     let busy = |_| ApiError::rate_limited("This user has too many searches in progress. Retry later.".into(), 1);
     let _place = tokio::time::timeout_at(state.deadline(), place).await.map_err(busy)?;
     let found =
