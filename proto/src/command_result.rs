@@ -56,6 +56,7 @@ define_replies! {
     2 => Message(MessageReply),
     3 => Done(Done),
     4 => Pins(PinsReply),
+    2680 [Tenants] => TenantUserReleased(crate::tenant_usage::TenantUserReleased),
     660 => Reminder(crate::later::Reminder),
     661 => Scheduled(crate::later::ScheduledMessage),
     662 => Claimed(crate::later::ClaimedMessage),

@@ -73,6 +73,7 @@ pub use organization::{access_changes, link_requests, repair};
 pub use organization::{deactivation, people};
 pub use organization::{group_sync, user_groups};
 pub use search::message_search;
+pub use tenants::tenant_usage;
 pub use tenants::{backend, user_roles};
 use threads::encryption;
 pub use threads::thread_deletion;

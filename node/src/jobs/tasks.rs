@@ -15,6 +15,7 @@ use messenger_proto::export::TaskId;
 use messenger_proto::ids::UserId;
 use messenger_proto::job::JobSubject;
 use messenger_proto::task::{COMPLIANCE_EXPORT, EXPIRE_TASK, TASK_CALLBACK, THREAD_EXPORT, TaskRef, USER_BATCH};
+use messenger_proto::tenant_usage::TENANT_ERASURE;
 use messenger_proto::wire::Wire;
 use messenger_raft::background::WorkKind;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
@@ -22,6 +23,7 @@ use messenger_router::Router;
 use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::moderation::compliance::plan;
 use messenger_service::tasks::{self, Halt, Run};
+use messenger_service::tenants::erasure;
 use messenger_service::threads::thread_exports;
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,6 +44,7 @@ pub(crate) const POLICY: Policy = Policy {
 /// Adds the kinds that all tasks share, and those of thread exports, user batches and compliance exports.
 pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Kinds {
     let [export, import] = [WorkKind::Export, WorkKind::Import].map(|kind| BulkWork::new(kinds.background(), kind));
+    let erasing = BulkWork::new(kinds.background(), WorkKind::Erasure);
     kinds
         .with(
             THREAD_EXPORT,
@@ -68,6 +71,13 @@ pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Ki
             let mails = mails.clone();
             move |job| send_callback(mails.clone(), sender.clone(), job)
         })
+        .with(
+            TENANT_ERASURE,
+            POLICY,
+            super::bulk(&mails.cross, &erasing, |cross, work, job| {
+                run(cross, job, |run| Box::pin(erasure::run_task(run, work)))
+            }),
+        )
         .with(EXPIRE_TASK, POLICY, {
             let cross = Arc::clone(&mails.cross);
             move |job| expire(Arc::clone(&cross), job)

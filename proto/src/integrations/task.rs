@@ -58,6 +58,7 @@ crate::wire_code! {
         3 => UserBatch = "user_batch",
         4 => Import = "import",
         780 => ComplianceExport = "compliance_export",
+        2680 [Tenants] => TenantErasure = "tenant_erasure",
     }
 }
 
@@ -69,6 +70,7 @@ impl TaskKind {
             Self::Export => EXPORT,
             Self::ThreadExport => THREAD_EXPORT,
             Self::UserBatch => USER_BATCH,
+            Self::TenantErasure => crate::tenant_usage::TENANT_ERASURE,
             Self::Import => IMPORT,
             Self::ComplianceExport => COMPLIANCE_EXPORT,
         }

@@ -57,6 +57,8 @@ macro_rules! command_table {
             667 => CancelScheduled($crate::later::CancelScheduled) -> Done, Core, user;
             668 => ClaimScheduled($crate::later::ClaimScheduled) -> Option<$crate::later::ClaimedMessage>, Core, user;
             669 => SettleScheduled($crate::later::SettleScheduled) -> Done, Core, user;
+            2680 => SetTenantQuota($crate::tenant_usage::SetTenantQuota) -> Done, Tenants, for_shard;
+            2681 => ReleaseTenantUser($crate::tenant_usage::ReleaseTenantUser) -> $crate::tenant_usage::TenantUserReleased, Tenants, user;
             670 => SetClusterLimits($crate::thread_limits::SetClusterLimits) -> Done, Core, webhooks;
             750 => ScheduleLdapSync($crate::ldap::ScheduleLdapSync) -> Done, Core, webhooks;
             751 => RequestLdapSync($crate::ldap::RequestLdapSync) -> Done, Core, webhooks;

@@ -34,6 +34,10 @@ macro_rules! query_table {
             661 => Reminders($crate::later::RemindersQuery) -> Reminders($crate::later::ReminderPage), Core, user;
             940 => OutdatedKeywords($crate::message_filter::OutdatedKeywordsQuery) -> OutdatedKeywords($crate::message_filter::OutdatedKeywords), Core, for_shard;
             662 => Scheduled($crate::later::ScheduledQuery) -> Scheduled($crate::later::ScheduledPage), Core, user;
+            2680 => TenantQuota($crate::tenant_usage::TenantQuotaQuery) -> TenantQuota($crate::tenant_usage::TenantQuota), Tenants, for_shard;
+            2681 => TenantUsage($crate::tenant_usage::TenantUsageQuery) -> TenantUsage($crate::tenant_usage::TenantUsagePart), Tenants, for_shard;
+            2682 => TenantIds($crate::tenant_usage::TenantIdsQuery) -> TenantIds($crate::tenant_usage::TenantIds), Tenants, for_shard;
+            2683 => TenantRemains($crate::tenant_usage::TenantRemainsQuery) -> TenantRemains($crate::tenant_usage::TenantRemains), Tenants, for_shard;
             670 => ClusterLimits($crate::thread_limits::ClusterLimitsQuery) -> ClusterLimits($crate::thread_limits::Limits), Core, webhooks;
             750 => LdapState($crate::ldap::LdapStateQuery) -> LdapState(Box<$crate::ldap::LdapState>), Core, webhooks;
             640 => Votes($crate::polls::VotesQuery) -> Votes($crate::polls::VotesAnswer), Core, message;

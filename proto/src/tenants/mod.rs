@@ -4,4 +4,5 @@
 //! Must not know: how a shard executes them.
 
 pub mod backend;
+pub mod tenant_usage;
 pub mod user_roles;

@@ -155,6 +155,7 @@ const FEATURES: &[&[Operation]] = &[
     organization::ldap::OPERATIONS,
     moderation::admin::compliance::OPERATIONS,
     messages::custom_emoji::OPERATIONS,
+    tenants::usage::OPERATIONS,
     tenants::backend_threads::OPERATIONS,
     tenants::backend_users::OPERATIONS,
     webhooks::OPERATIONS,

@@ -5,3 +5,5 @@
 
 pub mod backend_threads;
 pub mod backend_users;
+pub mod erasure;
+pub mod usage;

@@ -30,6 +30,7 @@ mod reading;
 mod search;
 mod segments;
 mod suspects;
+pub mod tenant_bytes;
 
 pub use claims::{CLAIM_EVERY, Claim};
 pub use deletion::DeletionGuard;
@@ -104,6 +105,7 @@ struct Inner {
     /// See [`Media::guard_deletions`].
     guard: OnceLock<Box<dyn DeletionGuard>>,
     suspects: suspects::Suspects,
+    tenant_bytes: tenant_bytes::TenantBytes,
 }
 
 /// Whether a failure is that of a full disk, or of a bucket that takes no more.
@@ -182,6 +184,7 @@ impl Media {
             may_delete: AtomicBool::new(true),
             guard: OnceLock::new(),
             suspects: suspects::Suspects::default(),
+            tenant_bytes: tenant_bytes::TenantBytes::default(),
             forbidden,
         }))
     }
@@ -202,6 +205,12 @@ impl Media {
     #[must_use]
     pub fn config(&self) -> &MediaConfig {
         &self.0.config
+    }
+
+    /// This node's estimate of the size of each tenant's files.
+    #[must_use]
+    pub fn tenant_bytes(&self) -> &tenant_bytes::TenantBytes {
+        &self.0.tenant_bytes
     }
 
     /// Allows no files of a list from now on.

@@ -216,12 +216,16 @@ impl Rule for DeleteAsset {
     }
 }
 
+/// Whether something uses an asset, so that it does not expire.
+pub(crate) fn is_wanted(asset: &Asset) -> bool {
+    asset.threads > 0 || asset.made_of.is_some() || asset.is_shown || asset.holds > 0
+}
+
 impl Rule for EndAsset {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let key = AssetKey { asset: self.asset };
         let Some(mut asset) = step.get(&key)? else { return Ok(Outcome::done(None)) };
-        let is_wanted = asset.threads > 0 || asset.made_of.is_some() || asset.is_shown || asset.holds > 0;
-        if is_wanted || step.now < asset.expires_at {
+        if is_wanted(&asset) || step.now < asset.expires_at {
             return Ok(Outcome::done(None));
         }
         if !asset.is_over {

@@ -289,15 +289,20 @@ impl Rule for ExpireTask {
         if step.now < task.expires_at {
             return refuse(ErrorCode::Conflict, "the task has not expired yet");
         }
-        (0..task.input_parts).for_each(|index| step.delete(&part_key(&self.user, self.id, false, index)));
-        (0..task.output.parts).for_each(|index| step.delete(&part_key(&self.user, self.id, true, index)));
-        step.delete(&key);
-        recount(step, &self.user, |counts| {
-            counts.stored = counts.stored.saturating_sub(1);
-            counts.running = counts.running.saturating_sub(task.is_running().into());
-        })?;
+        delete(step, &self.user, &task)?;
         Ok(Outcome::done(None))
     }
+}
+
+/// Deletes a stored task with its input and output. A run of the task stops at its next checkpoint.
+pub(crate) fn delete(step: &mut Step<'_>, user: &UserId, task: &Task) -> Result<(), Stop> {
+    (0..task.input_parts).for_each(|index| step.delete(&part_key(user, task.id, false, index)));
+    (0..task.output.parts).for_each(|index| step.delete(&part_key(user, task.id, true, index)));
+    step.delete(&key_of(user, task.id));
+    recount(step, user, |counts| {
+        counts.stored = counts.stored.saturating_sub(1);
+        counts.running = counts.running.saturating_sub(task.is_running().into());
+    })
 }
 
 impl Lookup for TaskQuery {

@@ -5,10 +5,12 @@
 //! Invariants: a thread's tenant is that of its creator, and never changes. A tenant has no row of its own, so it needs no setup.
 
 mod backend_threads;
+mod erasure;
 pub(crate) mod gate;
 pub(crate) mod rows;
 #[cfg(test)]
 mod tests;
+mod usage;
 
 use crate::engine::rows::Nothing;
 use crate::engine::step::{Step, Stop, refuse};
@@ -47,7 +49,7 @@ pub(crate) fn list_user(step: &mut Step<'_>, op: &Op) -> Result<(), TableError> 
         && !step.rows.writes().is_empty()
     {
         let key = TenantUserKey { user: user.clone() };
-        if step.get(&key)?.is_none() {
+        if step.get(&key)?.is_none() && erasure::may_list(step, user, op)? {
             step.put(&key, &Nothing {});
         }
     }

@@ -17,7 +17,7 @@ use serde_json::value::RawValue;
 #[schemars(rename = "Task")]
 pub struct TaskView<'a> {
     id: TaskId,
-    /// `export`, `thread_export`, `user_batch`, `import` or `compliance_export`.
+    /// `export`, `thread_export`, `user_batch`, `import`, `compliance_export` or `tenant_erasure`.
     kind: &'static str,
     state: State,
     /// How much is done, and the total once it is known. The unit depends on the kind.
@@ -85,6 +85,7 @@ impl<'a> TaskView<'a> {
             TaskKind::UserBatch | TaskKind::Import => {
                 (!task.is_running()).then(|| format!("/v1/tasks/{}/output", task.id))
             }
+            TaskKind::TenantErasure => None,
         };
         Self {
             id: task.id,

@@ -155,7 +155,9 @@ async fn download(
     let task = own(&state, &who, path.id()?).await?;
     let id = task.id;
     match task.kind {
-        TaskKind::UserBatch | TaskKind::Import => Err(ApiError::new(E::NotFound, "The task is not an export.")),
+        TaskKind::UserBatch | TaskKind::Import | TaskKind::TenantErasure => {
+            Err(ApiError::new(E::NotFound, "The task is not an export."))
+        }
         TaskKind::ComplianceExport => Err(download_elsewhere()),
         TaskKind::ThreadExport => {
             require_ready(&task)?;

@@ -59,6 +59,7 @@ pub async fn begin(actor: Actor<'_>, media: &Media, about: AssetAbout, size: u64
     if size > most {
         return Err(too_large(most));
     }
+    messenger_erased::boxed(crate::tenants::usage::check_storage(actor, media, size)).await?;
     let (user, about) = (actor.identity.user.clone(), Box::new(about));
     actor.do_once(BeginAsset { user, about, size, room }).await
 }

@@ -54,6 +54,10 @@ pub(crate) fn cold_count(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(super::cold_count::ColdCountKey::decode(key)?.slot)
 }
 
+pub(crate) fn tenant_quota(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
+    Ok(messenger_proto::tenant_usage::limits_slot(&super::tenant_quota::TenantQuotaKey::decode(key)?.tenant))
+}
+
 pub(crate) fn job_id(key: &[u8], _: &[u8]) -> Result<Slot, TableError> {
     Ok(JobKey::decode(key)?.id.slot())
 }

@@ -204,6 +204,7 @@ families! {
     integrations::feed_page::FeedPageKey => Copied, // one per 16 recent events that a webhook has not attempted
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
+    tenants::tenant_quota::TenantQuotaKey => Derived(division::tenant_quota), // one per tenant that has a limit
     integrations::app_home::AppHomeKey => Prefix, // one per user and app that has published a Home tab for that user
     integrations::task::TaskKey => Prefix, // one per background task, 500 of a user at most
     integrations::task_part::TaskPartKey => Prefix, // one per part of a task's input or output

@@ -6,6 +6,7 @@ mod ldap;
 mod repair;
 mod saml;
 mod scim;
+mod tenant_usage;
 
 use super::scene::Scene;
 
@@ -16,5 +17,6 @@ pub async fn all(scene: &Scene) {
     repair::all(scene).await;
     saml::all(scene).await;
     scim::all(scene).await;
+    Box::pin(tenant_usage::all(scene)).await;
 }
 pub mod user_groups;
