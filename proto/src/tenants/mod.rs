@@ -5,4 +5,5 @@
 
 pub mod backend;
 pub mod tenant_settings;
+pub mod tenant_usage;
 pub mod user_roles;

@@ -5,4 +5,6 @@
 
 pub mod backend_threads;
 pub mod backend_users;
+pub mod erasure;
 pub mod settings_erasure;
+pub mod usage;

@@ -211,6 +211,7 @@ families! {
     tenants::tenant_retention::TenantRetentionKey => Prefix, // one per tenant with an active or pending maximum age
     integrations::incoming_webhooks::IncomingWebhooksKey => Prefix, // one per thread with incoming webhooks
     integrations::bot_commands::BotCommandsKey => Prefix, // one per user with slash commands
+    tenants::tenant_quota::TenantQuotaKey => Derived(division::tenant_quota), // one per tenant that has a limit
     integrations::app_home::AppHomeKey => Prefix, // one per user and app that has published a Home tab for that user
     integrations::task::TaskKey => Prefix, // one per background task, 500 of a user at most
     integrations::task_part::TaskPartKey => Prefix, // one per part of a task's input or output

@@ -6,4 +6,5 @@ mod fixtures;
 mod indexes;
 mod isolation;
 mod moderation;
+mod usage;
 mod webhooks;

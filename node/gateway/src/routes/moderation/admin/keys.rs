@@ -100,9 +100,7 @@ struct GrantedScope(KeyScope);
 impl FromJson for GrantedScope {
     fn from_json(value: &RawValue) -> Result<Self, Wrong> {
         let scope = KeyScope::parse(&text(value)?).filter(|scope| !matches!(scope, KeyScope::Act | KeyScope::Backend));
-        scope
-            .map(Self)
-            .ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
+        scope.map(Self).ok_or_else(|| "must be one of chat.read, chat.write, webhooks, moderation, system, scim".into())
     }
 }
 
