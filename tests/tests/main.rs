@@ -18,5 +18,6 @@ mod organization;
 mod search;
 mod skipped;
 mod supervision;
+mod tenants;
 mod threads;
 mod users;

@@ -1,5 +1,6 @@
 //! Tests of server-readable threads and the edit history, through real nodes.
 
+use crate::tenants::backend_key;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, base64, text, unique};
 use messenger_tests::http::Answer;
@@ -137,5 +138,9 @@ async fn an_operator_can_forbid_either_kind_without_closing_existing_threads() {
             let _ = create(&alice, kind, &other, allowed).await.expect(201);
         }
         let _ = create(&alice, "1_TO_1", "bob", forbidden).await.expect(200);
+        let (backend, path) = (backend_key(&cluster, "ops").await, format!("/v1/backend/threads/{allowed}"));
+        let group = |encryption: &str| json!({ "type": "GROUP", "encryption": encryption, "participants": ["bob"] });
+        backend.put(&path, &group(forbidden)).await.expect_problem(403, "forbidden");
+        let _ = backend.put(&path, &group(allowed)).await.expect(201);
     }
 }

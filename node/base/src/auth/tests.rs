@@ -101,6 +101,7 @@ fn scopes_read_what_they_write() {
     assert!(!Scopes::parse("moderation").contains(Scope::Moderation), "only an API key has this scope");
     assert!(!Scopes::parse("system").contains(Scope::System), "only an API key has this scope");
     assert!(!Scopes::parse("scim").contains(Scope::Scim), "only an API key has this scope");
+    assert!(!Scopes::parse("backend").contains(Scope::Backend), "only an API key has this scope");
     assert!(!Scopes::parse("chat.*").contains(Scope::Write));
 }
 

@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::Method;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use messenger_proto::api_key::KeyScope;
 use serde_json::{Value, json};
 
 const THREAD: &str = "00000000-0000-4000-8000-000000000000";
@@ -166,7 +167,8 @@ fn variants(body: &Value) -> Vec<Value> {
 
 /// Whether the server reads a body; what it makes of it is another matter.
 async fn is_read(client: &Client<'_>, method: &str, path: &str, key: &str, body: &Value) -> bool {
-    let headers = [("content-type", "application/json"), ("idempotency-key", key)];
+    let mut headers = vec![("content-type", "application/json"), ("idempotency-key", key)];
+    headers.extend(path.starts_with("/v1/backend/").then_some(("messenger-tenant", "clinic")));
     let method: Method = method.to_uppercase().parse().unwrap();
     let answer = client.request(method, path, &headers, Body::from(body.to_string())).await;
     assert!(!answer.status.is_server_error() || answer.status == 503, "{body}: {answer:?}");
@@ -216,6 +218,7 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
 async fn a_body_is_read_if_its_schema_allows_it_and_only_then() {
     let world = world();
     let (alice, admin) = (world.client("alice"), crate::tests::messages::batches::admin(&world).await);
+    let backend = super::webhooks::key(&world, "ops", &[KeyScope::Backend]).await;
     let (mut tried, mut wrong) = (0, Vec::new());
     for (method, path, schema, example) in openapi::every_operation().filter_map(openapi::Operation::takes) {
         if path == crate::routes::graphql::PATH {
@@ -231,16 +234,17 @@ async fn a_body_is_read_if_its_schema_allows_it_and_only_then() {
         let at = at.replace("{provider}", "google").replace("{webhook_id}", MESSAGE);
         let at = at.replace("{factor_id}", &"0".repeat(32)).replace("{emoji_name}", "party");
         let at = at.replace("{user_id}", "bob").replace("{reminder_id}", MESSAGE).replace("{scheduled_id}", MESSAGE);
-        let at = at.replace("{group_id}", &"0".repeat(32));
+        let at = at.replace("{group_id}", &"0".repeat(32)).replace("{external_id}", "visit");
         let at = at.replace("{app_id}", "A0000000000000000").replace("{task_id}", MESSAGE);
         let is_for_admins = at == "/v1/users/batch" || at.starts_with("/v1/admin/");
+        let member = if at.starts_with("/v1/backend/") { &backend } else { &alice };
         let bodies = whole_bodies(schema["$ref"].as_str().unwrap());
         for body in bodies.iter().chain([&example]).flat_map(variants) {
             tried += 1;
             let allowed = validator.is_valid(&body);
             // Who was deleted is told nothing of a body.
             let leaver = (at == "/v1/users/me" && method == "DELETE").then(|| world.client(&format!("u{tried}")));
-            let client = leaver.as_ref().unwrap_or(if is_for_admins { &admin } else { &alice });
+            let client = leaver.as_ref().unwrap_or(if is_for_admins { &admin } else { member });
             let read = is_read(client, method, &at, &format!("k{tried}"), &body).await;
             if allowed != read && !(allowed && is_beyond_schemas(&at, &body)) {
                 let said = if allowed { "allowed and refused" } else { "forbidden and read" };

@@ -27,7 +27,7 @@ fn column(list: &Value, member: &str) -> Vec<String> {
     list.as_array().unwrap().iter().map(|row| text(row, member)).collect()
 }
 
-async fn key<'a>(world: &'a World, user: &str, scopes: &[KeyScope]) -> Client<'a> {
+pub(super) async fn key<'a>(world: &'a World, user: &str, scopes: &[KeyScope]) -> Client<'a> {
     let user = UserId::new(user).unwrap();
     let new = NewApiKey { user, name: None, scopes: scopes.to_vec(), networks: Vec::new(), expires_at: None };
     world.bearing(&api_keys::create(&world.router, new, None, deadline()).await.unwrap().text())

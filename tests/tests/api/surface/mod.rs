@@ -31,6 +31,7 @@ mod rows;
 mod scene;
 mod sweep;
 mod tasks;
+mod tenants;
 mod twice;
 mod two_factor;
 mod webhooks;
@@ -143,6 +144,12 @@ const ELSEWHERE: &[Elsewhere] = &[
     ),
     Elsewhere {
         item: || Item::Problem("POST /v1/threads".to_owned(), "forbidden".to_owned()),
+        why: "it takes a cluster that forbids one kind of thread",
+        file: "tests/tests/threads/readable_threads.rs",
+        test: "an_operator_can_forbid_either_kind_without_closing_existing_threads",
+    },
+    Elsewhere {
+        item: || forbidden("PUT /v1/backend/threads/{external_id}"),
         why: "it takes a cluster that forbids one kind of thread",
         file: "tests/tests/threads/readable_threads.rs",
         test: "an_operator_can_forbid_either_kind_without_closing_existing_threads",
@@ -375,6 +382,7 @@ async fn every_row_frame_and_code_is_seen_through_a_node_that_leads_nothing_of_i
     admin::all(&scene).await;
     oversight::all(&scene).await;
     organization::all(&scene).await;
+    tenants::all(&scene).await;
     twice::sending(&scene).await;
     twice::every_post(&scene).await;
     frames::of_sends(&scene).await;

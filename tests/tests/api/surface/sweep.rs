@@ -44,7 +44,7 @@ impl Named {
             "{provider}" => "google".to_owned(),
             "{factor_id}" | "{group_id}" => "0".repeat(32),
             "{account_invite_id}" => format!("{:032x}", 1),
-            "{emoji_name}" => "unknown".to_owned(),
+            "{emoji_name}" | "{external_id}" => "unknown".to_owned(),
             "{incoming_webhook_id}" => "hook-0000000000000001".to_owned(),
             "{secret}" => "mh_unknown".to_owned(),
             "{client_id}" => format!("app-{:032x}", 1),
@@ -105,6 +105,7 @@ pub async fn every_route(scene: &Scene) {
     let message = text(&hers.send(&thread, "x").await, "id");
     let named = Named { thread, message, user: his.user.clone() };
     let admin = super::admin::admin(scene).await;
+    let backend = super::tenants::backend(scene).await;
     let mut by_path: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
     for operation in scene.ledger.described().operations() {
         by_path.entry(&operation.path).or_default().push(operation);
@@ -119,6 +120,9 @@ pub async fn every_route(scene: &Scene) {
             let caller = if template.starts_with("/v1/admin") {
                 ask_for(&hers, operation, &path, named.body(operation)).await.expect_problem(403, "forbidden");
                 &admin
+            } else if operation.scope.as_deref() == Some("backend") {
+                ask_for(&hers, operation, &path, named.body(operation)).await.expect_problem(403, "missing_scope");
+                &backend
             } else {
                 &hers
             };
@@ -220,6 +224,7 @@ async fn ids(scene: &Scene, device: &Device, named: &Named, operation: &Operatio
             "{thread_invite_id}" | "{webhook_id}" | "{delivery_id}" => {
                 &["not-a-ulid", "81ARZ3NDEKTSV4RRFFQ69G5FAV", "%00"]
             }
+            "{external_id}" => &["not%20an%20id", "%00", "-first"],
             "{preview_id}" => &["first", "-1", "4294967296"],
             "{factor_id}" | "{group_id}" => &["totp", "%00", &long],
             "{client_id}" | "{app_id}" => &["app-1", "%00", &long],

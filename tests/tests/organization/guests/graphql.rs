@@ -7,7 +7,7 @@ use messenger_tests::device::{Device, text};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const QUERIES: &[&str] = &[
+pub(crate) const QUERIES: &[&str] = &[
     "me { id isGuest }",
     r#"user(id: "{user_id}") { displayName profilePictureUrl isOnline }"#,
     "conversations { nodes { id title participants { id displayName } } }",
@@ -20,7 +20,7 @@ const QUERIES: &[&str] = &[
 ];
 
 /// In an order in which all of them succeed for one message.
-const MUTATIONS: &[&str] = &[
+pub(crate) const MUTATIONS: &[&str] = &[
     r#"sendMessage(input: {conversationId: "{thread_id}", content: "text"})"#,
     r#"editMessage(id: "{message_id}", content: "edited")"#,
     r#"editEncryptedMessage(id: "{message_id}", input: {ciphertext: "YQ=="})"#,
@@ -40,7 +40,7 @@ const MUTATIONS: &[&str] = &[
     r#"leaveConversation(id: "{thread_id}")"#,
 ];
 
-const SUBSCRIPTIONS: &[&str] = &[
+pub(crate) const SUBSCRIPTIONS: &[&str] = &[
     r#"messageAdded(conversationId: "{thread_id}") { content }"#,
     r#"messageUpdated(conversationId: "{thread_id}") { content }"#,
     r#"presenceChanged(userId: "{user_id}") { status }"#,

@@ -1,6 +1,6 @@
 //! Tests of guests, and the people and threads that those tests share.
 
-mod graphql;
+pub(crate) mod graphql;
 mod lifecycle;
 mod realtime;
 pub(crate) mod routes;

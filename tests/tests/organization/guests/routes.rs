@@ -103,6 +103,11 @@ impl Request {
         format!("{} {} {}", self.method, self.path, self.body.as_ref().unwrap_or(&Value::Null))
     }
 
+    /// The error code of a refused operation. The scope that only a backend key has is checked before the guest status.
+    pub(crate) fn refusal(&self) -> &'static str {
+        if self.path.starts_with("/v1/backend/") { "missing_scope" } else { "forbidden" }
+    }
+
     pub(crate) async fn send(&self, device: &Device, target: &Target) -> Answer {
         let tomorrow = (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24)).to_string();
         let body = self.body.as_ref().map(|body| target.fill(&body.to_string()).replace("{tomorrow}", &tomorrow));
@@ -162,7 +167,9 @@ async fn no_route_reveals_a_hidden_thread_or_person_to_a_guest() {
         let device = if request.access == "own" { &other } else { guest };
         let call = async |target: &Target| status_and_body(&request.send(device, target).await);
         world.assert_hidden_is_absent(&template, call).await;
-        if request.access == "refused" {
+        if request.access == "refused" && request.refusal() == "missing_scope" {
+            request.send(guest, &world.visible).await.expect_problem(403, "missing_scope");
+        } else if request.access == "refused" {
             let refused = request.send(guest, &world.visible).await;
             assert_eq!((refused.status.as_u16(), &refused.json()["detail"]), (403, &json!(REFUSED)), "{template}");
         } else if request.access == "scoped" {

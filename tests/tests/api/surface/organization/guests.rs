@@ -19,7 +19,7 @@ pub async fn all(scene: &Scene) {
     for node in [1, 2] {
         let guest = scene.bearing(node, &guest.user, guest.token.clone());
         for request in requests.iter().filter(|request| request.access == "refused") {
-            request.send(&guest, &target).await.expect_problem(403, "forbidden");
+            request.send(&guest, &target).await.expect_problem(403, request.refusal());
         }
         let pair = json!({"type": "1_TO_1", "participants": [target.user]});
         post(&guest, "/v1/threads", &pair).await.expect_problem(404, "not_found");
