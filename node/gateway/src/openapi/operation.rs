@@ -72,7 +72,7 @@ impl Operation {
                 codes.push(E::MissingScope);
             }
         }
-        if self.guest_access() == GuestAccess::Refused {
+        if self.guest_access() == GuestAccess::Refused && self.programs != Programs::BackendKeys {
             codes.push(E::Forbidden);
         }
         let has_parameters = self.path.contains('{') || !self.query.is_empty() || !self.headers.is_empty();

@@ -4,11 +4,12 @@ use crate::routes::operation::{A_MESSAGE, Key, Operation};
 use crate::tests::harness::{Answer, START};
 use axum::extract::Request;
 use hmac::{Hmac, KeyInit, Mac};
-use messenger_base::auth::{Grant, Scopes};
+use messenger_base::auth::{ApiKeyText, Grant, Scopes};
 use messenger_fixtures::faults::Cluster;
 use messenger_fixtures::{cluster_state, keys, plain, shard_of};
 use messenger_identity::accounts::{Purpose, Secrets};
 use messenger_proto::accounts::{Account, AccountQuery, CreateAccount, ServerRole};
+use messenger_proto::api_key::{ApiKey, CreateApiKey, KeyScope};
 use messenger_proto::command::Op;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::request::ShardQuery;
@@ -88,7 +89,8 @@ pub(super) struct Scene {
 }
 
 impl Scene {
-    /// The admin `root`, and the users `bob` and `eve` of an external provider. A variable of each name holds a token.
+    /// The admin `root`, and the users `bob` and `eve` of an external provider. A variable of each name holds a token, and
+    /// `backend` holds a backend key for all tenants.
     pub(super) fn new() -> Self {
         let (mut cluster, user) = (Cluster::new(Millis(START)), UserId::new("root").unwrap());
         let account = Account { role: Some(ServerRole::Admin), ..Account::default() }.into();
@@ -100,7 +102,9 @@ impl Scene {
             let grant = Grant { user, device, scopes: Scopes::ALL, lifetime: Duration::from_hours(1) };
             (name.to_owned(), keys().0.mint(&grant, cluster.now).unwrap())
         };
-        Self { variables: ["root", "bob", "eve"].map(token).into(), cluster }
+        let mut variables = BTreeMap::from(["root", "bob", "eve"].map(token));
+        variables.insert("backend".to_owned(), backend_key(&mut cluster));
+        Self { cluster, variables }
     }
 
     /// The scene after a case. It derives `totp_code` from `totp_secret`, and `mailed_code` from the account of the user `ann`.
@@ -114,6 +118,26 @@ impl Scene {
         variables.extend(totp.into_iter().chain(mailed));
         Self { cluster, variables }
     }
+}
+
+/// Stores a key as an operator would, and returns its text.
+fn backend_key(cluster: &mut Cluster) -> String {
+    let text = ApiKeyText::draw(UserId::new("ops").unwrap());
+    let key = ApiKey {
+        hash: text.hash(),
+        name: None,
+        scopes: vec![KeyScope::Backend],
+        networks: Vec::new(),
+        created_at: Millis(0),
+        expires_at: None,
+        used_at: None,
+        issuer: None,
+        by_operator: true,
+        is_replaced: false,
+    };
+    let create = CreateApiKey { user: text.user.clone(), device: text.device.clone(), key: key.into() };
+    cluster.apply(shard_of(Slot::of_user(&text.user)), plain(Op::CreateApiKey(create))).unwrap();
+    text.text()
 }
 
 fn extract(answer: &Answer, place: &str) -> Option<String> {
