@@ -153,6 +153,7 @@ shard_wide! {
     profile::PeopleDirectoryQuery,
     crate::channel_names::NameInUseQuery,
     accounts::AccountsQuery,
+    crate::backend::ExportedUsersQuery,
     crate::access_changes::OpenAccessChangesQuery,
     crate::link_requests::OpenLinkRequestsQuery,
     crate::people::ProvisionedQuery,

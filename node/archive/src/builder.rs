@@ -89,7 +89,9 @@ pub(crate) struct Builder<'a> {
     /// How often each custom emoji is used, by name.
     emoji_uses: BTreeMap<String, u64>,
     pub(crate) slots: Vec<Vec<Slot>>,
-    /// The offsets of the posts that imports of format 8 skipped, in ascending order.
+    /// The messages to which others refer by id; see [`Content::root`].
+    pub(crate) links: BTreeMap<u64, PostRef>,
+    /// The offsets of the posts that imports of format 8 skipped, and of Stream's replies, in ascending order.
     late: Vec<u64>,
     pub(crate) scratch: BufWriter<File>,
     written: u64,
@@ -100,7 +102,7 @@ pub(crate) struct Builder<'a> {
     stop: &'a AtomicBool,
 }
 
-fn too_many<T>(limit: usize, what: &str) -> Result<T, Error> {
+pub(crate) fn too_many<T>(limit: usize, what: &str) -> Result<T, Error> {
     Err(Error::TooLarge(format!("The export has more than {limit} {what}. Export a part of the workspace.")))
 }
 
@@ -128,6 +130,7 @@ impl<'a> Builder<'a> {
             conversation_keys: BTreeMap::new(),
             emoji_uses: BTreeMap::new(),
             slots: Vec::new(),
+            links: BTreeMap::new(),
             late: Vec::new(),
             scratch: BufWriter::new(scratch),
             written: 0,

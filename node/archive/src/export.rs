@@ -10,7 +10,8 @@ use crate::model::{Content, Conversation, CustomEmoji, EarlierRoot, Format, Limi
 use crate::properties::Dropped;
 use crate::skipped::Skipped;
 use crate::zip::Zip;
-use crate::{mattermost, slack};
+use crate::{mattermost, slack, stream};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read, Seek};
 use std::os::unix::fs::FileExt;
@@ -31,12 +32,13 @@ pub struct Export {
     /// The fields and properties that were left out, by name. They are not in `skipped`.
     pub dropped: Vec<Dropped>,
     slots: Vec<Vec<Slot>>,
+    links: BTreeMap<u64, PostRef>,
     scratch: File,
     zip: Option<Zip>,
 }
 
 impl Export {
-    /// Reads a zip archive or a JSON Lines file. `name` stands for the latter in errors, `scratch` is an empty file that is open for
+    /// Reads a zip archive or a JSON file. `name` stands for the latter in errors, `scratch` is an empty file that is open for
     /// reading and writing, and setting `stop` ends the call early.
     ///
     /// # Errors
@@ -52,23 +54,45 @@ impl Export {
         Read::by_ref(&mut archive).take(1_024).read_to_end(&mut start)?;
         archive.rewind()?;
         let mut builder = Builder::new(scratch, limits, stop);
+        let first = start.iter().copied().find(u8::is_ascii_graphic).filter(|_| !start.starts_with(b"\x1f\x8b"));
         let (format, zip) = if start.starts_with(b"PK") {
             let zip = Zip::open(archive, &limits)?;
             builder.file_allowance = zip.allowance;
             (read_zip(&zip, &mut builder)?, Some(zip))
-        } else if start.iter().find(|byte| byte.is_ascii_graphic()) == Some(&b'{') && !start.starts_with(b"\x1f\x8b") {
+        } else if first == Some(b'[') || stream::is_stream(&start) {
+            let open = |_: usize| {
+                let mut file = archive.try_clone()?;
+                file.rewind()?;
+                Ok::<File, Error>(file)
+            };
+            stream::read((&[name][..], open), None, &mut builder)?;
+            (Format::Stream, None)
+        } else if first == Some(b'{') {
             mattermost::read((name, archive), None, &mut builder)?;
             (Format::Mattermost, None)
         } else {
-            return Err(Error::Invalid("The file is neither a zip archive nor a Mattermost JSONL file.".into()));
+            return Err(Error::Invalid(
+                "The file is neither a zip archive nor a JSON file of Mattermost or Stream.".into(),
+            ));
         };
         builder.sort(format);
         builder.resolve_pins();
         builder.report_missing_emoji();
-        let Builder { users, conversations, emoji, skipped, drops, slots, scratch, .. } = builder;
+        let Builder { users, conversations, emoji, skipped, drops, slots, links, scratch, .. } = builder;
         let emoji = emoji.into_iter().map(|(name, image)| CustomEmoji { name, image }).collect();
         let scratch = scratch.into_inner().map_err(io::IntoInnerError::into_error)?;
-        Ok(Self { format, users, conversations, emoji, skipped, dropped: drops.into_list(), slots, scratch, zip })
+        Ok(Self {
+            format,
+            users,
+            conversations,
+            emoji,
+            skipped,
+            dropped: drops.into_list(),
+            slots,
+            links,
+            scratch,
+            zip,
+        })
     }
 
     /// The times and authors of a conversation's posts, oldest first.
@@ -86,13 +110,15 @@ impl Export {
         let mut bytes = vec![0; slot.length as usize];
         self.scratch.read_exact_at(&mut bytes, slot.offset)?;
         let (parent, content): (Option<PostRef>, Content) = serde_json::from_slice(&bytes).map_err(io::Error::from)?;
-        let (is_reply, found) = (parent.is_some(), parent.as_ref().and_then(|parent| parent.find(earlier)));
+        let linked = |id: Option<u64>| self.links.get(&id?)?.find(earlier);
+        let found = parent.as_ref().map_or_else(|| linked(content.root), |parent| parent.find(earlier));
+        let (is_reply, quoted) = (parent.is_some() || content.root.is_some(), linked(content.quoted));
         let earlier_root = parent.filter(|root| found.is_none() && root.offset.is_none()).and_then(|root| {
             let order = order_of(root.micros);
             let Stamp { ms, counter, .. } = Slot { order, ..slot }.stamp();
             (order < slot.order).then_some(EarlierRoot { ms, counter, author_key: root.author_key })
         });
-        Ok((Post { stamp: slot.stamp(), parent: found, earlier_root, content }, is_reply))
+        Ok((Post { stamp: slot.stamp(), parent: found, earlier_root, quoted, content }, is_reply))
     }
 
     /// Opens the bytes of [`crate::Attachment::entry`]. The reader fails if they are damaged.
@@ -108,6 +134,12 @@ impl Export {
 /// Finds the export, which may be inside wrapping folders. The file that is closest to the top decides the format, because an
 /// attachment can have any name.
 fn read_zip(zip: &Zip, builder: &mut Builder<'_>) -> Result<Format, Error> {
+    let files = stream::files_in(zip);
+    if !files.is_empty() {
+        let names: Vec<&str> = files.iter().map(|index| zip.entries[*index].name.as_str()).collect();
+        stream::read((&names[..], |at: usize| zip.read(files[at])), Some(zip), builder)?;
+        return Ok(Format::Stream);
+    }
     let candidates = zip.entries.iter().enumerate().filter_map(|(index, entry)| {
         let (root, file) = entry.name.split_at(entry.name.rfind('/').map_or(0, |at| at + 1));
         let is_lines = file.rsplit_once('.').is_some_and(|(_, extension)| extension.eq_ignore_ascii_case("jsonl"));
@@ -117,7 +149,7 @@ fn read_zip(zip: &Zip, builder: &mut Builder<'_>) -> Result<Format, Error> {
     candidates.sort_unstable();
     let Some(&(depth, is_lines, root, index)) = candidates.first() else {
         return Err(Error::Invalid(
-            "The archive has neither Slack's channels.json nor a Mattermost .jsonl file. If it contains another \
+            "The archive has neither Slack's channels.json nor a JSON file of Mattermost or Stream. If it contains another \
              archive, import that one."
                 .into(),
         ));

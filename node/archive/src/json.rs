@@ -115,7 +115,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ListVisitor<T> {
 }
 
 /// Skips a UTF-8 byte order mark, and rejects UTF-16.
-fn utf8<'a>(file: &str, mut reader: impl Read + 'a) -> Result<impl BufRead + 'a, Error> {
+pub(crate) fn utf8<'a>(file: &str, mut reader: impl Read + 'a) -> Result<impl BufRead + 'a, Error> {
     let mut start = Vec::new();
     reader.by_ref().take(3).read_to_end(&mut start).map_err(|error| Error::reading(file, Some(1), error))?;
     match start[..] {
@@ -126,12 +126,12 @@ fn utf8<'a>(file: &str, mut reader: impl Read + 'a) -> Result<impl BufRead + 'a,
     Ok(BufReader::with_capacity(64 << 10, io::Cursor::new(start).chain(reader)))
 }
 
-fn too_long(limit: usize) -> String {
+pub(crate) fn too_long(limit: usize) -> String {
     format!("a record is larger than {} KiB", limit >> 10)
 }
 
 /// The message of a JSON error, without its position.
-fn detail(error: &serde_json::Error) -> String {
+pub(crate) fn detail(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let text = text.rsplit_once(" at line ").map_or(text.as_str(), |(message, _)| message);
     let hint = if error.is_eof() { "; the file is truncated" } else { "" };

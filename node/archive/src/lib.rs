@@ -1,5 +1,5 @@
-//! Readers of Slack exports and Mattermost bulk exports, and the converter of their messages, which incoming webhooks also use.
-//! [`ZipStream`] writes the archives of compliance exports.
+//! Readers of the exports of Slack, Mattermost and Stream, and the converter of their messages, which incoming webhooks also use.
+//! [`ZipStream`] writes the archives of compliance exports and tenant exports.
 //!
 //! Owns: recognizing an archive, validating all of it, and presenting its conversations in the order of time.
 //! Must not know: shards, accounts, HTTP.
@@ -17,6 +17,7 @@ mod model;
 mod properties;
 mod skipped;
 mod slack;
+mod stream;
 #[cfg(test)]
 mod tests;
 mod writer;

@@ -4,6 +4,8 @@
 //! Must not know: how a format writes them.
 
 use crate::properties::Properties;
+use messenger_proto::backend::ProfileField;
+use messenger_proto::user_roles::UserRole;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -15,6 +17,8 @@ pub enum Format {
     Slack,
     /// A Mattermost bulk export.
     Mattermost,
+    /// An export or an import file of Stream Chat, or the export of a tenant.
+    Stream,
 }
 
 impl Format {
@@ -24,6 +28,7 @@ impl Format {
         match self {
             Self::Slack => "slack",
             Self::Mattermost => "mattermost",
+            Self::Stream => "stream",
         }
     }
 }
@@ -79,7 +84,7 @@ pub type UserIndex = u32;
 pub struct User {
     /// The Slack id or the Mattermost username. Additional names of an integration have their [`User::named_key`].
     pub key: String,
-    /// The login name, or else the key.
+    /// The login name or the Stream id, or else the key.
     pub username: String,
     /// The email address.
     pub email: Option<String>,
@@ -104,6 +109,14 @@ pub struct User {
     pub integration: Option<String>,
     /// The custom properties.
     pub properties: Properties,
+    /// The Stream team. A user in several teams is listed once for each.
+    pub team: Option<String>,
+    /// The role, if it corresponds to one of ours.
+    pub role: Option<UserRole>,
+    /// The fields that only the backend can change, in order.
+    pub locked: Vec<ProfileField>,
+    /// The status message.
+    pub status: Option<String>,
 }
 
 impl User {
@@ -137,6 +150,8 @@ pub enum ConversationKind {
     Channel,
     /// A direct conversation of one or more users.
     Direct,
+    /// A conversation with up to 250 members, which Stream calls a channel.
+    Group,
 }
 
 /// A channel or a direct conversation.
@@ -162,6 +177,12 @@ pub struct Conversation {
     pub admins: Vec<UserIndex>,
     /// Its pinned posts, without repeats, oldest post first.
     pub pins: Vec<Pin>,
+    /// Its Stream team.
+    pub team: Option<String>,
+    /// The id under which the application's backend finds it.
+    pub external_id: Option<String>,
+    /// The user who created it, if that gives the user no role.
+    pub creator: Option<UserIndex>,
     /// Its custom properties.
     pub properties: Properties,
 }
@@ -190,6 +211,9 @@ impl Conversation {
             members: Vec::new(),
             admins: Vec::new(),
             pins: Vec::new(),
+            team: None,
+            external_id: None,
+            creator: None,
             properties: Properties::default(),
         }
     }
@@ -215,6 +239,8 @@ pub struct Post {
     pub parent: Option<Stamp>,
     /// The root of its reply thread, if the export does not have it. An earlier import may have stored it.
     pub earlier_root: Option<EarlierRoot>,
+    /// The earlier post that it quotes, if the export has it.
+    pub quoted: Option<Stamp>,
     /// Everything else.
     pub content: Content,
 }
@@ -246,6 +272,12 @@ pub struct Content {
     /// Its custom properties.
     #[serde(default, skip_serializing_if = "Properties::is_empty")]
     pub properties: Properties,
+    /// The hash of its root's id, in a format whose roots can follow their replies. [`Post::parent`] has the result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) root: Option<u64>,
+    /// The same for [`Post::quoted`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) quoted: Option<u64>,
 }
 
 impl Content {

@@ -80,6 +80,14 @@ pub enum Reason {
     MemberRemoved,
     UserDeactivated,
     DeactivatedHere,
+    OtherTeam,
+    DeletedChannel,
+    MemberNotJoined,
+    RestrictedMessage,
+    ReactionUnlinked,
+    UserHasAccount,
+    UserBanned,
+    ThreadUnavailable,
 }
 
 impl Reason {
@@ -124,6 +132,22 @@ impl Reason {
                 "These users seem to have left: a former user of this cluster has their address or name, or another person \
                  has their address. Their new accounts are deactivated. If one has not left, use `messenger user \
                  reactivate USER_ID`."
+            }
+            Self::OtherTeam => "These users and channels are not in the team that was imported.",
+            Self::DeletedChannel => "These channels were deleted before the export.",
+            Self::MemberNotJoined => {
+                "These members were not added, because they are banned from the channel or have not accepted their invite."
+            }
+            Self::RestrictedMessage => "These messages were hidden from some members, so they are not imported.",
+            Self::ReactionUnlinked => {
+                "These reactions belong to messages that were not imported, or exceed the limit of a message."
+            }
+            Self::UserHasAccount => {
+                "These ids belong to accounts of this cluster, so the users and their messages are not imported."
+            }
+            Self::UserBanned => "These users are banned, deactivated or deleted in the export, so they were banned.",
+            Self::ThreadUnavailable => {
+                "The ids of these channels belong to threads that are deleted, encrypted or of another type."
             }
             Self::SystemMessage => "System messages, such as joins and topic changes, are not imported.",
             Self::DeletedMessage => "These messages were deleted before the export.",

@@ -13,7 +13,7 @@ use super::messages::Placed;
 use super::report::{Journal, NAME_MAX, Notes};
 use super::users::{Usernames, Users};
 use super::{Import, clipped, deadline, digest, messages, naming, retried};
-use messenger_archive::{Conversation, ConversationKind, Post, Reason, Stamp};
+use messenger_archive::{Conversation, ConversationKind, Format, Post, Reason, Stamp};
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{MessageId, Millis, ThreadId, UserId};
@@ -75,6 +75,9 @@ pub(super) async fn store(
     let index = journal.state.conversations;
     let (source, count) = (&import.export.conversations[index], import.export.stamps(index).len());
     let name = clipped(source.title.as_ref().unwrap_or(&source.key), NAME_MAX).to_owned();
+    if import.importer_of(source.team.as_deref()).is_none() {
+        return skip(journal, (Reason::OtherTeam, &name), count).await;
+    }
     let cast = Cast::of(import, users, index);
     let host = retried(|| naming::host(import, source)).await?;
     if host.is_some() != journal.state.is_merged {
@@ -93,14 +96,17 @@ pub(super) async fn store(
     }
     let (prepared, closed) = (AtomicUsize::new(0), AtomicUsize::new(0));
     let target = Target { import, users, usernames, roll, index, source, cast, name, channel, host, prepared, closed };
-    if target.cast.is_deserted || (source.kind == ConversationKind::Direct && count == 0) {
+    let is_empty = source.kind == ConversationKind::Direct && count == 0 && source.external_id.is_none();
+    if target.cast.is_deserted || is_empty {
         let (mut notes, left) = (Notes::default(), count - journal.state.posts);
         notes.skip(Reason::DeletedUser, left, &target.name);
         notes.skip(Reason::EmptyConversation, (count == 0).into(), &target.name);
         journal.add(notes);
         journal.state.done += left as u64;
     } else {
-        target.begin(journal).await?;
+        if !target.begin(journal).await? {
+            return skip(journal, (Reason::ThreadUnavailable, &target.name), count).await;
+        }
         while journal.state.posts < count {
             let posts = target.load(journal.state.posts).await?;
             let (notes, generation) = retried(|| target.store_batch(&posts)).await?;
@@ -132,8 +138,27 @@ pub(super) async fn store(
     journal.save_if_due().await
 }
 
+/// Reports the conversation at the journal's position, which has `count` posts, as skipped, and advances to the next.
+async fn skip(journal: &mut Journal, (reason, name): (Reason, &str), count: usize) -> Result<(), Halt> {
+    let mut notes = Notes::default();
+    notes.skip(reason, 1, name);
+    journal.add(notes);
+    let state = &mut journal.state;
+    state.done += (count - state.posts) as u64;
+    (state.conversations, state.posts, state.generation) = (state.conversations + 1, 0, 0);
+    journal.save_if_due().await
+}
+
 pub(super) fn group_id(import: &Import, source: &Conversation, generation: usize) -> ThreadId {
-    import.derive(&format!("thread {generation}"), &source.key)
+    let kind = format!("thread {generation}");
+    if import.export.format != Format::Stream {
+        return import.derive(&kind, &source.key);
+    }
+    let admin = import.admin_of(source);
+    match source.external_id.as_deref().filter(|_| generation == 0) {
+        Some(id) => import.node.secret.external(admin.tenant().as_ref(), id),
+        None => import.derive(&format!("{kind} in {}", admin.tenant_name().unwrap_or_default()), &source.key),
+    }
 }
 
 /// The settings of a channel's new threads, given the status of its first generation. A channel that version 8 imported remains a
@@ -155,7 +180,7 @@ impl Target<'_> {
     }
 
     pub(super) fn thread(&self, generation: usize) -> ThreadId {
-        if self.is_pair(generation) {
+        if self.is_pair(generation) && self.source.external_id.is_none() {
             return self.import.node.secret.pair(&self.cast.members[0], &self.cast.members[1], Encryption::Server);
         }
         match self.host {
@@ -214,7 +239,8 @@ impl Target<'_> {
 
     /// What the report calls a user: the username in the export, if there is one, and the id in the cluster.
     pub(super) fn label(&self, user: &UserId) -> String {
-        self.usernames.get(user).map_or_else(|| user.to_string(), |name| format!("{name} ({user})"))
+        let id = user.local();
+        self.usernames.get(user).map_or_else(|| id.to_owned(), |name| format!("{name} ({id})"))
     }
 
     /// Reads the next batch of posts.
@@ -240,13 +266,18 @@ impl Target<'_> {
         read.map_err(|error| Halt::Retry(error.to_string()))
     }
 
-    /// Applies the export's removals to the conversation's existing threads, and prepares the first.
-    async fn begin(&self, journal: &mut Journal) -> Result<(), Halt> {
+    /// Prepares the conversation's first thread, and applies the export's removals to its existing ones. Returns false if the first
+    /// cannot receive the history.
+    async fn begin(&self, journal: &mut Journal) -> Result<bool, Halt> {
+        match retried(|| self.prepare(0)).await {
+            Err(Halt::Failed(error)) if error.code == ErrorCode::Forbidden => return Ok(false),
+            prepared => prepared?,
+        }
         for generation in 0..GENERATIONS_MAX {
             let Some(notes) = retried(|| self.apply_removals(generation)).await? else { break };
             journal.add(notes);
         }
-        retried(|| self.prepare(0)).await
+        Ok(true)
     }
 
     /// Creates a generation's thread unless it exists, and records it in its authors' shards.
@@ -254,6 +285,8 @@ impl Target<'_> {
         let (import, source, thread) = (self.import, self.source, self.thread(generation));
         let partner = self.is_pair(generation).then(|| self.cast.members[1].clone());
         let first_post = import.export.stamps(self.index).next().map(|stamp| stamp.ms);
+        let creator = source.creator.filter(|_| partner.is_none()).and_then(|user| self.users[user as usize].as_ref());
+        let creator = creator.or(self.cast.members.first()).cloned().unwrap_or_else(|| import.admin_of(source));
         let create = CreateImportedThread {
             thread,
             kind: match (&partner, self.channel) {
@@ -261,12 +294,13 @@ impl Target<'_> {
                 (None, Some(_)) => ThreadKind::Channel,
                 (None, None) => ThreadKind::Group,
             },
-            creator: self.cast.members.first().unwrap_or(&import.admin).clone(),
+            creator,
             partner,
             title: self.title(generation),
             description: source.description.as_deref().map(|text| clipped(text, DESCRIPTION_MAX).to_owned()),
             created_at: source.created_at.into_iter().chain(first_post).min().map_or(import.started_at, Millis),
             metadata: source.properties.to_metadata().map(Box::new),
+            external_id: source.external_id.clone().filter(|_| generation == 0),
         };
         import.run(create).await?;
         for authors in self.cast.authors.chunks(AUTHORS_AT_ONCE) {
@@ -331,7 +365,9 @@ impl Target<'_> {
         }
         let (mut messages, mut rest) = (Vec::new(), Vec::new());
         for ((loaded, id), root) in posts.into_iter().zip(ids.iter().copied()).zip(roots) {
-            let placed = Placed { post: &loaded.0, is_reply: loaded.1, id, root: root.filter(is_stored_here) };
+            let (root, quoted) =
+                (root.filter(is_stored_here), loaded.0.quoted.map(|post| self.message_id(thread, post)));
+            let placed = Placed { post: &loaded.0, is_reply: loaded.1, id, root, quoted };
             match status.stored.iter().find(|stored| stored.id == id) {
                 Some(stored) if stored.run == import.run => messages::recount(self, &placed, stored, notes),
                 Some(_) => notes.counts.messages_already_imported += 1,

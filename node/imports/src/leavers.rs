@@ -39,8 +39,10 @@ impl Roll {
         let export = &import.export;
         let times = (0..export.conversations.len()).flat_map(|at| export.stamps(at)).map(|stamp| stamp.ms);
         let mut roll = Self { newest_ms: times.filter(|ms| *ms < import.started_at.0).max(), ..Self::default() };
-        for ((person, user), planned) in export.users.iter().zip(users).zip(plan) {
-            roll.departed.push(person.is_deactivated && !planned.is_kept && planned.user != import.admin);
+        // An import from Stream has no plan, and its banned users remain members.
+        let mut may_depart = plan.into_iter().map(|planned| !planned.is_kept && planned.user != import.admin);
+        for (person, user) in export.users.iter().zip(users) {
+            roll.departed.push(may_depart.next() == Some(true) && person.is_deactivated);
             roll.recorded.extend(user.clone().filter(|_| person.is_active || person.is_deactivated));
             roll.guests.extend(user.clone().filter(|_| person.is_guest));
         }
@@ -92,8 +94,9 @@ impl Target<'_> {
     fn leavers(&self, members: &ImportedMembers, occasion: Occasion) -> Vec<UserId> {
         let (source, roll, listed) = (self.source, self.roll, self.listed());
         let has_list = !source.members.is_empty();
-        // Slack lists no members of an archived channel.
-        if !has_list && (source.is_archived || source.kind == ConversationKind::Direct) {
+        // Slack lists no members of an archived channel, and Stream's members can be in another file.
+        let is_stream = self.import.export.format == Format::Stream;
+        if !has_list && (source.is_archived || source.kind == ConversationKind::Direct || is_stream) {
             return Vec::new();
         }
         // Slack lists the members with a channel, but Mattermost lists the channels with each user.

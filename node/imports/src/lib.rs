@@ -1,4 +1,4 @@
-//! Imports of Slack and Mattermost exports.
+//! Imports of the exports of Slack, Mattermost, Stream and tenants.
 //!
 //! Owns: an import's options, and the order of its phases: read the archive, plan and confirm the users, assign them, add the
 //! emoji, store each conversation.
@@ -24,12 +24,13 @@ mod publishing;
 mod report;
 mod required_names;
 mod staging;
+mod tenants;
 pub mod user_map;
 mod users;
 
 use backon::{ExponentialBuilder, Retryable};
 use bytes::Bytes;
-use messenger_archive::Export;
+use messenger_archive::{Export, Format};
 use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
 use messenger_identity::accounts::Accounts;
 use messenger_outbound::webhooks::WebhookSender;
@@ -84,6 +85,8 @@ messenger_proto::wire_struct! {
         /// Whether the custom properties of users become their profiles' metadata. `None` depends on the format.
         56 => profile_properties: Option<bool>,
         2340 [ImportMatches] => confirmation: Option<ImportConfirmation>,
+        /// The only Stream team to import.
+        2700 [Tenants] => team: Option<String>,
     }
 }
 
@@ -108,7 +111,7 @@ messenger_proto::wire_struct! {
     }
 }
 
-/// Starts an import. The caller has checked that the actor is an admin.
+/// Starts an import. The caller has checked that the actor is an admin or a backend.
 ///
 /// # Errors
 /// [`ErrorCode::InvalidRequest`] for an archive or a user map that the actor has not uploaded, and for damaged entries; a shard's refusal.
@@ -193,6 +196,8 @@ struct Import {
     task: TaskId,
     options: ImportOptions,
     export: Arc<Export>,
+    /// Whether any user or conversation of the export is in a team.
+    has_teams: bool,
     names: PublicNames,
     started_at: Millis,
     /// Identifies this task in the messages that it stores; never 0.
@@ -225,21 +230,30 @@ impl Importer {
             let run = u64::from_be_bytes(digest(&[task.to_string().as_bytes()])) | 1;
             let names = retried(|| PublicNames::read(actor(), STEP)).await?;
             let (router, started_at) = (router.clone(), task.begun_at());
-            let export = Arc::new(export);
-            let import = Import { node: self, router, admin, task, options, export, names, started_at, run };
-            if journal.state.users == 0 {
-                users::check_map(&import).await?;
-                required_names::check(&import).await?;
-            }
-            let mut plan = plan::draft(&import).await?;
-            proposals::settle(&import, &mut plan, (&decisions, &listed), &mut journal).await?;
-            journal.begin(&import.export);
-            journal.confirm().await?;
-            let users = users::assign(&import, &plan, &mut journal).await?;
+            let (has_teams, export) = (tenants::has_teams(&export), Arc::new(export));
+            let import = Import { node: self, router, admin, task, options, export, has_teams, names, started_at, run };
+            tenants::check(&import)?;
+            let (users, plan) = if import.export.format == Format::Stream {
+                journal.begin(&import.export);
+                (Box::pin(tenants::assign(&import, &mut journal)).await?, Vec::new())
+            } else {
+                if journal.state.users == 0 {
+                    users::check_map(&import).await?;
+                    required_names::check(&import).await?;
+                }
+                let mut plan = plan::draft(&import).await?;
+                proposals::settle(&import, &mut plan, (&decisions, &listed), &mut journal).await?;
+                journal.begin(&import.export);
+                journal.confirm().await?;
+                (users::assign(&import, &plan, &mut journal).await?, plan)
+            };
             let (usernames, roll) = (users::usernames(&import, &users), leavers::Roll::of(&import, &users, plan));
             emoji::store(&import, &mut journal).await?;
             while journal.state.conversations < import.export.conversations.len() {
                 conversation::store(&import, &users, (&usernames, &roll), &mut journal).await?;
+            }
+            if import.export.format == Format::Stream {
+                Box::pin(tenants::ban(&import, &users, &mut journal)).await?;
             }
             journal.complete().await?;
         }

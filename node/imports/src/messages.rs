@@ -28,6 +28,8 @@ pub(super) struct Placed<'a> {
     pub(super) id: MessageId,
     /// Its root, if the thread has it.
     pub(super) root: Option<MessageId>,
+    /// The post that it quotes. The thread ignores it unless it has that post.
+    pub(super) quoted: Option<MessageId>,
 }
 
 /// The parts of a message that do not depend on its files.
@@ -77,7 +79,7 @@ pub(super) async fn convert(
         content_type: content_type(&stored),
         attachments: stored.iter().map(attachment).collect(),
         assets: stored.iter().map(|kept| kept.id).collect(),
-        reply_to: None,
+        reply_to: placed.quoted,
         audience: (audience != Audience::default()).then(|| Box::new(audience)),
         edited_at,
         reactions,
@@ -141,7 +143,8 @@ fn parts(target: &Target<'_>, placed: &Placed<'_>, notes: &mut Notes) -> Parts {
 /// A mention, in the form that the bundled clients read.
 fn mention(name: &str, user: &UserId) -> String {
     let name: String = name.chars().filter(|c| !matches!(c, '[' | ']' | '`' | '\n')).take(MENTION_NAME_MAX).collect();
-    format!("@[{}]({user})", if name.is_empty() { user.as_str() } else { &name })
+    let id = user.local();
+    format!("@[{}]({id})", if name.is_empty() { id } else { &name })
 }
 
 /// The reactions that fit, grouped by emoji, and the number of the others.

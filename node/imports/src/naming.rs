@@ -8,7 +8,7 @@
 
 use super::conversation::{TITLE_BYTES, group_id};
 use super::{Import, clipped, digest};
-use messenger_archive::{Conversation, ConversationKind};
+use messenger_archive::{Conversation, ConversationKind, Format};
 use messenger_proto::accounts::NameId;
 use messenger_proto::channel::{ChannelChange, ChannelVisibility};
 use messenger_proto::channel_names::{ClaimChannelName, NamePermit};
@@ -17,7 +17,7 @@ use messenger_proto::ids::ThreadId;
 use messenger_proto::import::{ImportStatus, ImportStatusQuery};
 use messenger_proto::model::TextChange;
 use messenger_service::channels;
-use messenger_service::channels::names::Reservation;
+use messenger_service::channels::names::{PublicNames, Reservation};
 use messenger_text::channel_name;
 
 /// The highest number that is appended to a name.
@@ -35,7 +35,7 @@ fn is_same_name(first: &str, second: &str) -> bool {
 
 /// The host of a conversation. It can get one until its own channel is published.
 pub(super) async fn host(import: &Import, source: &Conversation) -> Result<Option<ThreadId>, Refusal> {
-    if source.kind != ConversationKind::Channel {
+    if source.kind != ConversationKind::Channel || import.export.format == Format::Stream {
         return Ok(None);
     }
     let (own, name) = (group_id(import, source, 0), NameId(import.derive("host", &source.key).0));
@@ -70,14 +70,21 @@ pub(super) async fn host(import: &Import, source: &Conversation) -> Result<Optio
 }
 
 /// The permit for the first free name among `title`, `title (2)` and so on, unless the channel is already published.
-pub(super) async fn permit(import: &Import, thread: ThreadId, title: &str) -> Result<Option<NamePermit>, Refusal> {
+pub(super) async fn permit(
+    import: &Import,
+    source: &Conversation,
+    thread: ThreadId,
+    title: &str,
+) -> Result<Option<NamePermit>, Refusal> {
     if !is_unpublished(&import.status(ImportStatusQuery::of(thread)).await?) {
         return Ok(None);
     }
-    let admin = import.node.identity(&import.admin);
+    let (admin, none) = (import.node.identity(&import.admin_of(source)), PublicNames::default());
+    // Every public channel of a tenant has a claim on its name.
+    let names = if admin.user.tenant_name().is_some() { &none } else { &import.names };
     for number in 1..=NUMBER_MAX {
         let title = if number == 1 { title.to_owned() } else { format!("{title} ({number})") };
-        if let Reservation::Granted(permit) = import.names.reserve(import.actor(&admin), thread, &title).await? {
+        if let Reservation::Granted(permit) = names.reserve(import.actor(&admin), thread, &title).await? {
             return Ok(Some(permit));
         }
     }

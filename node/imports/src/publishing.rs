@@ -8,7 +8,7 @@
 use super::conversation::Target;
 use super::naming;
 use super::report::Notes;
-use messenger_archive::{ConversationKind, Reason};
+use messenger_archive::{ConversationKind, Format, Reason};
 use messenger_proto::channel::{ChannelChange, ChannelSettings, ChannelVisibility, members_max};
 use messenger_proto::channel_names::NamePermit;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -31,7 +31,7 @@ impl Target<'_> {
         }
         if self.is_pair(generation) || self.is_host(generation) || self.admit(generation, &mut notes).await? {
             notes.counts.threads = 1;
-            self.import.run(AnnounceImport { thread, by: self.import.admin.clone() }).await?;
+            self.import.run(AnnounceImport { thread, by: self.import.admin_of(self.source) }).await?;
         }
         Ok(notes)
     }
@@ -63,11 +63,21 @@ impl Target<'_> {
     async fn reserve_name(&self, generation: usize, notes: &mut Notes) -> Result<Option<Box<NamePermit>>, Refusal> {
         let is_public = self.channel.is_some_and(|channel| channel.visibility == ChannelVisibility::Public);
         let Some(title) = self.title(generation).filter(|_| is_public) else { return Ok(None) };
-        let permit = naming::permit(self.import, self.thread(generation), &title).await?;
+        let permit = naming::permit(self.import, self.source, self.thread(generation), &title).await?;
         if let Some(other) = permit.as_ref().and_then(|permit| permit.title.as_ref()).filter(|other| **other != title) {
             notes.skip(Reason::ChannelNameTaken, 1, other);
         }
         Ok(permit.map(Box::new))
+    }
+
+    /// Gives a channel without members its settings. The backend can add members later, so the importing admin does not join.
+    async fn publish_empty(&self, generation: usize, notes: &mut Notes) -> Result<(), Refusal> {
+        if self.channel.is_some() {
+            let (thread, name) = (self.thread(generation), self.reserve_name(generation, notes).await?);
+            let (members, admins, channel) = (Vec::new(), Vec::new(), self.channel);
+            self.import.run(PublishImportedThread { thread, members, admins, channel, has_more: false, name }).await?;
+        }
+        Ok(())
     }
 
     /// Gives a thread its members unless it has them. Returns false if it cannot have any.
@@ -77,6 +87,9 @@ impl Target<'_> {
         let mut members = self.cast.admitted(self.import, thread, limit).await?;
         notes.skip(Reason::MemberLimit, self.cast.members.len() - members.len(), &self.name);
         let is_abandoned = self.source.kind == ConversationKind::Channel && self.cast.members.is_empty();
+        if self.cast.members.is_empty() && self.import.export.format == Format::Stream {
+            return self.publish_empty(generation, notes).await.map(|()| true);
+        }
         if is_abandoned {
             notes.skip(Reason::NoMembers, 1, &self.name);
             members.push(self.import.admin.clone());
@@ -114,7 +127,7 @@ impl Target<'_> {
         // Every new account joins a default channel, even a private one.
         let (visibility, is_default) = (Some(ChannelVisibility::Private), Some(false));
         let change = ChannelChange { visibility, is_default, ..ChannelChange::default() };
-        let admin = self.import.node.identity(&self.import.admin);
+        let admin = self.import.node.identity(&self.import.admin_of(self.source));
         channels::update(self.import.actor(&admin), thread, change, true).await?;
         notes.skip(Reason::VisibilityChanged, 1, &self.name);
         Ok(())

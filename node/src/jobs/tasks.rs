@@ -14,7 +14,9 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::export::TaskId;
 use messenger_proto::ids::UserId;
 use messenger_proto::job::JobSubject;
-use messenger_proto::task::{COMPLIANCE_EXPORT, EXPIRE_TASK, TASK_CALLBACK, THREAD_EXPORT, TaskRef, USER_BATCH};
+use messenger_proto::task::{
+    COMPLIANCE_EXPORT, EXPIRE_TASK, TASK_CALLBACK, TENANT_EXPORT, THREAD_EXPORT, TaskRef, USER_BATCH,
+};
 use messenger_proto::wire::Wire;
 use messenger_raft::background::WorkKind;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
@@ -48,6 +50,13 @@ pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Ki
             POLICY,
             super::bulk(&mails.cross, &export, |cross, work, job| {
                 run(cross, job, |run| thread_exports::count(run, work))
+            }),
+        )
+        .with(
+            TENANT_EXPORT,
+            POLICY,
+            super::bulk(&mails.cross, &export, |cross, work, job| {
+                run(cross, job, |run| Box::pin(messenger_service::tenants::exports::count(run, work)))
             }),
         )
         .with(USER_BATCH, POLICY, {

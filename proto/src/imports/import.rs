@@ -33,6 +33,9 @@ crate::wire_struct! {
         6 => description: Option<String>,
         7 => created_at: Millis,
         55 => metadata: Option<Box<Metadata>>,
+        /// The application's own id, from which `thread` is derived. If that id belongs to a thread that cannot receive the history,
+        /// the command is rejected with `forbidden`.
+        2700 [Tenants] => external_id: Option<String>,
     }
 }
 
@@ -42,7 +45,7 @@ crate::wire_struct! {
     pub struct PublishImportedThread {
         1 => thread: ThreadId,
         2 => members: Vec<UserId>,
-        /// If none of them is a member, the first member of the thread is the admin.
+        /// If none of them is a member, the first member is the admin, except in a tenant and in a thread with an external id.
         3 => admins: Vec<UserId>,
         /// The settings that a channel gets together with its first members.
         50 => channel: Option<ChannelSettings>,

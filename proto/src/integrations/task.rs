@@ -12,6 +12,8 @@ use bytes::Bytes;
 
 /// The job that prepares the export of a thread. Like every job on this page, its payload is a [`TaskRef`].
 pub const THREAD_EXPORT: JobKind = JobKind::of("thread_export");
+/// The job that prepares the export of a tenant.
+pub const TENANT_EXPORT: JobKind = JobKind::of("tenant_export");
 /// The job that creates the accounts of a large batch.
 pub const USER_BATCH: JobKind = JobKind::of("user_batch");
 /// The job that imports an archive.
@@ -55,6 +57,7 @@ crate::wire_code! {
         /// Exports a user's data; see [`crate::export`].
         1 => Export = "export",
         2 => ThreadExport = "thread_export",
+        2700 [Tenants] => TenantExport = "tenant_export",
         3 => UserBatch = "user_batch",
         4 => Import = "import",
         780 => ComplianceExport = "compliance_export",
@@ -68,6 +71,7 @@ impl TaskKind {
         match self {
             Self::Export => EXPORT,
             Self::ThreadExport => THREAD_EXPORT,
+            Self::TenantExport => TENANT_EXPORT,
             Self::UserBatch => USER_BATCH,
             Self::Import => IMPORT,
             Self::ComplianceExport => COMPLIANCE_EXPORT,

@@ -133,6 +133,7 @@ macro_rules! query_table {
             253 => DueParcels($crate::delivery::DueParcelsQuery) -> DueParcels($crate::delivery::Parcels), Core, for_shard;
             254 => Queues($crate::delivery::QueuesQuery) -> Queues($crate::delivery::Queues), Core, for_shard;
             290 => ImportStatus($crate::import::ImportStatusQuery) -> ImportStatus($crate::import::ImportStatus), Core, thread, |query| (query.ids.len() + query.users.len() + query.roots.len()) * ITEM;
+            2700 => ExportedUsers($crate::backend::ExportedUsersQuery) -> ExportedUsers($crate::backend::ExportedUsers), Tenants, for_shard;
             2340 => ImportedMembers($crate::import::ImportedMembersQuery) -> ImportedMembers($crate::import::ImportedMembers), ImportMatches, thread;
             340 => Bans($crate::thread_policy::BansQuery) -> Bans($crate::thread_policy::BansAnswer), Core, thread;
             341 => ThreadInvites($crate::thread_invite::ThreadInvitesQuery) -> ThreadInvites($crate::thread_invite::ThreadInvites), Core, thread;

@@ -8,13 +8,21 @@
 use crate::ids::{Millis, ThreadId, UserId};
 use crate::metadata::ThreadFilter;
 use crate::model::Thread;
-use crate::profile::UpdateProfile;
+use crate::profile::{Profile, UpdateProfile};
 use crate::user_roles::UserRole;
 
 /// The maximum number of bytes in the application's own id of a thread.
 pub const EXTERNAL_ID_MAX: usize = 128;
 /// The maximum number of threads that one query examines in a shard.
 pub const EXAMINED_THREADS_MAX: usize = 10_000;
+
+/// Whether a text can be the application's own id of a thread.
+#[must_use]
+pub fn is_external_id(id: &str) -> bool {
+    id.len() <= EXTERNAL_ID_MAX
+        && id.starts_with(|first: char| first.is_ascii_alphanumeric() || "_!".contains(first))
+        && id.chars().all(|char| char.is_ascii_alphanumeric() || "_.~:@!-".contains(char))
+}
 
 crate::wire_struct! {
     /// The part of [`crate::command::CreateThread`] that only a backend sets. Such a thread never appoints an admin by itself.
@@ -65,6 +73,26 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// A thread in the backend's list.
     pub struct BackendThread { 1 => position: ThreadPosition, 2 => thread: Thread, 3 => external_id: Option<String> }
+}
+
+crate::wire_struct! {
+    /// Lists a shard's users in the tenant of `viewer`, who is a backend, in order of their ids.
+    pub struct ExportedUsersQuery { 1 => viewer: UserId, 2 => after: Option<UserId>, 3 => limit: u32 }
+}
+
+crate::wire_struct! {
+    /// A page of a tenant's users. It can be empty without being the last.
+    #[derive(Default)]
+    pub struct ExportedUsers {
+        1 => users: Vec<ExportedUser>,
+        /// The `after` of the next page.
+        2 => next: Option<UserId>,
+    }
+}
+
+crate::wire_struct! {
+    /// A user in the export of a tenant.
+    pub struct ExportedUser { 1 => user: UserId, 2 => profile: Box<Profile>, 3 => is_banned: bool }
 }
 
 crate::wire_code! {

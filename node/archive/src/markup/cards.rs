@@ -119,7 +119,7 @@ impl Converter<'_> {
     fn text(&mut self, text: &str) {
         match self.format {
             Format::Slack => self.mrkdwn(Vec::new(), text),
-            Format::Mattermost => self.markdown(text),
+            Format::Mattermost | Format::Stream => self.markdown(text),
         }
     }
 

@@ -247,8 +247,8 @@ impl Reader<'_, '_> {
             is_guest: has_role(&person.roles, "system_guest")
                 || person.teams.0.iter().any(|team| has_role(&team.roles, "team_guest")),
             picture: person.profile_image.filled().map(|path| self.attachment(&path)),
-            integration: None,
             properties,
+            ..User::default()
         })?;
         for team in &person.teams.0 {
             for membership in &team.channels.0 {

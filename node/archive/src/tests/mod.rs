@@ -9,6 +9,7 @@ mod mattermost;
 mod properties;
 mod size;
 mod slack;
+mod stream;
 
 use crate::{Error, Export, Limits, Post};
 use std::io::{Read, Write};

@@ -157,6 +157,7 @@ const FEATURES: &[&[Operation]] = &[
     messages::custom_emoji::OPERATIONS,
     tenants::backend_threads::OPERATIONS,
     tenants::backend_users::OPERATIONS,
+    tenants::exports::OPERATIONS,
     webhooks::OPERATIONS,
     webhooks::deliveries::OPERATIONS,
     connect::OPERATIONS,

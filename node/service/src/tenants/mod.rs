@@ -5,3 +5,4 @@
 
 pub mod backend_threads;
 pub mod backend_users;
+pub mod exports;

@@ -68,14 +68,27 @@ fn when_listed(thread: ThreadId, head: &HeadRow) -> Outcome {
     Outcome::done(Some(outbox::barrier(thread, head.seq, &[])))
 }
 
+/// Rejects an existing thread that cannot receive the history.
+fn check_existing(step: &Step<'_>, op: &CreateImportedThread, head: &HeadRow) -> Result<(), Stop> {
+    let kind = rows::expect(&step.rows, &ThreadKey { thread: op.thread })?.kind;
+    // The number of members decides between a group and a channel, and can change between two exports.
+    let is_alike = op.external_id.is_some() && ![kind, op.kind].contains(&ThreadKind::OneToOne);
+    let accepts = head.readable && (kind == op.kind || is_alike);
+    if head.deletion.is_some() || (!accepts && op.external_id.is_some()) {
+        return refuse(ErrorCode::Forbidden, "the thread is deleted, encrypted or of another type");
+    }
+    if !accepts || !op.creator.is_in(head.tenant.as_ref()) {
+        return refuse(ErrorCode::Conflict, "the thread id is taken");
+    }
+    Ok(())
+}
+
 impl Rule for CreateImportedThread {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         let (thread, is_channel) = (self.thread, self.kind == ThreadKind::Channel);
         step.mute_webhooks();
         if let Some(head) = step.get(&HeadKey { thread })? {
-            if !head.readable || rows::expect(&step.rows, &ThreadKey { thread })?.kind != self.kind {
-                return refuse(ErrorCode::Conflict, "the thread id is taken");
-            }
+            check_existing(step, self, &head)?;
             return Ok(when_listed(thread, &head));
         }
         let is_long = |text: &Option<String>, max| text.as_ref().is_some_and(|text| text.len() > max);
@@ -111,7 +124,7 @@ impl Rule for CreateImportedThread {
             pictured: None,
             channel: is_channel.then_some(UNPUBLISHED),
             vacant_after: None,
-            external_id: None,
+            external_id: self.external_id.clone(),
         };
         let mut created = Thread {
             id: thread,
@@ -179,15 +192,19 @@ impl Rule for PublishImportedThread {
         let thread = self.thread;
         let mut head = step.head(thread)?;
         let is_first = !rows::any(&step.rows, &KeyWriter::of::<MemberKey>().thread(thread).range())?;
-        if !is_first && !head.awaits_members {
+        // A backend cannot be a member, so it publishes a channel that has none.
+        let is_empty_channel = self.members.is_empty() && head.channel && step.has(Feature::Tenants);
+        if (!is_first || is_empty_channel) && !head.awaits_members {
             return Ok(when_listed(thread, &head));
         }
         let mut users: BTreeSet<&UserId> = self.members.iter().collect();
-        if users.is_empty() || users.len() > THREAD_MEMBERS_MAX {
+        if (users.is_empty() && !is_empty_channel) || users.len() > THREAD_MEMBERS_MAX {
             return refuse(ErrorCode::InvalidRequest, "a thread must have between 1 and 250 participants");
         }
         let mut admins: Vec<&UserId> = self.admins.iter().filter(|admin| users.contains(admin)).collect();
-        if admins.is_empty() && is_first {
+        let is_managed =
+            head.tenant.is_some() || rows::expect(&step.rows, &ThreadKey { thread })?.external_id.is_some();
+        if admins.is_empty() && is_first && !is_managed {
             admins.extend(self.members.first());
         }
         let events = KeyWriter::of::<EventKey>().thread(thread).range();

@@ -5,6 +5,7 @@
 //! Invariants: a thread's tenant is that of its creator, and never changes. A tenant has no row of its own, so it needs no setup.
 
 mod backend_threads;
+mod exported_users;
 pub(crate) mod gate;
 pub(crate) mod rows;
 #[cfg(test)]

@@ -17,7 +17,7 @@ use serde_json::value::RawValue;
 #[schemars(rename = "Task")]
 pub struct TaskView<'a> {
     id: TaskId,
-    /// `export`, `thread_export`, `user_batch`, `import` or `compliance_export`.
+    /// `export`, `thread_export`, `tenant_export`, `user_batch`, `import` or `compliance_export`.
     kind: &'static str,
     state: State,
     /// How much is done, and the total once it is known. The unit depends on the kind.
@@ -76,7 +76,7 @@ impl<'a> TaskView<'a> {
     pub fn of(task: &'a Task) -> Self {
         let count = |count: u64| u32::try_from(count).unwrap_or(u32::MAX);
         let url = match task.kind {
-            TaskKind::Export | TaskKind::ThreadExport => {
+            TaskKind::Export | TaskKind::ThreadExport | TaskKind::TenantExport => {
                 (task.state == TaskState::Ready).then(|| format!("/v1/exports/{}", task.id))
             }
             TaskKind::ComplianceExport => {

@@ -1,4 +1,4 @@
-//! Routes for imports from Slack and Mattermost.
+//! Routes for imports from Slack, Mattermost, Stream and other clusters.
 //!
 //! Owns: `POST /v1/imports`, and the confirmation of an import's proposals.
 //! Must not know: archive formats, or how an import is executed.
@@ -32,8 +32,10 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, begin),
         id: "beginImport",
         tag: "accounts",
-        summary: "Import a Slack or Mattermost export",
-        about: "Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its \
+        summary: "Import an export of Slack, Mattermost, Stream or a tenant",
+        about: "Requires the admin role or a backend key. A backend can import only Stream's files and the exports of \
+        tenants, whose users keep their ids and get no accounts. Without `Messenger-Tenant`, a key for all tenants imports \
+        each team into the tenant of that name. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its \
         conversations into channels and other server-readable threads, with their authors, times, replies, mentions, \
         pins, reactions and files, and keeps custom properties as metadata. \
         Imported messages are not sent to devices, notifications or webhooks, and importing \
@@ -71,7 +73,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
 request! {
     /// An import.
     struct NewImport {
-        /// The archive that you uploaded: a zip file, or Mattermost's JSONL file. It is deleted when the import succeeds.
+        /// The archive that you uploaded: a zip file, or a JSON file of Mattermost or Stream. It is deleted when the import succeeds.
         asset_id: Bounded<64>,
         /// A name for the installation that wrote the export. Imports with different sources share no threads. Set it
         /// if you import from more than one Mattermost server.
@@ -83,11 +85,14 @@ request! {
         user_map_asset_id: Option<Bounded<64>>,
         /// Whether a user whose email address matches no account is proposed for the account with the same username.
         match_usernames: Option<bool>,
-        /// Whether to download the files that a Slack export only links to.
+        /// Whether to download the files that an export of Slack or Stream only links to.
         download_files: Option<bool>,
         /// Whether the custom properties of users become the metadata of their profiles, which other users can read. The
-        /// default is true for Mattermost, and false for Slack, whose export does not show which fields are hidden.
+        /// default is true for Mattermost and Stream, and false for Slack, whose export does not show which fields are hidden.
         profile_properties: Option<bool>,
+        /// The only Stream team to import. In a tenant, the default is the team with the tenant's name, or the whole
+        /// file if it has no teams.
+        team: Option<Bounded<256>>,
         /// Receives a signed request when the task ends.
         callback_url: Option<CallbackUrl>,
     }
@@ -154,7 +159,9 @@ async fn confirm(
 async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: Request) -> Result<Response, ApiError> {
     let key = idempotency_key(request.headers());
     let (new, key) = read_with(&state, request, |object| NewImport::take(object).zip(object.beside(key))).await?;
-    require_admin(&state, &who).await?;
+    if !who.user.is_backend() {
+        require_admin(&state, &who).await?;
+    }
     if state.media().is_err() || !state.allowed_threads().allow_server {
         let detail = "An import requires file storage ([media]) and server-readable threads (threads.allow_server).";
         return Err(ApiError::new(E::Forbidden, detail));
@@ -169,6 +176,7 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         download_files: new.download_files.unwrap_or_default(),
         profile_properties: new.profile_properties,
         confirmation: None,
+        team: new.team.map(|Bounded(team)| team),
         users: users.map(|it| MappedUser { name: it.name.0, user: it.user_id, required: it.required }).collect(),
     };
     let callback_url = tasks::callback_url(&state, &who, new.callback_url).await?;

@@ -2,7 +2,8 @@
 //!
 //! Owns: `/v1/tasks/{id}` and its output, the `callback_url` field, and the response that creates a task.
 //! Must not know: what a task does.
-//! Invariants: a program can access only thread exports, whose content it could also read through the history.
+//! Invariants: a program can access only thread exports, whose content it could also read through the history. A backend
+//! can access all of its own tasks.
 
 use crate::GatewayState;
 use crate::middleware::programs::check_person;
@@ -123,7 +124,7 @@ pub(crate) async fn own(state: &GatewayState, who: &Identity, id: TaskId) -> Res
         Ok(task) => task.kind != TaskKind::ThreadExport,
         Err(refusal) => refusal.code == E::NotFound,
     };
-    if needs_person {
+    if needs_person && !who.user.is_backend() {
         check_person(who)?;
     }
     Ok(found?)

@@ -42,7 +42,7 @@ const USERS: &[&str] = &[
     "getPrivacy", "setPrivacy", "getContacts", "setContacts", "listBlocks", "block", "unblock", "getSidebar", "setSidebar",
     "registerForNotifications", "endNotifications", "getNotificationWebKey", "sendTestNotification",
     "getNotificationPreferences", "setNotificationPreferences", "updateNotificationPreferences",
-    "beginExport", "downloadExport",
+    "beginExport",
     "createThread", "listThreads", "updateThreadSettings", "listThreadDevices", "listThreadCommands", "runCommand",
     "getMembershipLog", "appendToMembershipLog", "joinChannel", "exportThread",
     "createThreadInvite", "previewThreadInvite", "acceptThreadInvite", "createIncomingWebhook",
@@ -64,6 +64,7 @@ const USERS: &[&str] = &[
 #[rustfmt::skip]
 const SHARED: &[&str] = &[
     "getCapabilities", "getTask", "cancelTask", "downloadTaskOutput",
+    "downloadExport",
     "getThread", "updateThread", "deleteThread", "restoreThread", "listDeletedThreads",
     "listParticipants", "addParticipants", "removeParticipant", "updateParticipant", "updateThreadRules",
     "getThreadLimits", "updateThreadLimits", "getThreadRetention", "setThreadRetention", "previewThreadRetention",
@@ -85,6 +86,7 @@ const SHARED: &[&str] = &[
 /// The operations of admins and moderators that are limited to the caller's tenant, and that a backend may therefore call.
 #[rustfmt::skip]
 const STAFF: &[&str] = &[
+    "beginImport",
 ];
 
 /// The operations that concern built-in accounts, directories or Slack apps, which exist only outside tenants. Any other under
@@ -98,7 +100,7 @@ const REFUSED: &[&str] = &[
     "getMailPreferences", "updateMailPreferences", "createUsers", "getUserGroup", "listUserGroupMembers",
     "getAppHome", "reportAppEvent", "runShortcut",
 
-    "beginImport", "confirmImport",
+    "confirmImport",
 ];
 
 static FOR_USERS: LazyLock<HashSet<&str>> = LazyLock::new(|| USERS.iter().copied().collect());

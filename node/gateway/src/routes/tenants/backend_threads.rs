@@ -25,7 +25,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::api::schema::inline_schema;
 use messenger_base::api::time::{self, Rfc3339};
 use messenger_base::api::view::ThreadView;
-use messenger_proto::backend::{BackendThreadsQuery, EXTERNAL_ID_MAX, ManagedThread, ThreadPosition};
+use messenger_proto::backend::{BackendThreadsQuery, EXTERNAL_ID_MAX, ManagedThread, ThreadPosition, is_external_id};
 use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::{LocalUserId, Millis, UserId};
@@ -111,12 +111,7 @@ impl JsonSchema for ExternalId {
 
 impl ExternalId {
     fn of(path: Result<Path<String>, PathRejection>) -> Result<Self, ApiError> {
-        let is_valid = |id: &String| {
-            id.len() <= EXTERNAL_ID_MAX
-                && id.starts_with(|first: char| first.is_ascii_alphanumeric() || "_!".contains(first))
-                && id.chars().all(|char| char.is_ascii_alphanumeric() || "_.~:@!-".contains(char))
-        };
-        path.ok().map(|Path(id)| id).filter(is_valid).map(Self).ok_or_else(|| {
+        path.ok().map(|Path(id)| id).filter(|id| is_external_id(id)).map(Self).ok_or_else(|| {
             let complaint = format!(
                 "must be 1-{EXTERNAL_ID_MAX} characters from A-Z a-z 0-9 _ . ~ : @ ! - and start with a letter, a digit, _ or !"
             );

@@ -6,6 +6,7 @@
 pub(crate) mod access;
 pub(crate) mod backend_threads;
 pub(crate) mod backend_users;
+pub(crate) mod exports;
 
 use super::operation::{Operation, Programs, READ, WRITE};
 

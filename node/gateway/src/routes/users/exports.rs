@@ -84,7 +84,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
             of its participants and by its messages, oldest first. Encrypted content is exported as stored; other \
             messages have a readable `text` field. The last line is an `end` object. If it is missing, the download \
             was interrupted and can be retried. The export of a thread has only `export`, `thread`, `person`, `message` \
-            and `end` lines, or is an HTML page (`text/html`).",
+            and `end` lines, or is an HTML page (`text/html`). The export of a tenant is a zip archive.",
         successes: &[bare(200, "The export.")],
         errors: &[E::NotFound, E::NotAMember, E::Conflict],
         ..PROGRAM_READ
@@ -160,6 +160,10 @@ async fn download(
         TaskKind::ThreadExport => {
             require_ready(&task)?;
             download_thread(state, who, &task).await
+        }
+        TaskKind::TenantExport => {
+            require_ready(&task)?;
+            crate::routes::tenants::exports::download(state, who, id)
         }
         TaskKind::Export => {
             require_ready(&task)?;

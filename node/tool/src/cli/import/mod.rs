@@ -1,4 +1,4 @@
-//! `messenger import`: imports a Slack or Mattermost export.
+//! `messenger import`: imports an export of Slack, Mattermost, Stream or a tenant.
 //!
 //! Owns: its arguments, the upload, and following the task until it ends.
 //! Must not know: archive formats; the cluster reads the archive.
@@ -34,6 +34,7 @@ const EXAMPLES: &str = "Examples:
   messenger import slack-export.zip --as ann
   messenger import slack-export.zip --as ann --download-files
   messenger import mattermost.zip --as ann --source chat.example.com --user-map users.txt
+  messenger import stream.jsonl --token BACKEND_KEY --download-files
   messenger import --as ann --confirm TASK_ID --reject U024BE7LH
   messenger import --as ann --follow TASK_ID
   messenger import --as ann --mail-links --origin https://chat.example.com
@@ -45,11 +46,11 @@ the export's users, the command shows these matches for you to confirm before it
 new accounts. Importing the same archive again creates nothing twice. The import continues if this command is
 interrupted.";
 
-/// Import a Slack export or a Mattermost bulk export
+/// Import an export of Slack, Mattermost, Stream or a tenant
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ImportArgs {
-    /// The export: a zip archive, or Mattermost's JSONL file
+    /// The export: a zip archive, or a JSON file of Mattermost or Stream
     #[arg(value_name = "FILE", required_unless_present_any = ["follow", "confirm", "cancel", "people", "mail_links", "save_links"])]
     archive: Option<PathBuf>,
     /// Admin to import as: an account signed in with `messenger login`; with --token, the token's user id, not a username
@@ -64,7 +65,7 @@ pub struct ImportArgs {
     /// Also propose matches by username
     #[arg(long)]
     match_usernames: bool,
-    /// Have the cluster download the files that a Slack export only links to
+    /// Have the cluster download the files that an export of Slack or Stream only links to
     #[arg(long)]
     download_files: bool,
     /// Store users' custom properties in their profiles, where other users can read them [default: true for Mattermost, false for Slack]
@@ -83,7 +84,7 @@ pub struct ImportArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
-    /// Bearer token of an admin
+    /// Bearer token of an admin, or a backend key for Stream's files and tenant exports
     #[arg(long, env = "MESSENGER_TOKEN", hide_env_values = true)]
     token: Option<String>,
     #[command(flatten)]

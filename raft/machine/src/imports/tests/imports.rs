@@ -46,8 +46,18 @@ fn store(thread: ThreadId, messages: &[(&str, u64)]) -> Op {
 fn open(thread: ThreadId, partner: Option<&str>) -> Op {
     let kind = if partner.is_some() { ThreadKind::OneToOne } else { ThreadKind::Group };
     let (creator, partner, created_at) = (user("ann"), partner.map(user), Millis(50));
-    CreateImportedThread { thread, kind, creator, partner, title: None, description: None, created_at, metadata: None }
-        .into()
+    CreateImportedThread {
+        thread,
+        kind,
+        creator,
+        partner,
+        title: None,
+        description: None,
+        created_at,
+        metadata: None,
+        external_id: None,
+    }
+    .into()
 }
 
 fn publish(members: &[&str]) -> Op {

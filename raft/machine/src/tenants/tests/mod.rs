@@ -1,1 +1,3 @@
 //! Tests of tenants.
+
+mod imports;
