@@ -158,6 +158,7 @@ const FEATURES: &[&[Operation]] = &[
     tenants::usage::OPERATIONS,
     tenants::backend_threads::OPERATIONS,
     tenants::backend_users::OPERATIONS,
+    tenants::exports::OPERATIONS,
     webhooks::OPERATIONS,
     webhooks::deliveries::OPERATIONS,
     connect::OPERATIONS,

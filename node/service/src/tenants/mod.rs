@@ -6,5 +6,6 @@
 pub mod backend_threads;
 pub mod backend_users;
 pub mod erasure;
+pub mod exports;
 pub mod settings_erasure;
 pub mod usage;

@@ -6,6 +6,7 @@
 
 mod backend_threads;
 mod erasure;
+mod exported_users;
 pub(crate) mod gate;
 pub(crate) mod indexes;
 pub(crate) mod max_age;

@@ -3,6 +3,7 @@
 mod backend;
 mod deletion;
 mod fixtures;
+mod imports;
 mod indexes;
 mod isolation;
 mod moderation;
