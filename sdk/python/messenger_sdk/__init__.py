@@ -3,7 +3,7 @@
 `Messenger` is the asyncio interface, and `blocking.Messenger` has the same methods without `await`.
 """
 
-from . import blocking, events, interactions, linking, webhooks
+from . import backend, blocking, events, interactions, linking, webhooks
 from ._callbacks import Progress, TokenProvider
 from ._messenger import Messenger, Opening, mention
 from .errors import (
@@ -126,6 +126,7 @@ __all__ = [
     "UnreadThread",
     "User",
     "UserPage",
+    "backend",
     "blocking",
     "events",
     "interactions",

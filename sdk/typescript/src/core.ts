@@ -19,12 +19,10 @@ import { isSendResponse, SendingApi } from "./realtime/sending.js";
 import { Typing } from "./realtime/typing.js";
 import type { Servers } from "./servers.js";
 import type { Storage } from "./storage/types.js";
-import type { TokenSource } from "./token.js";
+import type { Bearer, TokenSource } from "./token.js";
 import type { Upkeep, UpkeepHandlers } from "./upkeep.js";
 
-export interface Identity {
-  readonly userId: string;
-  readonly deviceId: string;
+export interface Identity extends Bearer {
   readonly tokens: TokenSource;
 }
 
@@ -46,7 +44,7 @@ export function withMethod<N extends keyof Encryption>(encryption: Encryption | 
 /** `storage` holds the position in the cluster's history. */
 export async function openAccess<E extends Encryption>(
   { servers, storage }: { readonly servers: Servers; readonly storage: Storage },
-  { userId, deviceId, tokens }: Identity,
+  { userId, deviceId, tenant, tokens }: Identity,
   open: ((options: EncryptionOptions) => Promise<E>) | undefined,
   onNews: (news: DeviceNews) => void,
   holdForVerified?: boolean,
@@ -57,6 +55,7 @@ export async function openAccess<E extends Encryption>(
   const encryption = await open?.({
     userId,
     deviceId,
+    tenant,
     onNews,
     call: (call) => {
       const { method, path, idempotencyKey, body } = sends.call(call);

@@ -30,7 +30,7 @@ import { requireNoLoss, type SignOutOptions } from "./sign-out.js";
 import { explainFullLog, membershipOf, SIGNED, signingApi, type Membership, type Signer } from "./signed-groups.js";
 import { memoryStorage } from "./storage/memory.js";
 import type { Storage } from "./storage/types.js";
-import { tokensOf, type TokenSource } from "./token.js";
+import { tokensOf, type Bearer, type TokenSource } from "./token.js";
 import { Upkeep } from "./upkeep.js";
 import { Files } from "./files/files.js";
 
@@ -195,9 +195,9 @@ export class Messenger {
   }
 
   static async #of(options: MessengerOptions, place: Place, tokens: TokenSource): Promise<Messenger> {
-    const { userId, deviceId } = tokens instanceof Session ? tokens : identityOf(await tokens.token());
+    const { userId, deviceId, tenant }: Bearer = tokens instanceof Session ? tokens : identityOf(await tokens.token());
     let tell: (news: DeviceNews) => void = () => undefined;
-    const access = await openAccess(place, { userId, deviceId, tokens }, options.encryption, (news) => {
+    const access = await openAccess(place, { userId, deviceId, tenant, tokens }, options.encryption, (news) => {
       tell(news);
     }, options.holdForVerified);
     const { encryption } = access;

@@ -28,10 +28,11 @@ export function tokensOf(mint: (refused?: string) => string | Promise<string>): 
   };
 }
 
-/** A token's user, device and expiry claims. */
+/** A token's user, device, tenant and expiry claims. */
 export interface Claims {
   readonly sub?: unknown;
   readonly did?: unknown;
+  readonly messenger_tenant?: unknown;
   readonly exp?: unknown;
 }
 
@@ -52,9 +53,18 @@ export function secondsLeft(token: string): number | undefined {
   return typeof exp === "number" ? exp - Date.now() / 1000 : undefined;
 }
 
-/** Returns the user and the device that a token names. */
-export function bearerOf(token: string): { userId: string; deviceId: string } {
-  const { sub: userId, did: deviceId } = claimsOf(token);
-  if (typeof userId === "string" && typeof deviceId === "string") return { userId, deviceId };
+/** The user and the device that a token or an API key names. */
+export interface Bearer {
+  readonly userId: string;
+  readonly deviceId: string;
+  readonly tenant?: string | undefined;
+}
+
+/** Identifies a user in the names of local stores, because user ids repeat between tenants. No id contains a colon. */
+export const ownerOf = ({ userId, tenant }: Bearer): string => (tenant ? `${tenant}:${userId}` : userId);
+
+export function bearerOf(token: string): Bearer {
+  const { sub: userId, did: deviceId, messenger_tenant: tenant } = claimsOf(token);
+  if (typeof userId === "string" && typeof deviceId === "string") return { userId, deviceId, tenant: tenant as string | undefined };
   throw new MessengerError("Invalid token", { code: "protocol", detail: "the sub and did claims are required" });
 }

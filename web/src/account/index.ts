@@ -5,6 +5,7 @@ import { Retry } from "#sdk/chat/retry";
 import { startEngine } from "#sdk/chat/start";
 import { isDeactivation } from "#sdk/chat/failure";
 import { Database, deleteDatabases } from "#sdk/chat/storage/database";
+import { ownerOf } from "#sdk/token";
 import { withDeferred } from "#sdk/chat/tabs/deferred";
 import { listHandlers } from "#sdk/chat/tabs/list-handlers";
 import type { Running, Start } from "#sdk/chat/tabs/link";
@@ -69,7 +70,7 @@ export async function startAccount(account: string, push: (changes: Change[]) =>
     }
     throw error;
   });
-  const { userId: user, deviceId: device } = identity;
+  const [user, device] = [ownerOf(identity), identity.deviceId];
   const isProtected = keepStorage();
   const api = new Api({ servers: SERVERS, tokens: identity.tokens });
   const database = new Database(databases, account);

@@ -19,9 +19,9 @@ const NO_TOKEN: Problem = { code: "no_token", message: "Set the token property o
 /** The components explain all other problems in the user's language. */
 const DISPLAYED = ["no_token", "invalid_server", "origin_not_allowed"];
 /** A change of these attributes starts a new chat. */
-const CHAT_ATTRIBUTES = ["server", "user", "name", "encryption"];
+const CHAT_ATTRIBUTES = ["server", "user", "tenant", "name", "encryption"];
 /** These attributes are also string properties. */
-const REFLECTED = ["server", "user", "name", "thread", "theme"];
+const REFLECTED = ["server", "user", "tenant", "name", "thread", "theme"];
 
 // Unlike a <style> element, a constructed stylesheet needs no style-src in the page's policy.
 const sheet = new CSSStyleSheet();
@@ -183,7 +183,7 @@ export class MessengerChat extends HTMLElement {
     const server = this.#servers;
     const encryption = this.encryption ? () => Promise.resolve(encryptionFrom(server)) : undefined;
     try {
-      this.#chat = createChat({ server, token: latest, encryption, user: this.#attribute("user"), name: this.#attribute("name") });
+      this.#chat = createChat({ server, token: latest, encryption, user: this.#attribute("user"), tenant: this.#attribute("tenant"), name: this.#attribute("name") });
     } catch (error) {
       return this.#setProblem({ code: "invalid_server", message: failureOf(error).message });
     }

@@ -8,6 +8,7 @@ export interface WokenAccount {
   account: string;
   user: string;
   device: string;
+  tenant?: string | undefined;
   /** In which notifications are written. */
   language: string;
   /** The nodes that the page uses. Absent if the account was stored by an earlier release. */

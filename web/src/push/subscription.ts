@@ -3,8 +3,9 @@
 // Owns: both, from the moment notifications are turned on until they are turned off or the device is signed out.
 // Must not know: what is pushed.
 
-import { MessengerError } from "messenger-sdk";
+import { claimsOf, MessengerError } from "messenger-sdk";
 import type { Engine } from "#sdk/chat/engine";
+import { storageOf, TOKEN } from "../account/identity";
 import { dropWoken, putWoken, wokenAccounts } from "./accounts";
 import { closeThose } from "./notification";
 
@@ -61,7 +62,9 @@ async function wake(engine: Engine, language: string): Promise<boolean> {
   if (registration === null) return false;
   const subscription = await subscribe(registration, bytesOf((await api.get("/v1/notifications/web-key")).key));
   if (subscription === null) return false;
-  await putWoken({ account, user, device, language, servers: api.servers.all });
+  // Only an account with a pasted token can belong to a tenant.
+  const tenant = claimsOf((await storageOf(account).get(TOKEN)) ?? "").messenger_tenant as string | undefined;
+  await putWoken({ account, user, device, tenant, language, servers: api.servers.all });
   if (registered.get(engine) === subscription.endpoint) return true;
   const { endpoint, keys: { p256dh = "", auth = "" } = {} } = subscription.toJSON();
   await api.post("/v1/notifications/devices", { body: { platform: "web", subscription: { endpoint: endpoint ?? "", keys: { p256dh, auth } } } });

@@ -87,7 +87,7 @@ async function decrypted(owner: WokenAccount, message: MessagePush["message"]): 
   const wasm = FILES.find((file) => /messenger_bg.*\.wasm$/.test(file));
   if (message === null || wasm === undefined) throw new Error("there is nothing to decrypt");
   const file = caches.match(wasm, { ignoreVary: true }).then((kept) => kept ?? Promise.reject(new Error("the encryption module is not cached")));
-  return inTime(peek({ userId: owner.user, deviceId: owner.device, message, wasm: file, most: STORE_MAX, call: readerOf(owner) }), READ_MS);
+  return inTime(peek({ userId: owner.user, deviceId: owner.device, tenant: owner.tenant, message, wasm: file, most: STORE_MAX, call: readerOf(owner) }), READ_MS);
 }
 
 /** Reads a pushed message. Rejects its `content` unless this device knows the thread as readable. */

@@ -38,8 +38,9 @@ export interface MessageListOptions extends MessageHandlers {
 }
 
 export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Beginning({ thread }) {
-  const { t, me, titleOf } = useUi();
+  const { chat, t, me, titleOf } = useUi();
   const membership = useLazy(membershipChunk, thread.group && !thread.readable);
+  const first = thread.readable ? chat.timeline(thread.id).peek().messages[0] : undefined;
   return (
     <>
       <ThreadAvatar thread={thread} size="l" />
@@ -48,7 +49,7 @@ export const Beginning = /* @__PURE__ */ replaceable("Beginning", function Begin
       </strong>
       {thread.channel && thread.about && <p dir="auto">{thread.about}</p>}
       <span className="quiet small">
-        {joinedLate(thread, me)
+        {joinedLate(thread, me, first?.at)
           ? conversationWords(t).joinedLate
           : thread.channel
             ? conversationWords(t).channelBeginning

@@ -14,7 +14,7 @@ export function useChat(): Chat {
   return chat;
 }
 
-/** A changed `server`, `user`, `session` or `name` creates a new chat. The latest `token` function is always used. */
+/** A changed `server`, `user`, `tenant`, `session` or `name` creates a new chat. The latest `token` function is always used. */
 export function ChatProvider(props: ChatProviderProps): JSX.Element {
   const options = props as ChatOptions;
   const { server, user, session, name, token, encryption } = options;
@@ -23,7 +23,7 @@ export function ChatProvider(props: ChatProviderProps): JSX.Element {
     const latest = { token };
     const forwarded: typeof token = typeof token === "function" ? (request) => (latest.token ?? token)(request) : token;
     return [rememberInitialValues(props.chat ?? createChat({ ...options, token: forwarded })), latest] as const;
-  }, [props.chat, String(server), user, session, name, !encryption]);
+  }, [props.chat, String(server), user, options.tenant, session, name, !encryption]);
   useEffect(() => void (latest.token = token));
   useEffect(() => chat.retain(), [chat]);
   return createElement(ChatContext.Provider, { value: chat }, props.children);

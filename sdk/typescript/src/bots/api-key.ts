@@ -1,14 +1,14 @@
 /** Reads the part of an API key that is not secret. */
-import { bearerOf } from "../token.js";
+import { bearerOf, type Bearer } from "../token.js";
 
 const PREFIX = "mk_";
 
 /** Returns the user and the device that an API key or a JWT names. It verifies nothing. */
-export function identityOf(token: string): { userId: string; deviceId: string } {
+export function identityOf(token: string): Bearer {
   return ownerOfKey(token) ?? bearerOf(token);
 }
 
-function ownerOfKey(token: string): { userId: string; deviceId: string } | undefined {
+function ownerOfKey(token: string): Bearer | undefined {
   if (!token.startsWith(PREFIX)) return undefined;
   try {
     const bytes = Uint8Array.from(atob(token.slice(PREFIX.length).replaceAll("-", "+").replaceAll("_", "/")), (char) => char.charCodeAt(0));
@@ -20,8 +20,10 @@ function ownerOfKey(token: string): { userId: string; deviceId: string } | undef
       at = start + length;
       return tag === number * 8 + 2 && at <= bytes.length ? new TextDecoder().decode(bytes.subarray(start, at)) : "";
     };
-    const [userId, deviceId] = [field(1), field(2)];
-    return userId && deviceId ? { userId, deviceId } : undefined;
+    const [owner, deviceId] = [field(1), field(2)];
+    // The key of a tenant's user names `tenant:user`.
+    const [userId, tenant] = owner.split(":").reverse();
+    return userId && deviceId ? { userId, deviceId, ...(tenant && { tenant }) } : undefined;
   } catch {
     return undefined;
   }

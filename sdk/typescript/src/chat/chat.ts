@@ -76,7 +76,9 @@ const INITIAL: State = {
 };
 const PLAIN_FILE = { width: null, height: null, duration: null, voice: false, waveform: null, preview: null, thumbnail: null };
 
-const byId = <T extends { id: string }>(rows: readonly T[]): Map<string, T> => new Map(rows.map((row) => [row.id, row]));
+/** Omits deleted threads. */
+const byId = <T extends { id: string; isDeleted?: boolean | undefined }>(rows: readonly T[]): Map<string, T> =>
+  new Map(rows.filter((row) => !row.isDeleted).map((row) => [row.id, row]));
 
 export class Chat {
   readonly #state: Signal<State> = signal(INITIAL);
@@ -326,10 +328,10 @@ export class Chat {
   #take(changes: readonly Change[]): void {
     const before = this.#state.peek();
     const state = { ...before };
-    /** Each map is copied once per batch. */
+    /** Each map is copied once per batch. A deleted thread is removed from its map. */
     const put = (name: "threads" | "people" | "presence" | "typing", key: string, value: object): void => {
       if (state[name] === before[name]) state[name] = new Map(before[name] as typeof NONE);
-      (state[name] as Map<string, object>).set(key, value);
+      (state[name] as Map<string, object>)[(value as Thread).isDeleted ? "delete" : "set"](key, value);
     };
     const messages = new Map<string, Message[]>();
     for (const change of changes) {

@@ -4,10 +4,11 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { EncryptionError } from "../encryption/types.js";
 import { memoryStorage } from "../storage/memory.js";
 import { createChat, type ChatOptions } from "./create.js";
+import { identify } from "./identity.js";
 
 vi.mock("#websocket", () => ({ openSocket: () => ({}) }));
 
-const jwt = (sub: string) => `e30.${Buffer.from(JSON.stringify({ sub, did: "d" })).toString("base64url")}.x`;
+const jwt = (sub: string, claims = {}) => `e30.${Buffer.from(JSON.stringify({ sub, did: "d", ...claims })).toString("base64url")}.x`;
 
 function chatWith(options: Partial<ChatOptions>) {
   const chat = createChat({ server: "http://127.0.0.1", ...options });
@@ -25,6 +26,30 @@ test("sign-out deletes the data of the chat's user, even if the token function n
   await chat.close();
   await chat.signOut();
   expect((await storage.entries("messenger.")).map(([key]) => key)).toEqual([keys[1]]);
+});
+
+test("users with the same id in different tenants have separate stores", async () => {
+  const storage = memoryStorage();
+  await storage.write([
+    ["messenger.chat:ann:d:cache/values/blocks", '["outside"]'],
+    ["messenger.chat:north:ann:d:cache/values/blocks", '["north"]'],
+  ]);
+  const blocks = [];
+  for (const messenger_tenant of [undefined, "north", "south"]) {
+    const chat = chatWith({ storage, token: () => jwt("ann", { messenger_tenant }) });
+    blocks.push((await chat.call("snapshot", {})).blocks);
+    await chat.close();
+  }
+  expect(blocks).toEqual([["outside"], ["north"], []]);
+});
+
+test.each([
+  ["north", "south"],
+  ["north", undefined],
+  [undefined, "south"],
+])("a chat of the tenant %s rejects a token of the tenant %s", async (tenant, messenger_tenant) => {
+  const { tokens } = await identify(() => jwt("ann", { messenger_tenant }), "d", "ann", tenant);
+  await expect(tokens.token()).rejects.toMatchObject({ code: "signed_out" });
 });
 
 test("sign-out keeps an unsent message unless it is forced, whether the chat is open or closed", async () => {

@@ -9,6 +9,7 @@ import type { Session } from "../session.js";
 import { indexedDatabases } from "../storage/indexeddb.js";
 import { storageIn, type Databases } from "../storage/tables.js";
 import type { Storage } from "../storage/types.js";
+import { ownerOf } from "../token.js";
 import { Chat } from "./chat.js";
 import { loadOffline } from "./chunks.js";
 import { failureOf } from "./failure.js";
@@ -24,6 +25,7 @@ import { listHandlers } from "./tabs/list-handlers.js";
 /** The module `messenger-sdk/encryption`. */
 export interface EncryptionModule {
   openEncryption(options: EncryptionOptions): Promise<FullEncryption>;
+  /** In a tenant, `userId` is `tenant:user`. */
   forgetEncryption?(userId: string, deviceId: string): Promise<void>;
 }
 
@@ -36,6 +38,8 @@ export interface ChatOptions {
   session?: Session | undefined;
   /** The `sub` claim of the tokens. With it, the chat opens from its cache without a token, and `did` must be the requested device id. */
   user?: string | undefined;
+  /** The `messenger_tenant` claim of the tokens. Required with `user` in a tenant; without `user`, the first token determines it. */
+  tenant?: string | undefined;
   /** Enables encrypted threads: `() => import("messenger-sdk/encryption")`. */
   encryption?: (() => Promise<EncryptionModule>) | undefined;
   /** Holds messages to a verified contact whose keys have changed until the user accepts them. Default: `true`. */
@@ -82,7 +86,7 @@ export function createChat(options: ChatOptions): Chat {
   const servers = new Servers(server);
   let home: Home | undefined;
   let identity: Identity | undefined;
-  const accountOf = ({ userId, deviceId }: Identity): string => `${name}:${userId}:${deviceId}:cache`;
+  const accountOf = (own: Identity): string => `${name}:${ownerOf(own)}:${own.deviceId}:cache`;
 
   const forgetEncryption = async (userId: string, deviceId: string): Promise<void> =>
     (await encryption?.())?.forgetEncryption?.(userId, deviceId);
@@ -99,7 +103,7 @@ export function createChat(options: ChatOptions): Chat {
       known ??
       (session
         ? { userId: session.userId, deviceId: session.deviceId, tokens: session }
-        : await identify(token as TokenFunction, deviceId, user)));
+        : await identify(token as TokenFunction, deviceId, user, options.tenant)));
     return {
       sharedAs: databases === indexedDatabases ? accountOf(own) : undefined,
       async start(push, lock) {
@@ -151,7 +155,7 @@ export function createChat(options: ChatOptions): Chat {
     await close();
     const erase = async (): Promise<void> => {
       await deleteDatabases(databases, accountOf(own));
-      if (!isInMemory) await forgetEncryption(own.userId, own.deviceId);
+      if (!isInMemory) await forgetEncryption(ownerOf(own), own.deviceId);
     };
     await (databases === indexedDatabases ? signOutTabs(accountOf(own), erase) : erase());
   }

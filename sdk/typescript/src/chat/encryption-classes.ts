@@ -10,13 +10,26 @@ import { takeNews } from "./devices/news.js";
 import { OwnDevices } from "./devices/own-devices.js";
 import { OwnKeys } from "./devices/own-keys.js";
 import type { Engine } from "./engine.js";
+import type { StoredThread } from "./storage/database.js";
 import { Pinning } from "./threads/pinning.js";
-import { mayContinue } from "./threads/threads.js";
+
+/** Whether a group claims to continue a known one, and this device has not confirmed that. */
+export function mayContinue({ continues, metadata, readable, left }: StoredThread, known: ReadonlyMap<unknown, StoredThread>): boolean {
+  return !continues && !readable && !left && known.has(metadata?.["continues"]);
+}
 
 /** Links the groups that continue others, if any is due. */
 async function continueGroups(engine: Engine): Promise<void> {
   const isDue = [...engine.threads.values()].some((thread) => thread.isContinuing || mayContinue(thread, engine.threads));
   if (isDue) await (await import("./threads/continuation.js")).linkContinuations(engine);
+}
+
+/** Repeats the checks that depend on the account key, which a restore may have brought to the device. */
+function recheckKeys({ ownDevices, keys, threads, user, core }: Engine): void {
+  ownDevices?.check();
+  keys?.refresh();
+  // The device can now sign what it could not while it was unlinked.
+  for (const { id, members } of threads.values()) if (members.some((it) => it.admin && it.id === user)) core.upkeep?.checkGroup(id);
 }
 
 export const encryptionClasses = {
@@ -27,6 +40,7 @@ export const encryptionClasses = {
   Pinning,
   Upkeep,
   continueGroups,
+  recheckKeys,
   loadWithoutKeys,
   openKeyStore,
   takeNews,

@@ -8,7 +8,7 @@
 // Invariant: a thread changes only through `set`, once the engine has loaded.
 
 import { Core, type Access } from "../core.js";
-import { EncryptionError, type Api, type DeviceNews, type FullEncryption, type KeptMessage, type LiveFrame, type LiveState, type Taken } from "../index.js";
+import type { Api, DeviceNews, FullEncryption, KeptMessage, LiveFrame, LiveState, Taken } from "../index.js";
 import type { Activity } from "../realtime/live.js";
 import { NOTHING } from "../messages/cleartext.js";
 import type { Contents } from "../messages/contents.js";
@@ -467,9 +467,7 @@ export class Engine {
 
   /** Pins a thread before its messages are decrypted. If the store has other users for it, that pin applies, and frames must not stall. */
   async pin(id: string): Promise<void> {
-    await this.#pinning?.ensure(this.threads.get(id)).catch((error: unknown) => {
-      if (!(error instanceof EncryptionError && error.code === "unexpected_recipient")) throw error;
-    });
+    await this.#pinning?.ensureIfUnpinned(this.threads.get(id));
   }
 
   /** Changes a thread and stores it. Returns the result of a call that has no value. */
@@ -545,11 +543,8 @@ export class Engine {
 
   /** Earlier messages are on this device now, and so may be the account key. */
   async restored(): Promise<void> {
-    this.ownDevices?.check();
-    this.keys?.refresh();
+    this.#classes?.recheckKeys(this);
     this.#continuing.start();
-    // The device can now sign what it could not while it was unlinked.
-    for (const { id, members } of this.threads.values()) if (members.some((it) => it.admin && it.id === this.user)) this.core.upkeep?.checkGroup(id);
     await this.#loadPreviews();
     this.flush();
     await this.save();

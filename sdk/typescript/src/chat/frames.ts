@@ -72,11 +72,7 @@ export class Frames {
           () => undefined,
         );
       case "device":
-        if (frame.user_id === engine.user)
-          engine.ownKeys?.loadBackup().then(
-            (backup) => backup?.devicesChanged(),
-            () => undefined,
-          );
+        if (frame.user_id === engine.user) engine.ownKeys?.devicesChanged();
         await engine.took(await engine.contents.take(frame));
         if (frame.user_id === engine.user && engine.ownKeys?.isPublished) engine.ownDevices?.check();
         return;
@@ -219,6 +215,12 @@ export class Frames {
     const { engine } = this;
     const { user } = engine;
     const before = engine.threads.get(frame.thread_id);
+    // A deletion removes every member. The others stay listed, so that neither it nor a restore is displayed as their removal.
+    if (frame.thread_deleted) {
+      if (before && frame.user_id === user && frame.seq > before.seq)
+        await engine.commit({ ...before, seq: frame.seq, left: true, isDeleted: true });
+      return;
+    }
     const isReturn = frame.op === "participant_added" && frame.participant?.user_id === user;
     if (before === undefined || isReturn) {
       // The thread may be unreadable by now, if this is a replay or the user was removed.

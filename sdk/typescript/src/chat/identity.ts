@@ -1,13 +1,13 @@
 // Identifies the user of an application that issues its own tokens.
 //
 // Owns: the device id, and the rules for calling the application's token function.
-// Invariant: an engine receives only tokens of the user and device that it started with, so it never sends as another user.
+// Invariant: an engine receives only tokens of the tenant, user and device that it started with, so it never sends as another user.
 
 import type { Identity } from "../core.js";
 import { MessengerError } from "../errors.js";
 import { alone, newDeviceId } from "../session.js";
 import type { Storage } from "../storage/types.js";
-import { bearerOf, tokensOf } from "../token.js";
+import { bearerOf, tokensOf, type Bearer } from "../token.js";
 
 const TIMEOUT_MS = 15_000;
 
@@ -48,14 +48,15 @@ async function mint(token: TokenFunction, request: TokenRequest): Promise<string
 }
 
 /** Waits for a token unless `userId` is given. */
-export async function identify(token: TokenFunction, deviceId: string, userId: string | undefined): Promise<Identity> {
-  let expected = userId === undefined ? undefined : { userId, deviceId };
+export async function identify(token: TokenFunction, deviceId: string, userId: string | undefined, tenant?: string): Promise<Identity> {
+  let expected: Bearer | undefined = userId === undefined ? undefined : { userId, deviceId, tenant };
   const tokens = tokensOf(async (refused) => {
     const minted = await mint(token, { deviceId, refused });
     const bearer = bearerOf(minted);
     expected ??= bearer;
     if (bearer.userId !== expected.userId) throw signedOut(`the token's sub claim is not ${expected.userId}`);
     if (bearer.deviceId !== expected.deviceId) throw signedOut(`the token's did claim is not ${expected.deviceId}`);
+    if (bearer.tenant !== expected.tenant) throw signedOut(`the token's messenger_tenant claim is not ${expected.tenant}`);
     return minted;
   });
   return { ...(expected ?? bearerOf(await tokens.token())), tokens };

@@ -363,6 +363,8 @@ export interface Thread {
   state: "accepted" | "requested" | "declined";
   /** This user is no longer in it. */
   left: boolean;
+  /** The thread was deleted. Only a change reports this, because a chat's stores omit such a thread until it is restored. */
+  isDeleted?: boolean | undefined;
   pins: string[];
   /** The group's changes that this device has seen, oldest first. */
   notes: Note[];
@@ -522,10 +524,10 @@ export function isSaid({ content }: Message): boolean {
   return content === "plain" || content === "encrypted";
 }
 
-/** Whether a user joined a group after its creation. Messages from before then are not available to that user. */
-export function joinedLate({ group, channel, members, created }: Thread, user: string | undefined): boolean {
+/** Whether a user joined a group after its creation. Pass the time of the oldest message, to exclude a user who was given the history. */
+export function joinedLate({ group, channel, members, created }: Thread, user: string | undefined, oldest: Millis = Infinity): boolean {
   const joined = members.find((member) => member.id === user)?.joined;
-  return group && channel === undefined && joined !== undefined && joined > (created ?? Math.min(...members.map((member) => member.joined)));
+  return group && channel === undefined && joined !== undefined && joined <= oldest && joined > (created ?? Math.min(...members.map((member) => member.joined)));
 }
 
 /** Whether the thread's rules allow a user to do something. The server enforces them. */

@@ -38,7 +38,7 @@ export async function openEncryption(options: BrowserEncryptionOptions): Promise
 }
 
 function startDevice(options: BrowserEncryptionOptions, mustExist: boolean): Promise<{ device: OpenDevice; store: StoreKind }> {
-  const { userId, deviceId, call, onNews, storage = "persistent" } = options;
+  const { userId, deviceId, tenant, call, onNews, storage = "persistent" } = options;
   const worker = options.startWorker?.() ?? new Worker(new URL("./worker.js", import.meta.url), { type: "module" });
   const tell = (message: ToWorker): void => { worker.postMessage(message); };
   const waiting = new Map<number, Waiting>();
@@ -114,6 +114,6 @@ function startDevice(options: BrowserEncryptionOptions, mustExist: boolean): Pro
           break;
       }
     };
-    tell({ type: "open", userId, deviceId, isPersistent: storage === "persistent", mustExist });
+    tell({ type: "open", userId, deviceId, tenant, isPersistent: storage === "persistent", mustExist });
   });
 }

@@ -1,4 +1,4 @@
-/** Locks a device's store in a browser with a secret that the application keeps elsewhere. */
+/** Locks a device's store in a browser with a secret that the application keeps elsewhere. In a tenant, `userId` is `tenant:user`. */
 import { forgetKeptDevice } from "./keep.js";
 import { keyOf, nameOf, putKey, recordOf } from "./store-key.js";
 import { EncryptionError } from "./types.js";
@@ -34,7 +34,7 @@ export async function unlockEncryption(userId: string, deviceId: string, secret:
   return record !== undefined;
 }
 
-/** Deletes a device's keys and messages from this browser, for example on sign-out. Close its encryption first. */
+/** Deletes a device's keys and messages from this browser, for example on sign-out. Close its encryption first. In a tenant, pass `tenant:user`. */
 export function forgetEncryption(userId: string, deviceId: string): Promise<void> {
   return forgetKeptDevice(userId, deviceId);
 }

@@ -7,6 +7,7 @@ export type ToWorker =
       readonly type: "open";
       readonly userId: string;
       readonly deviceId: string;
+      readonly tenant?: string | undefined;
       readonly isPersistent: boolean;
       readonly mustExist: boolean;
     }

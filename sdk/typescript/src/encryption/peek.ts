@@ -2,6 +2,7 @@
  * Decrypts a message with a copy of a device, as a service worker does for a notification. The device itself does not change: it takes
  * the same message later.
  */
+import { ownerOf } from "../token.js";
 import { openDevice } from "./device.js";
 import { copyKeptDevice, type KeptDevice } from "./keep.js";
 import { encryptionOf } from "./methods.js";
@@ -14,6 +15,7 @@ const LOOKED_THROUGH = 50;
 export interface PeekOptions {
   readonly userId: string;
   readonly deviceId: string;
+  readonly tenant?: string | undefined;
   /** As `GET /v1/messages/{message_id}` answers the device. */
   readonly message: { readonly id: string; readonly thread_id: string };
   /** The file `messenger_bg.wasm`. */
@@ -26,7 +28,7 @@ export interface PeekOptions {
 
 /** Returns the message as the device will store it, or `null` if it is a control message. */
 export function peek(options: PeekOptions): Promise<KeptMessage | null> {
-  return peekWithCopy(copyKeptDevice(options.userId, options.deviceId, options.most), options);
+  return peekWithCopy(copyKeptDevice(ownerOf(options), options.deviceId, options.most), options);
 }
 
 /** Like {@link peek}, with a copy of the store that the caller makes. */

@@ -1,17 +1,15 @@
 /** Lets the tab that has taken over a chat ask the worker of an unresponsive tab to release the device's store. */
-import type { EncryptionOptions } from "./types.js";
+import { ownerOf, type Bearer } from "../token.js";
 
-type DeviceIds = Pick<EncryptionOptions, "userId" | "deviceId">;
+const channelOf = (device: Bearer): BroadcastChannel => new BroadcastChannel(`messenger-release ${ownerOf(device)} ${device.deviceId}`);
 
-const channelOf = ({ userId, deviceId }: DeviceIds): BroadcastChannel => new BroadcastChannel(`messenger-release ${userId} ${deviceId}`);
-
-export function requestRelease(device: DeviceIds): void {
+export function requestRelease(device: Bearer): void {
   const channel = channelOf(device);
   channel.postMessage(null);
   channel.close();
 }
 
 /** Listens until the worker ends. */
-export function onReleaseRequest(device: DeviceIds, release: () => void): void {
+export function onReleaseRequest(device: Bearer, release: () => void): void {
   channelOf(device).onmessage = release;
 }

@@ -334,6 +334,8 @@ export type StoreKind = "file" | "indexeddb" | "memory";
 export interface EncryptionOptions {
   readonly userId: string;
   readonly deviceId: string;
+  /** The user's tenant. A browser keeps the stores of different tenants apart. */
+  readonly tenant?: string | undefined;
   readonly call: CallCluster;
   readonly onNews?: (news: DeviceNews) => void;
   /** Default: `persistent`. Falls back to `memory` in browsers that do not support persistent storage. */

@@ -1,4 +1,5 @@
 /** The worker that has a device's encryption: its store can be written at once only here, and no page waits for it. */
+import { ownerOf } from "../token.js";
 import { errorOf, openDevice, type OpenDevice } from "./device.js";
 import type { Disk } from "./disk.js";
 import { keptDevice, memoryDevice, reopenedDevice } from "./keep.js";
@@ -76,12 +77,13 @@ function watched(inner: Disk): Disk {
   };
 }
 
-async function open({ userId, deviceId, isPersistent, mustExist }: Extract<ToWorker, { type: "open" }>): Promise<OpenDevice> {
+async function open(request: Extract<ToWorker, { type: "open" }>): Promise<OpenDevice> {
+  const { userId, deviceId, isPersistent, mustExist } = request;
   await init();
   isLoaded = true;
-  const { key, store, ...kept } = isPersistent ? await (mustExist ? reopenedDevice : keptDevice)(userId, deviceId) : memoryDevice();
+  const { key, store, ...kept } = isPersistent ? await (mustExist ? reopenedDevice : keptDevice)(ownerOf(request), deviceId) : memoryDevice();
   disk = watched(kept.disk);
-  if (store !== "memory") onReleaseRequest({ userId, deviceId }, () => { broke(new Error("another tab has taken over")); });
+  if (store !== "memory") onReleaseRequest(request, () => { broke(new Error("another tab has taken over")); });
   const onNews = (news: Extract<FromWorker, { type: "news" }>["news"]): void => { scope.postMessage({ type: "news", news }); };
   const opened = openDevice({ Device }, { userId, deviceId, key, disk, call, onNews });
   scope.postMessage({ type: "opened", store });

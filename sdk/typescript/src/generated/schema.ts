@@ -2004,6 +2004,164 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backend/erasures": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Erase a tenant */
+        post: operations["eraseTenant"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/exports": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Export a tenant */
+        post: operations["exportTenant"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/limits": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a tenant's limits */
+        get: operations["getTenantLimits"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        /** Change a tenant's limits */
+        patch: operations["updateTenantLimits"];
+        trace?: never;
+    };
+    "/v1/backend/tenants": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the tenants */
+        get: operations["listTenants"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/threads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the threads of a tenant */
+        get: operations["listBackendThreads"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/threads/{external_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a thread by your own id */
+        get: operations["getBackendThread"];
+        /** Create a thread under your own id */
+        put: operations["createBackendThread"];
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/usage": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a tenant's usage */
+        get: operations["getTenantUsage"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/backend/users/{user_id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a user with the role and the ban */
+        get: operations["getBackendUser"];
+        put?: never;
+        post?: never;
+        /** Delete a user */
+        delete: operations["deleteBackendUser"];
+        options?: never;
+        head?: never;
+        /** Create or change a user */
+        patch: operations["upsertBackendUser"];
+        trace?: never;
+    };
+    "/v1/backend/users/{user_id}/ban": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /** Ban a user */
+        put: operations["banBackendUser"];
+        post?: never;
+        /** Lift a user's ban */
+        delete: operations["unbanBackendUser"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/capabilities": {
         parameters: {
             query?: never;
@@ -2097,6 +2255,23 @@ export interface paths {
          * @description A public channel does not require membership. Join the channel to read older messages and to download its files.
          */
         get: operations["previewChannel"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/deleted-threads": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the threads that you can restore */
+        get: operations["listDeletedThreads"];
         put?: never;
         post?: never;
         delete?: never;
@@ -3158,7 +3333,8 @@ export interface paths {
         get: operations["getThread"];
         put?: never;
         post?: never;
-        delete?: never;
+        /** Delete a thread */
+        delete: operations["deleteThread"];
         options?: never;
         head?: never;
         /**
@@ -3841,6 +4017,23 @@ export interface paths {
         get: operations["listReplyThreads"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/threads/{thread_id}/restore": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Restore a deleted thread */
+        post: operations["restoreThread"];
         delete?: never;
         options?: never;
         head?: never;
@@ -5602,6 +5795,35 @@ export interface components {
         };
         /** @description The kind of an author. */
         AuthorType: "user" | "system" | "incoming_webhook";
+        /** @description A thread, as the backend sees it. */
+        BackendThread: components["schemas"]["Thread"] & {
+            external_id: string | null;
+        };
+        /** @description A page of a tenant's threads. */
+        BackendThreadPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            threads: components["schemas"]["BackendThread"][];
+        };
+        /** @description A user, as the backend sees it. */
+        BackendUser: components["schemas"]["User"] & {
+            banned: boolean;
+            locked_fields: ("display_name" | "first_name" | "last_name" | "picture" | "status" | "metadata")[];
+            /** @enum {string} */
+            role: "member" | "collaborator" | "contact" | "participant";
+        };
+        /** @description Changes to a user. Omitted fields are unchanged. */
+        BackendUserChange: {
+            display_name?: string | null;
+            first_name?: string | null;
+            last_name?: string | null;
+            locked_fields?: ("display_name" | "first_name" | "last_name" | "picture" | "status" | "metadata")[] | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
+            picture?: string | null;
+            role?: ("member" | "collaborator" | "contact" | "participant") | null;
+            status_message?: string | null;
+        };
         /** @description A user who is banned from a thread. */
         Ban: {
             banned_by: components["schemas"]["UserId"];
@@ -6365,6 +6587,21 @@ export interface components {
             count: number;
             has_more: boolean;
             message_ids: components["schemas"]["MessageId"][];
+        };
+        /** @description A deleted thread that can be restored. */
+        DeletedThread: {
+            deleted_at: components["schemas"]["Time"];
+            deleted_by: components["schemas"]["UserId"];
+            erase_at: components["schemas"]["Time"];
+            id: components["schemas"]["ThreadId"];
+            title: string | null;
+            /** @enum {string} */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+        };
+        /** @description A page of deleted threads. */
+        DeletedThreadPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            threads: components["schemas"]["DeletedThread"][];
         };
         /** @description The options for deleting an account. */
         Deletion: {
@@ -7918,7 +8155,7 @@ export interface components {
             expires_in_seconds?: number | null;
             name?: string | null;
             /** @description `scim` cannot be combined with another scope. */
-            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim")[];
+            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim" | "backend")[];
             /** @description The owner. */
             user_id: components["schemas"]["UserId"];
         };
@@ -7930,6 +8167,20 @@ export interface components {
             root_id?: components["schemas"]["MessageId"] | null;
             /** @enum {string} */
             type: "home_opened" | "messages_opened" | "assistant_started" | "context_changed";
+        };
+        /** @description The thread to create. */
+        NewBackendThread: {
+            admins?: components["schemas"]["UserId"][] | null;
+            description?: string | null;
+            encryption?: ("e2e" | "server") | null;
+            metadata?: {
+                [key: string]: unknown;
+            } | null;
+            participants?: components["schemas"]["UserId"][] | null;
+            title?: string | null;
+            /** @enum {string} */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+            visibility?: ("public" | "private") | null;
         };
         /** @description The names of a new bot. */
         NewBot: {
@@ -8119,6 +8370,8 @@ export interface components {
         };
         /** @description The users to add. */
         NewParticipants: {
+            /** @description Lets the new participants of a server-readable group read its earlier messages. */
+            history?: boolean | null;
             user_ids: components["schemas"]["UserId"][];
         };
         /** @description The message to pin. */
@@ -8218,6 +8471,11 @@ export interface components {
             /** @description A Slack app manifest, as JSON or YAML text. */
             manifest: string;
             username?: string | null;
+        };
+        /** @description A request to erase a tenant. */
+        NewTenantErasure: {
+            callback_url?: string | null;
+            tenant: components["schemas"]["TenantId"];
         };
         /** @description The thread to create. */
         NewThread: {
@@ -9739,6 +9997,31 @@ export interface components {
         };
         /** @description A task id (a ULID). */
         TaskId: string;
+        /** @description A tenant in the list. */
+        Tenant: {
+            id: components["schemas"]["TenantId"];
+        };
+        TenantId: string;
+        /** @description The limits of a tenant. */
+        TenantLimits: {
+            storage_bytes: number | null;
+        };
+        /** @description Changes to a tenant's limits. Omitted fields are unchanged. */
+        TenantLimitsChange: {
+            storage_bytes?: number | null;
+        };
+        /** @description A page of tenants. */
+        TenantPage: {
+            next_cursor: components["schemas"]["Cursor"];
+            tenants: components["schemas"]["Tenant"][];
+        };
+        /** @description What a tenant stores. */
+        TenantUsage: {
+            events: number;
+            file_bytes: number;
+            threads: number;
+            users: number;
+        };
         /** @description A thread, as seen by a participant. */
         Thread: {
             channel?: components["schemas"]["ChannelSettings"];
@@ -9858,6 +10141,8 @@ export interface components {
             /** @enum {string} */
             t: "thread";
             thread?: components["schemas"]["Thread"];
+            /** @description In `participant_removed`: the thread was deleted. */
+            thread_deleted?: boolean;
             thread_id: components["schemas"]["ThreadId"];
             title?: string | null;
             user_id?: components["schemas"]["UserId"];
@@ -10687,6 +10972,10 @@ export type AuditRecordPage = components['schemas']['AuditRecordPage'];
 export type AuthenticatedFrame = components['schemas']['AuthenticatedFrame'];
 export type AuthFrame = components['schemas']['AuthFrame'];
 export type AuthorType = components['schemas']['AuthorType'];
+export type BackendThread = components['schemas']['BackendThread'];
+export type BackendThreadPage = components['schemas']['BackendThreadPage'];
+export type BackendUser = components['schemas']['BackendUser'];
+export type BackendUserChange = components['schemas']['BackendUserChange'];
 export type Ban = components['schemas']['Ban'];
 export type BanChange = components['schemas']['BanChange'];
 export type BanPage = components['schemas']['BanPage'];
@@ -10757,6 +11046,8 @@ export type DataEntry = components['schemas']['DataEntry'];
 export type DataPage = components['schemas']['DataPage'];
 export type DeadLetterSelection = components['schemas']['DeadLetterSelection'];
 export type DeletedForMePage = components['schemas']['DeletedForMePage'];
+export type DeletedThread = components['schemas']['DeletedThread'];
+export type DeletedThreadPage = components['schemas']['DeletedThreadPage'];
 export type Deletion = components['schemas']['Deletion'];
 export type DeletionsForMe = components['schemas']['DeletionsForMe'];
 export type DelFrame = components['schemas']['DelFrame'];
@@ -10887,6 +11178,7 @@ export type MsgFrame = components['schemas']['MsgFrame'];
 export type NewAccountInvite = components['schemas']['NewAccountInvite'];
 export type NewApiKey = components['schemas']['NewApiKey'];
 export type NewAppEvent = components['schemas']['NewAppEvent'];
+export type NewBackendThread = components['schemas']['NewBackendThread'];
 export type NewBot = components['schemas']['NewBot'];
 export type NewBotCommand = components['schemas']['NewBotCommand'];
 export type NewBotCommands = components['schemas']['NewBotCommands'];
@@ -10921,6 +11213,7 @@ export type NewScheduledMessage = components['schemas']['NewScheduledMessage'];
 export type NewSidebar = components['schemas']['NewSidebar'];
 export type NewSidebarSection = components['schemas']['NewSidebarSection'];
 export type NewSlackApp = components['schemas']['NewSlackApp'];
+export type NewTenantErasure = components['schemas']['NewTenantErasure'];
 export type NewThread = components['schemas']['NewThread'];
 export type NewThreadExport = components['schemas']['NewThreadExport'];
 export type NewThreadInvite = components['schemas']['NewThreadInvite'];
@@ -11067,6 +11360,12 @@ export type SuggestedPrompt = components['schemas']['SuggestedPrompt'];
 export type Task = components['schemas']['Task'];
 export type TaskError = components['schemas']['TaskError'];
 export type TaskId = components['schemas']['TaskId'];
+export type Tenant = components['schemas']['Tenant'];
+export type TenantId = components['schemas']['TenantId'];
+export type TenantLimits = components['schemas']['TenantLimits'];
+export type TenantLimitsChange = components['schemas']['TenantLimitsChange'];
+export type TenantPage = components['schemas']['TenantPage'];
+export type TenantUsage = components['schemas']['TenantUsage'];
 export type Thread = components['schemas']['Thread'];
 export type ThreadChange = components['schemas']['ThreadChange'];
 export type ThreadCommand = components['schemas']['ThreadCommand'];
@@ -16247,6 +16546,399 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["AppHome"];
+                };
+            };
+        };
+    };
+    listBackendThreads: {
+        parameters: {
+            query?: {
+                active_before?: components["schemas"]["Time"];
+                active_since?: components["schemas"]["Time"];
+                cursor?: string;
+                member?: components["schemas"]["UserId"];
+                metadata_key?: string;
+                metadata_value?: string;
+                order?: "activity";
+                page_size?: number;
+                type?: "1_TO_1" | "GROUP" | "CHANNEL";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThreadPage"];
+                };
+            };
+        };
+    };
+    createBackendThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                external_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewBackendThread"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+            /** @description The request succeeded. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+        };
+    };
+    getBackendThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                external_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+        };
+    };
+    getBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendUser"];
+                };
+            };
+        };
+    };
+    upsertBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["BackendUserChange"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendUser"];
+                };
+            };
+        };
+    };
+    deleteBackendUser: {
+        parameters: {
+            query?: {
+                messages?: "keep" | "erase";
+            };
+            header?: never;
+            path: {
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    banBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    unbanBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    deleteThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    restoreThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    listDeletedThreads: {
+        parameters: {
+            query?: {
+                cursor?: string;
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DeletedThreadPage"];
+                };
+            };
+        };
+    };
+    listTenants: {
+        parameters: {
+            query?: {
+                cursor?: string;
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantPage"];
+                };
+            };
+        };
+    };
+    getTenantUsage: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantUsage"];
+                };
+            };
+        };
+    };
+    getTenantLimits: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantLimits"];
+                };
+            };
+        };
+    };
+    updateTenantLimits: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["TenantLimitsChange"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantLimits"];
+                };
+            };
+        };
+    };
+    eraseTenant: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewTenantErasure"];
+            };
+        };
+        responses: {
+            /** @description The request succeeded. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Task"];
+                };
+            };
+        };
+    };
+    exportTenant: {
+        parameters: {
+            query?: {
+                callback_url?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Task"];
                 };
             };
         };

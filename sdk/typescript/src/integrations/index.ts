@@ -1,4 +1,8 @@
-/** Webhooks, bots, batches, tasks, imports and event streams. Import it as `messenger-sdk/integrations`. */
+/** The backend client, webhooks, bots, batches, tasks, imports and event streams. Import it as `messenger-sdk/integrations`. */
+export { Backend } from "./backend.js";
+export type { BackendOptions } from "./backend.js";
+export type { BackendThreads } from "./backend-threads.js";
+export type { BackendUsers } from "./backend-users.js";
 export type { EventsOptions, StreamFrame } from "./event-stream.js";
 export type { ImportParty, ImportProposal } from "./import-proposals.js";
 export type { IncomingWebhooks } from "./incoming-webhooks.js";

@@ -14,7 +14,9 @@ import { typed, useForm, Wrong } from "../shared/form";
 import { IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
 import { archiveChannel, askToArchive } from "../team/archive";
+import { askToDelete } from "../team/deletion";
 import { ListEnd, usePaged, useSettled } from "../team/loading";
+import { deletedThreads } from "../team/requests";
 import { keepName } from "../team/workspace-name";
 import { ChannelRetention } from "./channel-retention";
 import { act, admin, SearchField } from "./parts";
@@ -65,6 +67,7 @@ function menuOf(channel: ManagedChannel, reload: () => void): (MenuItem | null)[
       : { icon: "eye", label: ta().makePublic, run: () => ask(ta().publicAsk(title), ta().publicHint, ta().makePublic, change({ visibility: "public" })) },
     { icon: "clock", label: tt().retention, run: () => openDialog(<ChannelRetention channel={channel} />) },
     { icon: listIcons.archive, label: channel.archived ? ta().unarchive : ta().archive, run: channel.archived ? change({ archived: false }) : archive },
+    { icon: moreIcons.trash, label: tt().deletion.action, danger: true, run: () => askToDelete(title, () => act(deletedThreads.add(id), reload)) },
   ];
   return items.filter((item) => item !== false);
 }

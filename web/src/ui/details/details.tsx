@@ -23,6 +23,7 @@ import actions from "#react/strings/generated/actions";
 import sections from "#react/strings/generated/sections";
 import { stringsOf } from "#react/strings/index";
 import { NameMarks } from "#react/people/name";
+import { DeleteEntry } from "../team/deletion";
 import { Manage } from "../team/manage";
 import { isAdminOf, Members } from "../team/members";
 import { RetentionEntry } from "../team/retention";
@@ -143,6 +144,7 @@ export function Details({ id }: { id: string }): JSX.Element | null {
         <Action icon={moreIcons.flag} label={stringsOf(t(), actions).report} danger run={() => openReport(ui.value, other === null ? { thread: id } : { user: other })} />
         {thread.group && !thread.left && <Action icon="leave" label={leaving.label} danger run={() => ask(leaving.question, leaving.hint, leaving.label, leave(() => attempt("leave", { thread: id })))} />}
         {!thread.group && <Action icon={moreIcons.trash} label={td().clear} danger run={() => ask(td().clearAsk, td().clearHint, td().clear, leave(() => attempt("settings", { thread: id, change: { hidden: true } })))} />}
+        <DeleteEntry thread={thread} />
       </ul>
       {/* Last, because the list can grow to thousands. */}
       {channel && !thread.left && <Members thread={thread} />}

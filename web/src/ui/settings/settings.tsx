@@ -6,12 +6,14 @@ import type { Sessions as SessionList } from "messenger-sdk";
 import { api } from "../../state/api";
 import { t, when } from "../../i18n";
 import { td } from "../../i18n/dialogs";
+import { tt } from "../../i18n/team";
 import { LanguageChoice } from "./language";
 import { addAccount, openAccount } from "../../state/accounts";
 import { go } from "../../state/route";
 import { preference } from "../../state/preferences";
 import { account, asking, attempt, call, durability, explain, isGuest, me, nameOf, say, unverified, ui } from "../../state/store";
 import { AdminEntry } from "../admin/entry";
+import { DeletedThreads } from "../team/deletion";
 import { AccountPage } from "./account";
 import { Avatar, initials } from "#react/shared/avatar";
 import { Choices, Entry, Switch } from "../shared/entries";
@@ -65,6 +67,7 @@ export function Settings(): JSX.Element {
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
         <Entry icon={moreIcons.device} label={td().sessions} open={page(<Sessions />)} />
         <Entry icon={listIcons.archive} label={td().backup} open={page(<BackupDialog />)} />
+        {!isGuest.value && <Entry icon={moreIcons.trash} label={tt().deletion.list} open={page(<DeletedThreads />)} />}
         {!isGuest.value && <AdminEntry />}
         {install !== null && <Entry icon={moreIcons.install} label={td().install} open={() => void install?.prompt()} />}
       </ul>

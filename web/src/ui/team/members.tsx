@@ -21,6 +21,7 @@ import membershipStrings from "#react/strings/generated/membership";
 import { stringsOf } from "#react/strings/index";
 import { Avatar } from "#react/shared/avatar";
 import { ask, closeDialog, Dialog, openDialog, openMenu, type MenuItem } from "../shared/dialog";
+import { Switch } from "../shared/entries";
 import { useForm, Wrong } from "../shared/form";
 import { Icon, IconButton } from "#react/shared/icons";
 import { moreIcons } from "#react/shared/more-icons";
@@ -117,10 +118,11 @@ function AddPeople({ thread }: { thread: Thread }): JSX.Element {
   // Until the check has finished, it is unknown whether the new members would be unverified.
   const isChecking = !thread.readable && connection.value === "online" && membership === undefined && chat.value.keyStoreError.value === null;
   const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [history, setHistory] = useState(false);
   const form = useForm(() => Promise.resolve(), { ...tt().errors, banned: tt().cannotAddBanned });
   const add = async (): Promise<void> => {
     const target = continues ? await call("continueGroup", { thread: thread.id }) : { thread: thread.id };
-    await call("addMembers", { ...target, users: [...chosen] });
+    await call("addMembers", { ...target, users: [...chosen], history });
     if (continues) await open(target.thread);
     else closeDialog();
   };
@@ -129,6 +131,7 @@ function AddPeople({ thread }: { thread: Thread }): JSX.Element {
       <div class="stack">
         {membership && <CannotSign thread={thread} membership={membership} hasAction={!continues} />}
         <Wrong form={form} />
+        {thread.readable && !thread.channel && <Switch checked={history} onChange={setHistory}>{tt().shareHistory}</Switch>}
         <PeoplePicker chosen={chosen} without={thread.members.map(({ id }) => id)} onPick={({ id }) => setChosen(chosen.includes(id) ? chosen.filter((other) => other !== id) : [...chosen, id])} />
       </div>
     </Dialog>

@@ -63,6 +63,13 @@ export interface UserRecord {
   created_at: string;
 }
 
+export interface DeletedThread {
+  id: string;
+  type: "1_TO_1" | "GROUP" | "CHANNEL";
+  title: string | null;
+  erase_at: string;
+}
+
 /** The requests that change one maximum age. */
 export interface AgeRequests {
   preview(seconds: number): Promise<RetentionPreview>;
@@ -152,6 +159,15 @@ export const members = {
     await rest("PATCH", "/v1/threads/{id}/rules", { path: { id }, body: { [action]: audience } });
     await sync(id);
   },
+};
+
+export const deletedThreads = {
+  async list(cursor: string | null): Promise<Page<DeletedThread>> {
+    const page = await rest<{ threads: DeletedThread[]; next_cursor: string | null }>("GET", "/v1/deleted-threads", { query: { page_size: PAGE_SIZE, cursor } });
+    return { items: page.threads, next: page.next_cursor };
+  },
+  add: (id: string) => rest("DELETE", "/v1/threads/{id}", { path: { id } }),
+  restore: (id: string) => rest("POST", "/v1/threads/{id}/restore", { path: { id } }),
 };
 
 export const bans = {

@@ -5,6 +5,7 @@
 import { sleep } from "../../backoff.js";
 import { requestRelease } from "../../encryption/release.js";
 import { EncryptionError, type EncryptionOptions, type FullEncryption } from "../../encryption/types.js";
+import { ownerOf } from "../../token.js";
 import type { Engine } from "../engine.js";
 import { UNKNOWN } from "../messages/holes.js";
 import type { Open, StartOptions } from "../start.js";
@@ -31,7 +32,7 @@ async function openWhenFree(open: Open, options: EncryptionOptions, lock: AbortS
 /** Deletes the key store if the user has requested that. The request is cleared last, so the next start repeats an interrupted deletion. */
 async function resetIfRequested({ database, identity, forgetEncryption }: StartOptions): Promise<void> {
   if (!(await database.value(RESET_KEYS))) return;
-  await forgetEncryption?.(identity.userId, identity.deviceId).catch((error: unknown) => {
+  await forgetEncryption?.(ownerOf(identity), identity.deviceId).catch((error: unknown) => {
     throw new EncryptionError({ code: "store", message: String(error), retryable: false, inStore: true });
   });
   await database.tables.write(

@@ -25,6 +25,14 @@ export class OwnKeys {
     return engine.backup ?? (engine.encryption && (await import("./backup.js")).backupOf(engine));
   }
 
+  /** Notifies the backup that the user's devices have changed. */
+  devicesChanged(): void {
+    this.loadBackup().then(
+      (backup) => backup?.devicesChanged(),
+      () => undefined,
+    );
+  }
+
   /** Returns whether a new connection checks the keys after `caught_up`, and only if the account has changed. */
   defersCheck(): boolean {
     return (this.#isDeferred = this.isPublished && this.engine.revisions.isSupported);

@@ -236,7 +236,8 @@ export interface Calls {
   group(args: { key: string; title: string; members: string[]; readable: boolean; signed?: boolean }): { thread: string };
   /** A `picture` that is null is removed; without it the one that is there stays. */
   rename(args: { thread: string; title: string | null; about: string | null; picture?: Blob | null | undefined }): null;
-  addMembers(args: { thread: string; users: string[] }): null;
+  /** With `history`, the new members of a readable group can read its earlier messages. */
+  addMembers(args: { thread: string; users: string[]; history?: boolean }): null;
   /** Checks an encrypted group's members against their signatures. Without `devices`, only devices that are already known count. */
   membership(args: { thread: string; devices?: boolean }): Membership & Partial<GroupStatus> & { isLinked?: boolean };
   /** Continues a signed group in a new one with its verified, active members and its settings. Requires a linked device. */

@@ -6,10 +6,11 @@
 
 import { handOver } from "../../continued-groups.js";
 import { isRetryable } from "../../errors.js";
+import { mayContinue } from "../encryption-classes.js";
 import type { Engine } from "../engine.js";
 import { isMuted, type Note } from "../model.js";
 import type { StoredThread } from "../storage/database.js";
-import { mayContinue, withSettings } from "./threads.js";
+import { withSettings } from "./threads.js";
 
 /** The engines that are running `continueGroup`. */
 const busy = new WeakSet<Engine>();

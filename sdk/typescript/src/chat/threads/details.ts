@@ -1,6 +1,7 @@
 // Fetches the details of a thread that the user has opened. Loaded on demand.
 
 import type { Engine } from "../engine.js";
+import type { StoredThread } from "../storage/database.js";
 import { isOver } from "../failure.js";
 import { loadRecipients } from "../messages/recipients.js";
 import type { Mark, Member } from "../model.js";
@@ -11,7 +12,7 @@ const PIN_REQUESTS_MAX = 3;
 export async function loadPins(engine: Engine, thread: string): Promise<void> {
   for (let requests = 0; requests < PIN_REQUESTS_MAX; requests++) {
     const before = engine.thread(thread);
-    const isCurrent = engine.lists.watch(before);
+    const isCurrent = watchChanges(engine, before);
     const { pins } = await engine.api.get("/v1/threads/{thread_id}/pins", { path: { thread_id: thread } });
     if (engine.thread(thread).pins !== before.pins) continue;
     return engine.set({ ...engine.thread(thread), pins: pins.map((pin) => pin.message_id), hasLoadedPins: isCurrent() });
@@ -44,4 +45,12 @@ export async function loadDetails(engine: Engine, thread: string): Promise<Membe
     });
   await engine.save();
   return before.members;
+}
+
+/** Call it before requesting a thread's pins or limits. The result returns whether frames will report every later change. */
+export function watchChanges(engine: Engine, { channel, members }: StoredThread): () => boolean {
+  const { outdated } = engine.lists;
+  // The changes that a blocked user makes have no frames.
+  const hasBlocked = engine.blocks.some((user) => channel !== undefined || members.some(({ id }) => id === user));
+  return () => engine.revisions.isSupported && !hasBlocked && outdated === engine.lists.outdated;
 }

@@ -42,13 +42,13 @@ export class ListSync {
   /** Whether the profiles were requested since the last refresh. */
   #hasProfiles = false;
   /** Counts the calls of {@link outdate}. */
-  #outdated = 0;
+  outdated = 0;
   /** Whether the followed reply threads were requested on this connection. */
   #hasFollowed = false;
   /** Whether they must be requested. */
   #isFollowedDue = false;
   /** The threads and unverified members that have caused a request on this connection. */
-  readonly #checkedUnverified = new Set<string>();
+  readonly checkedUnverified = new Set<string>();
   readonly #syncing = new Retry(() => this.#sync());
   readonly #following = new Retry(async () => (await loadBackground()).loadFollowed(this.engine));
   readonly #checking = new Retry(async () => (await loadBackground()).checkUnlisted(this.engine));
@@ -62,7 +62,7 @@ export class ListSync {
   connected(): void {
     this.disconnected();
     this.#hasFollowed = false;
-    this.#checkedUnverified.clear();
+    this.checkedUnverified.clear();
     this.#isRefreshDue ||= !this.engine.revisions.isSupported;
     this.#timer = setTimeout(() => {
       this.#isRefreshDue = true;
@@ -137,18 +137,6 @@ export class ListSync {
     }
   }
 
-  /**
-   * Displays a thread whose members may be outdated, and requests it again.
-   *
-   * An `unverified` member causes one request per connection. Views fetch the recipients after each change of the members, which repeats
-   * the report, so a server that omitted the member from the thread would otherwise cause endless requests.
-   */
-  setAndCheck(thread: StoredThread, unverified?: string): void {
-    const key = `${thread.id} ${unverified}`;
-    this.engine.set(this.#checkedUnverified.has(key) ? thread : withDoubt(thread));
-    if (unverified !== undefined) this.#checkedUnverified.add(key);
-  }
-
   /** Any thread may be stale or missing. The next {@link start} lists them all. */
   async doubtAll(): Promise<void> {
     const { engine } = this;
@@ -165,18 +153,9 @@ export class ListSync {
 
   /** A thread's pins and limits may have changed. They are requested when it is next opened. */
   outdate(id: string): void {
-    this.#outdated++;
+    this.outdated++;
     const thread = this.engine.threads.get(id);
     if (thread?.hasLoadedPins || thread?.limitsRevision) this.engine.set({ ...thread, hasLoadedPins: false, limitsRevision: undefined });
-  }
-
-  /** Call it before requesting a thread's pins or limits. The result returns whether frames will report every later change. */
-  watch({ channel, members }: StoredThread): () => boolean {
-    const { engine } = this;
-    const outdated = this.#outdated;
-    // The changes that a blocked user makes have no frames.
-    const hasBlocked = engine.blocks.some((user) => channel !== undefined || members.some(({ id }) => id === user));
-    return () => engine.revisions.isSupported && !hasBlocked && outdated === this.#outdated;
   }
 
   close(): void {

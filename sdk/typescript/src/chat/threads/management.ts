@@ -88,8 +88,9 @@ export function managementHandlers(engine: Engine): Pick<Handlers, ManagementCal
       await engine.commit(threadOf(wire, engine.threads.get(wire.id)));
       return { thread: wire.id };
     },
-    async addMembers({ thread, users }) {
-      const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body: { user_ids: users } });
+    async addMembers({ thread, users, history }) {
+      const body = { user_ids: users, ...(history && { history }) };
+      const wire = await api.post("/v1/threads/{thread_id}/participants", { path: { thread_id: thread }, body });
       return engine.commit(threadOf(wire, engine.thread(thread)));
     },
     async membership({ thread, devices = false }) {

@@ -1,6 +1,6 @@
 // Pins the displayed members of a thread in the encryption's store.
 
-import type { FullEncryption } from "../../index.js";
+import { EncryptionError, type FullEncryption } from "../../encryption/types.js";
 import type { StoredThread } from "../storage/database.js";
 
 /** Pins a thread's members before the encryption first handles the thread. Pinning all threads at once would cost a write for each. */
@@ -17,5 +17,12 @@ export class Pinning {
       !thread.group,
     );
     this.pinned.add(thread.id);
+  }
+
+  /** Like {@link ensure}, but accepts that the store has pinned other users. */
+  ensureIfUnpinned(thread: StoredThread | undefined): Promise<void> {
+    return this.ensure(thread).catch((error: unknown) => {
+      if (!(error instanceof EncryptionError && error.code === "unexpected_recipient")) throw error;
+    });
   }
 }

@@ -87,6 +87,7 @@ export function threadOf(wire: WireThread, before: StoredThread | undefined, id 
     active: before?.last && !before.readable ? before.active : Math.max(Date.parse(wire.updated_at), before?.active ?? 0),
     ...settingsOf(wire.me),
     left: before?.left === true && (isOvertaken || ended.some(({ isOwn }) => isOwn)),
+    isDeleted: isOvertaken ? before.isDeleted : undefined,
     seq: Math.max(wire.last_seq, before?.seq ?? 0),
     newest: newest > known ? newest : known,
     holes: before === undefined ? [...UNKNOWN] : newest > known ? [...behind(before.holes, known), ...missed] : before.holes,
@@ -215,11 +216,6 @@ export function withNotes(thread: StoredThread, frame: ThreadFrame): StoredThrea
   const isSame = (a: Note, b: Note): boolean => a.kind === b.kind && a.by === b.by && a.who === b.who && a.title === b.title;
   const isKnown = thread.notes.some((note) => note.seq === frame.seq && note.by !== "" && (!note.beforeReload || added.some((other) => isSame(note, other))));
   return isKnown ? thread : added.reduce(withNote, thread);
-}
-
-/** Whether a group claims to continue a known one, and this device has not confirmed that. */
-export function mayContinue({ continues, metadata, readable, left }: StoredThread, known: ReadonlyMap<unknown, StoredThread>): boolean {
-  return !continues && !readable && !left && known.has(metadata?.["continues"]);
 }
 
 export function withPosition(thread: StoredThread, root: string, position: ReadingPosition | null): StoredThread {

@@ -16,7 +16,7 @@ import type { OwnSection } from "../model.js";
 import { SECTIONS } from "../storage/database.js";
 import type { Handlers } from "../tabs/calls.js";
 import type { WorkspaceCall } from "../tabs/handlers.js";
-import { loadDetails } from "../threads/details.js";
+import { loadDetails, watchChanges } from "../threads/details.js";
 import { limitsFrom } from "../threads/threads.js";
 import { personOf } from "../users/people.js";
 import { withEdit } from "./edits.js";
@@ -100,7 +100,7 @@ export function workspaceHandlers(engine: Engine): Pick<Handlers, WorkspaceCall>
       const before = engine.thread(thread);
       const revision = engine.revisions.recent?.limits;
       if (ifChanged && revision && revision === before.limitsRevision) return null;
-      const isCurrent = engine.lists.watch(before);
+      const isCurrent = watchChanges(engine, before);
       const { effective } = await api.get("/v1/threads/{thread_id}/limits", {
         path: { thread_id: thread },
       });
