@@ -23,5 +23,11 @@ export async function identityOf(account: string, servers: Servers): Promise<Ide
   const token = await storage.get(TOKEN);
   if (token === undefined) throw new CallError("token_expired", "not signed in");
   const { sub, did, messenger_tenant: tenant } = claimsOf(token);
-  return { tokens: tokensOf(() => token), userId: String(sub), deviceId: String(did), tenant: tenant as string | undefined, signOut: () => storage.delete(TOKEN) };
+  return {
+    tokens: tokensOf(() => token),
+    userId: String(sub),
+    deviceId: String(did),
+    tenant: tenant as string | undefined,
+    signOut: () => storage.delete(TOKEN),
+  };
 }

@@ -183,7 +183,14 @@ export class MessengerChat extends HTMLElement {
     const server = this.#servers;
     const encryption = this.encryption ? () => Promise.resolve(encryptionFrom(server)) : undefined;
     try {
-      this.#chat = createChat({ server, token: latest, encryption, user: this.#attribute("user"), tenant: this.#attribute("tenant"), name: this.#attribute("name") });
+      this.#chat = createChat({
+        server,
+        token: latest,
+        encryption,
+        user: this.#attribute("user"),
+        tenant: this.#attribute("tenant"),
+        name: this.#attribute("name"),
+      });
     } catch (error) {
       return this.#setProblem({ code: "invalid_server", message: failureOf(error).message });
     }

@@ -29,10 +29,10 @@ test("a derived client names its tenant and user, and leaves its parent unchange
   ]);
 });
 
-test.each([undefined, null, "", "a\nb"])("the tenant or user %j is rejected instead of omitted", (id) => {
+test.each([undefined, null, "", "a\nb"] as string[])("the tenant or user %j is rejected instead of omitted", (id) => {
   const { backend } = recorded();
-  expect(() => backend.tenant(id as string)).toThrow(TypeError);
-  expect(() => backend.actingFor(id as string)).toThrow(TypeError);
+  expect(() => backend.tenant(id)).toThrow(TypeError);
+  expect(() => backend.actingFor(id)).toThrow(TypeError);
 });
 
 test("a list continues after an empty page, with the same filter", async () => {

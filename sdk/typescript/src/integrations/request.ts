@@ -3,7 +3,8 @@ import type { Method, Options, PathOf } from "../api.js";
 
 export type BodyOf<M extends Method, P extends PathOf<M>> = Options<M, P> extends { readonly body?: infer B } ? NonNullable<B> : never;
 
-export type QueryOf<P extends PathOf<M>, M extends Method = "get"> = Options<M, P> extends { readonly query?: infer Q } ? NonNullable<Q> : never;
+export type QueryOf<P extends PathOf<M>, M extends Method = "get"> =
+  Options<M, P> extends { readonly query?: infer Q } ? NonNullable<Q> : never;
 
 /** A route's query without its cursor. */
 export type FilterOf<P extends PathOf<"get">> = Omit<QueryOf<P>, "cursor">;

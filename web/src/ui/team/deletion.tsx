@@ -36,15 +36,24 @@ export function DeletedThreads(): JSX.Element {
   return (
     <Dialog title={tt().deletion.list}>
       <ul class="people">
-        {list.items.toSorted((a, b) => b.erase_at.localeCompare(a.erase_at)).map((thread) => (
-          <li key={thread.id} class="person">
-            <span class="lines">
-              <bdi class="clip name">{nameOfDeleted(thread)}</bdi>
-              <span class="quiet small">{tt().deletion.until(dateTime(Date.parse(thread.erase_at)))}</span>
-            </span>
-            <button type="button" class="button" aria-label={`${tt().deletion.restore}: ${nameOfDeleted(thread)}`} onClick={() => perform(deletedThreads.restore(thread.id), list.reload)}>{tt().deletion.restore}</button>
-          </li>
-        ))}
+        {list.items
+          .toSorted((a, b) => b.erase_at.localeCompare(a.erase_at))
+          .map((thread) => (
+            <li key={thread.id} class="person">
+              <span class="lines">
+                <bdi class="clip name">{nameOfDeleted(thread)}</bdi>
+                <span class="quiet small">{tt().deletion.until(dateTime(Date.parse(thread.erase_at)))}</span>
+              </span>
+              <button
+                type="button"
+                class="button"
+                aria-label={`${tt().deletion.restore}: ${nameOfDeleted(thread)}`}
+                onClick={() => perform(deletedThreads.restore(thread.id), list.reload)}
+              >
+                {tt().deletion.restore}
+              </button>
+            </li>
+          ))}
       </ul>
       <ListEnd list={list} empty={tt().deletion.none} />
     </Dialog>
