@@ -40,13 +40,13 @@ async fn add(import: &Import, emoji: &CustomEmoji) -> Result<Result<bool, String
         Ok(image) => image,
         Err(why) => return Ok(Err(why)),
     };
-    match import.router.ask(EmojiImageQuery { name: name.clone(), tenant: None }, deadline()).await {
+    match import.router.ask(EmojiImageQuery { name: name.clone(), tenant: import.admin.tenant() }, deadline()).await {
         Ok(existing) if existing == image => return Ok(Ok(false)),
         Ok(_) => return Ok(Err("another image has this name".to_owned())),
         Err(refusal) if refusal.code == ErrorCode::NotFound => {}
         Err(refusal) => return Err(refusal),
     }
-    match import.run(SetCustomEmoji { name, image: Some(image), tenant: None }).await {
+    match import.run(SetCustomEmoji { name, image: Some(image), tenant: import.admin.tenant() }).await {
         Ok(_) => Ok(Ok(true)),
         Err(refusal) if refusal.code.retryable() => Err(refusal),
         Err(refusal) => Ok(Err(refusal.detail)),

@@ -25,6 +25,8 @@ const API_KEY_PREFIX: &str = "mk_";
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The name of the stored `sub` claim that the server mapped to the store's user.
 const SUBJECT: &str = "subject";
+/// The name of the stored tenant of the store's user. User ids repeat between tenants.
+const TENANT: &str = "tenant";
 
 /// A source of tokens, such as your application server. Async closures of the same shape implement it.
 pub trait TokenProvider: Send + Sync + 'static {
@@ -56,6 +58,7 @@ pub(super) enum Claimed {
     Jwt {
         subject: String,
         device: DeviceId,
+        tenant: Option<String>,
     },
 }
 
@@ -66,14 +69,15 @@ impl Claimed {
             #[serde(default)]
             sub: String,
             did: String,
+            messenger_tenant: Option<String>,
         }
         if let Some(key) = token.strip_prefix(API_KEY_PREFIX) {
             let KeyOwner { user, device } = KeyOwner::from_wire(&URL_SAFE_NO_PAD.decode(key).ok()?).ok()?;
             return Some(Self::ApiKey(user, device));
         }
-        let Claims { sub, did } =
+        let Claims { sub, did, messenger_tenant: tenant } =
             serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()?;
-        Some(Self::Jwt { subject: sub, device: DeviceId::new(&did).ok()? })
+        Some(Self::Jwt { subject: sub, device: DeviceId::new(&did).ok()?, tenant })
     }
 
     fn required(token: &str) -> Result<Self> {
@@ -139,11 +143,29 @@ async fn user_of(options: &Options, tokens: &TokenSource, subject: &str) -> Resu
     Ok(UserId::new(&user).map_err(|error| ClientError::Protocol(error.to_string()))?)
 }
 
+/// Records the tenant of a new store, and rejects a store of another tenant.
+async fn bind_tenant(store: &DeviceStore, tenant: Option<String>) -> Result<()> {
+    let (store, tenant) = (store.clone(), tenant.unwrap_or_default());
+    blocking(move || {
+        if stored_text(&store, TENANT)?.unwrap_or_default() == tenant {
+            return Ok(());
+        }
+        match store.owner()? {
+            Some((user, device)) => Err(other_owner(&user, &device)),
+            None => store.put(TENANT, tenant.as_bytes()),
+        }
+    })
+    .await
+}
+
 async fn open(options: Options, tokens: TokenSource, claimed: Claimed) -> Result<Messenger> {
     let store = DeviceStore::open(&options).await?;
     let (subject, device) = match claimed {
-        Claimed::ApiKey(user, device) => return Messenger::open_on(options, store, tokens, user, device).await,
-        Claimed::Jwt { subject, device } => (subject, device),
+        Claimed::ApiKey(user, device) => {
+            bind_tenant(&store, user.tenant_name().map(str::to_owned)).await?;
+            return Messenger::open_on(options, store, tokens, user.local_id().within(None), device).await;
+        }
+        Claimed::Jwt { subject, device, tenant } => bind_tenant(&store, tenant).await.map(|()| (subject, device))?,
     };
     let reading = store.clone();
     let (owner, known) = blocking(move || Ok((reading.owner()?, stored_text(&reading, SUBJECT)?))).await?;

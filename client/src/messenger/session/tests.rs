@@ -167,7 +167,7 @@ proptest! {
     #[test]
     fn any_subject_is_read_and_other_text_is_rejected(subject in "\\PC{0,40}", text in "(mk_)?[A-Za-z0-9_.-]{0,60}") {
         let device = "phone".parse().unwrap();
-        prop_assert_eq!(Claimed::of(&jwt(&subject, 0)), Some(Claimed::Jwt { subject, device }));
+        prop_assert_eq!(Claimed::of(&jwt(&subject, 0)), Some(Claimed::Jwt { subject, device, tenant: None }));
         prop_assert_eq!(Claimed::of(&text), None);
     }
 }

@@ -83,6 +83,22 @@ fn check_existing(step: &Step<'_>, op: &CreateImportedThread, head: &HeadRow) ->
     Ok(())
 }
 
+/// Validates a new thread, and returns the other user of a 1:1.
+fn validate(op: &CreateImportedThread) -> Result<Option<&UserId>, Stop> {
+    let is_long = |text: &Option<String>, max| text.as_ref().is_some_and(|text| text.len() > max);
+    if is_long(&op.title, TITLE_MAX) || is_long(&op.description, DESCRIPTION_MAX) {
+        return refuse(ErrorCode::InvalidRequest, "the title or the description is too long");
+    }
+    let partner = op.partner.as_ref().filter(|partner| **partner != op.creator);
+    if (op.kind == ThreadKind::OneToOne) != partner.is_some() {
+        return refuse(ErrorCode::InvalidRequest, "a 1_TO_1 thread must have exactly two participants");
+    }
+    if op.kind == ThreadKind::Channel && op.title.as_ref().is_none_or(|title| title.trim_ascii().is_empty()) {
+        return refuse(ErrorCode::InvalidRequest, "a channel must have a title");
+    }
+    Ok(partner)
+}
+
 impl Rule for CreateImportedThread {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
         let (thread, is_channel) = (self.thread, self.kind == ThreadKind::Channel);
@@ -91,17 +107,7 @@ impl Rule for CreateImportedThread {
             check_existing(step, self, &head)?;
             return Ok(when_listed(thread, &head));
         }
-        let is_long = |text: &Option<String>, max| text.as_ref().is_some_and(|text| text.len() > max);
-        if is_long(&self.title, TITLE_MAX) || is_long(&self.description, DESCRIPTION_MAX) {
-            return refuse(ErrorCode::InvalidRequest, "the title or the description is too long");
-        }
-        let partner = self.partner.as_ref().filter(|partner| **partner != self.creator);
-        if (self.kind == ThreadKind::OneToOne) != partner.is_some() {
-            return refuse(ErrorCode::InvalidRequest, "a 1_TO_1 thread must have exactly two participants");
-        }
-        if is_channel && self.title.as_ref().is_none_or(|title| title.trim_ascii().is_empty()) {
-            return refuse(ErrorCode::InvalidRequest, "a channel must have a title");
-        }
+        let partner = validate(self)?;
         let mut head = HeadRow { seq: Seq(step.shard.ahead), readable: true, ..HeadRow::default() };
         (head.channel, head.awaits_members) = (is_channel, is_channel);
         let (seq, rev) = head.next_event()?;

@@ -116,7 +116,14 @@ impl Twins {
         let (actor, sent) = (user(name), pick(&self.sent, c));
         let op = match kind {
             0 => create(thread, ThreadKind::Group, name, &[other]),
-            1 => AddParticipants { thread, actor: user("ann"), users: users(&[other]), requests: Vec::new() }.into(),
+            1 => AddParticipants {
+                shares_history: false,
+                thread,
+                actor: user("ann"),
+                users: users(&[other]),
+                requests: Vec::new(),
+            }
+            .into(),
             2 => RemoveParticipant { thread, actor: actor.clone(), user: actor }.into(),
             3..7 => {
                 let Op::SendMessage(op) = send(thread, name, self.commands.len() as u64) else { unreachable!() };

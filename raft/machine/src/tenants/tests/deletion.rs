@@ -70,9 +70,9 @@ fn after_a_day_no_row_has_a_deleted_threads_text_unless_a_hold_applies() {
     shard.run(hold(true)).unwrap();
     shard.now += RESTORABLE_MS;
     run_job(&mut shard, GROUP, &[]);
-    let mut held = shard.clone();
-    held.run(restore(GROUP, BACKEND)).unwrap();
-    assert_eq!(held.history(GROUP, "a:bob").unwrap().iter().filter(|message| !message.deleted).count(), 150);
+    let mut copy = shard.clone();
+    copy.run(restore(GROUP, BACKEND)).unwrap();
+    assert_eq!(copy.history(GROUP, "a:bob").unwrap().iter().filter(|message| !message.deleted).count(), 150);
 
     shard.run(hold(false)).unwrap();
     assert!(has_secret(&shard));
