@@ -193,7 +193,9 @@ mod tests {
             let skipped = vec![Skipped { after: Seq(rev), numbers: seq }; members as usize % 3];
             let (changes_hidden_from, hidden) = (Some(Seq(rev)).filter(|_| is_hidden), members / 3);
             let inline = Some(Arc::new(InlineWatermark { user: "ann".parse().unwrap(), marks: WatermarkRow::default() }));
-            row_round_trips(&HeadRow { tenant: None, deletion: None,
+            row_round_trips(&HeadRow {
+                tenant: resent.then(|| "clinic".parse().unwrap()),
+                deletion: None,
                 activity: None,
                 dormancy: resent.then(|| Arc::new(Dormancy { since: Millis(seq), rev: Rev(rev), ended_at: None, has_marks: is_hidden })),
                 first_watermark: inline.clone().filter(|_| resent),

@@ -34,7 +34,8 @@ mod tests {
             let (username, display_name, first_name, last_name) = names;
             let (status_message, updated_at) = (status, Millis(at));
             let deleted = at % 2 == 0;
-            row_round_trips(&Profile { role: None, locked: Vec::new(),
+            row_round_trips(&Profile {
+                role: None, locked: Vec::new(),
                 username, display_name, first_name, last_name, picture, status_message, updated_at, deleted, metadata: None,
                 is_guest: deleted, is_service: deleted,
                 is_bot: deleted, deactivated_at: deleted.then_some(updated_at), status_emoji: None, status_expires_at: Some(updated_at),
