@@ -36,11 +36,18 @@ BEYOND_SCHEMAS = {
     "must be later than from",
     "must have at most 2000 threads in total",
     "is required unless blocks or attachments contain text",
+    "must have at most 250 users, including the admins",
+    "must be the id of the request's tenant",
+    "must be true, because a backend is not a member of any thread",
+    # A backend cannot use an uploaded file as a user's picture.
+    "must be an https or http URL",
     # Which proof of identity an account needs.
     "exactly one of code and passkey must be given",
     "is required because the account has a password",
     # Which kind of thread it is.
     "is accepted only for a CHANNEL",
+    "is not accepted for a 1_TO_1",
+    "must have exactly two users for a 1_TO_1",
     "must be server for a CHANNEL",
     "must be 1 to 100 user ids, separated by commas",
     "must not be empty for a channel",
@@ -71,6 +78,7 @@ BEYOND_SCHEMAS = {
     "must be an email address, such as ann@example.com",
     'must be 1-64 bytes without control characters, and not "." or ".."',
     "must be a message id or an RFC 3339 timestamp",
+    "must be a timestamp, such as 2030-01-01T00:00:00Z",
     # The words of a search query.
     "must contain a letter, a digit or an emoji",
     "is required unless a filter is set",

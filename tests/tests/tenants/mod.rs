@@ -8,6 +8,7 @@ mod backend_users;
 mod credentials;
 mod deletion;
 mod isolation;
+mod migration;
 
 use http::Method;
 use messenger_tests::cluster::operators::bearer;

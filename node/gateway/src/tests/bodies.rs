@@ -210,6 +210,8 @@ fn is_beyond_schemas(path: &str, body: &Value) -> bool {
         // The configuration determines the valid providers, and a rename needs one of two members.
         || ((path.ends_with("/detach") || path.ends_with("/relink")) && !lacks("provider") && body["provider"] != "scim")
         || (path.ends_with("/rename") && lacks("username"))
+        // An erasure must name the tenant of its request.
+        || (path == "/v1/backend/erasures" && body["tenant"] != "clinic")
         // A manifest is a document inside a string.
         || (path == "/v1/admin/slack-apps" && body["manifest"] != crate::routes::slack_apps::EXAMPLE)
 }

@@ -1,4 +1,4 @@
-//! The list of tenants, and a tenant's limits, usage and erasure: their routes and errors.
+//! The list of tenants, and a tenant's limits, usage, export and erasure: their routes and errors.
 
 use crate::api::surface::scene::{Scene, ids_of};
 use crate::integrations::interactions::stage::create_key;
@@ -9,6 +9,7 @@ use messenger_tests::wait::eventually;
 use serde_json::{Value, json};
 
 const ERASURES: &str = "/v1/backend/erasures";
+const EXPORTS: &str = "/v1/backend/exports";
 const LIMITS: &str = "/v1/backend/limits";
 const TENANTS: &str = "/v1/backend/tenants";
 const USAGE: &str = "/v1/backend/usage";
@@ -38,7 +39,7 @@ impl Backend {
     }
 
     async fn is_listed(&self) -> bool {
-        ids_of(&self.key.get(&format!("{TENANTS}?limit=100")).await.expect(200), "tenants").contains(&self.tenant)
+        ids_of(&self.key.get(&format!("{TENANTS}?page_size=100")).await.expect(200), "tenants").contains(&self.tenant)
     }
 }
 
@@ -51,10 +52,13 @@ pub async fn all(scene: &Scene) {
     key.patch(LIMITS, &json!({ "storage_bytes": 1 })).await.expect_problem(403, "forbidden");
     key.post(ERASURES, &[], &json!({ "tenant": "clinic" })).await.expect_problem(403, "forbidden");
     key.get(&format!("{TENANTS}?cursor=AAAA")).await.expect_problem(400, "invalid_cursor");
+    key.get(&format!("{TENANTS}?page_size=0")).await.expect_problem(400, "invalid_request");
+    key.post(EXPORTS, &[], &json!({})).await.expect_problem(403, "forbidden");
 
     let backend = Backend { key, tenant: unique("clinic") };
     assert!(!backend.is_listed().await);
     fill(&backend).await;
+    Box::pin(export(&backend)).await;
     let own = scene.bearing(2, &owner, create_key(&scene.cluster, &format!("{}:{owner}", backend.tenant), "backend"));
     assert_eq!(own.get(LIMITS).await.expect(200), json!({ "storage_bytes": 8_000 }));
     own.patch(LIMITS, &json!({ "storage_bytes": null })).await.expect_problem(403, "forbidden");
@@ -90,4 +94,22 @@ async fn fill(backend: &Backend) {
     let usage = backend.get(USAGE).await;
     assert_eq!([&usage["users"], &usage["threads"], &usage["file_bytes"]], [2, 1, 5_000]);
     assert!(backend.is_listed().await);
+}
+
+/// Exports what [`fill`] has created.
+async fn export(backend: &Backend) {
+    let (wrong, nothing) = (format!("{EXPORTS}?callback_url=x"), json!({}));
+    backend.write(Method::POST, &wrong, &nothing).await.expect_problem(400, "invalid_request");
+    let task = backend.write(Method::POST, EXPORTS, &nothing).await.expect(202);
+    assert_eq!(task["kind"], "tenant_export");
+    let path = format!("/v1/tasks/{}", text(&task, "id"));
+    let ended = async || Some(backend.get(&path).await).filter(|task| task["state"] != "running");
+    let task = eventually("the export is ready", ended).await;
+    assert_eq!(task["result"], json!({ "users": 2, "threads": 1, "encrypted_threads": 0 }), "{task}");
+    let url = text(&task, "url");
+    let archive = backend.call(Method::GET, &url, ("accept", "application/zip"), String::new()).await;
+    assert_eq!((archive.status.as_u16(), archive.header("content-type")), (200, Some("application/zip")));
+    assert!(archive.body.starts_with(b"PK"));
+    // The task belongs to the tenant, so the same key does not find it outside tenants.
+    backend.key.get(&url).await.expect_problem(404, "not_found");
 }
