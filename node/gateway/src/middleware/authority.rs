@@ -43,6 +43,15 @@ impl Authority {
     }
 }
 
+/// Checks the API key of a caller that acts under another id than that of the key's user.
+pub(crate) async fn check_key(state: &GatewayState, identity: &Identity) -> Result<(), AuthError> {
+    if let Holder::ActsBy(owner) | Holder::Backend(owner) = &identity.holder {
+        let key = Identity { user: owner.clone(), ..identity.clone() };
+        state.revocations().check(&key, Decides::Gateway).await?;
+    }
+    Ok(())
+}
+
 /// A caller who is checked again when the body has arrived; an extension of the request. Otherwise a client could send the head of
 /// a request before its access ends, and complete the request afterward.
 #[derive(Debug, Clone)]
@@ -60,10 +69,7 @@ impl CheckAfterBody {
     }
 
     pub(crate) async fn run(self, state: &GatewayState) -> Result<(), AuthError> {
-        if let Holder::ActsBy(owner) | Holder::Backend(owner) = &self.identity.holder {
-            let key = Identity { user: owner.clone(), ..(*self.identity).clone() };
-            state.revocations().check(&key, Decides::Gateway).await?;
-        }
+        check_key(state, &self.identity).await?;
         if self.decides == Decides::Gateway {
             state.revocations().check(&self.identity, Decides::Gateway).await?;
         }

@@ -177,8 +177,6 @@ pub async fn decide(actor: Actor<'_>, thread: ThreadId, user: UserId, approve: b
     actor.refuse_guest().await?;
     if approve {
         actor.permit(Permission::Invite).await?;
-    }
-    if approve {
         // The user asked to join, so the user's settings about who may add them do not apply.
         let query = ThreadCapacityQuery { users: vec![user.clone()], thread, creates: false, pair: false };
         let capacity = actor.router.ask_at(Slot::of_user(&user), query, actor.deadline).await?;

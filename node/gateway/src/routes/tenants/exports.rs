@@ -2,10 +2,12 @@
 //!
 //! Owns: the records of `tenant.jsonl`, which are those of Stream's import format, and the paths of the files.
 //! Must not know: how an import reads them.
-//! Invariants: everything is read as the tenant's backend. Memory holds one page, and an entry for each file.
+//! Invariants: everything is read as the tenant's backend, and a download ends when its key is revoked. Memory holds one page, and
+//! an entry for each file.
 
 use super::BACKEND_WRITE;
 use crate::GatewayState;
+use crate::middleware::authority::check_key;
 use crate::parse::extract::{Caller, Params};
 use crate::routes::integrations::tasks::{CallbackUrl, accepted, callback_url};
 use crate::routes::operation::{Operation, Verb, located, parameter};
@@ -76,6 +78,12 @@ pub(crate) fn download(state: GatewayState, who: Arc<Identity>, id: TaskId) -> R
     stream::download(background, stream::ZIP, &format!("tenant-{id}.zip"), move |out| async move {
         Box::pin(write(out, &state, &who)).await
     })
+}
+
+/// Aborts a backend's download if its key has been revoked.
+pub(crate) async fn check_backend(state: &GatewayState, who: &Identity) -> Result<(), Broken> {
+    let ended = |_| Broken::Refused(Refusal::new(E::Forbidden, "the API key was revoked or cannot be checked"));
+    check_key(state, who).await.map_err(ended)
 }
 
 fn internal(error: impl Display) -> Broken {
@@ -209,6 +217,7 @@ struct Records<'a> {
 
 impl Records<'_> {
     async fn put(&mut self, kind: &str, item: &Value) -> Result<(), Broken> {
+        check_backend(self.state, self.who).await?;
         let line = format!("{{\"type\":\"{kind}\",\"item\":{item}}}\n");
         let produced = self.entry.append(line.as_bytes()).map_err(internal)?;
         self.out.put(&produced).await
@@ -311,6 +320,7 @@ async fn copy(
     let path = path_of(file);
     let mut entry = zip.entry(&path, false).map_err(internal)?;
     while let Some(block) = blocks.next().await {
+        check_backend(state, who).await?;
         let produced = entry.append(&block.map_err(internal)?).map_err(internal)?;
         out.put(&produced).await?;
     }

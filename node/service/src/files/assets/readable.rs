@@ -50,9 +50,7 @@ async fn is_available(actor: Actor<'_>, kept: &KeptAsset, threads: Vec<ThreadId>
 
 /// The query needs no membership, because a file's owner keeps access to it after leaving the thread.
 async fn if_readable(actor: Actor<'_>, thread: ThreadId) -> Result<Option<ThreadId>, Refusal> {
-    // Naming the actor makes the shard hide a thread of another tenant.
-    let members = Some(vec![actor.identity.user.clone()]);
-    let query = ExportedThreadQuery { thread, from: None, to: None, members, viewer: None };
+    let query = ExportedThreadQuery { thread, from: None, to: None, members: None, viewer: actor.tenant_viewer() };
     match actor.router.ask(query, actor.deadline).await {
         Ok(found) => Ok(found.is_readable.then_some(thread)),
         Err(refusal) if refusal.code == ErrorCode::NotFound => Ok(None),

@@ -1,10 +1,11 @@
 //! The zip archive of a compliance export, written while the client reads it.
 //!
-//! Owns: the checksum of each entry, and checking during the download that the caller is still an admin.
+//! Owns: the checksum of each entry, and checking during the download that the caller is still an admin or a backend.
 //! Must not know: what the entries contain.
 //! Invariants: no bytes are sent on a check that is older than [`CHECK_EVERY`].
 
 use super::content::Source;
+use crate::routes::tenants::exports::check_backend;
 use crate::routes::users::exports::stream::{Broken, Download};
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -47,8 +48,12 @@ impl Guarded<'_> {
     async fn put(&mut self, bytes: &[u8]) -> Result<(), Broken> {
         if self.checked_at.elapsed() >= CHECK_EVERY {
             let Source { state, who, .. } = self.source;
-            let accounts = state.accounts().map_err(|_| internal("accounts are disabled"))?;
-            accounts.require_admin(&who.user).await?;
+            if who.user.is_backend() {
+                check_backend(state, who).await?;
+            } else {
+                let accounts = state.accounts().map_err(|_| internal("accounts are disabled"))?;
+                accounts.require_admin(&who.user).await?;
+            }
             if !state.bearers().believes(who.signed_by)
                 || state.revocations().check(who, Decides::Gateway).await.is_err()
             {
