@@ -26,7 +26,7 @@ use messenger_proto::{
 };
 
 /// The jobs that operators need in order to inspect the data and to repeat revocations. A new kind waits unless it is listed here.
-const NOT_POSTPONED: [JobKind; 19] = [
+const NOT_POSTPONED: [JobKind; 20] = [
     api_key::END_API_KEY,
     app::END_APP_GRANTS,
     asset::PROCESS_ASSET,
@@ -43,6 +43,7 @@ const NOT_POSTPONED: [JobKind; 19] = [
     messenger_proto::provider_sessions::EXPIRE_SESSIONS,
     messenger_proto::scrub::SCRUB,
     task::COMPLIANCE_EXPORT,
+    task::TENANT_EXPORT,
     task::THREAD_EXPORT,
     task::USER_BATCH,
     webhook::WEBHOOK_SYNC,

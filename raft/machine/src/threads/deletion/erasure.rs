@@ -3,7 +3,7 @@
 //! Owns: what is erased, in which order, and the size of a batch.
 //! Must not know: whether the erasure is due or a legal hold applies.
 //! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
-//! the thread has only numbers, times and the ids of its former members and authors.
+//! the thread has only numbers, times, the emoji of reaction events, and the ids and settings of its former members and authors.
 
 use crate::channels::directory;
 use crate::channels::rows::channel_name::ChannelNameKey;
@@ -22,6 +22,8 @@ use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::ban_count::BanCountKey;
 use crate::threads::rows::deleted_member::DeletedMemberKey;
 use crate::threads::rows::head::{Deletion, HeadKey, HeadRow};
+use crate::threads::rows::membership_entry::MembershipEntryKey;
+use crate::threads::rows::membership_usage::MembershipUsageKey;
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::threads::rows::thread_invites::ThreadInvitesKey;
 use crate::threads::rows::thread_policy::ThreadPolicyKey;
@@ -47,6 +49,8 @@ fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
         of::<ThreadViewKey>(thread),
         of::<ThreadInvitesKey>(thread),
         of::<IncomingWebhooksKey>(thread),
+        of::<MembershipEntryKey>(thread),
+        of::<MembershipUsageKey>(thread),
     ]
 }
 

@@ -239,7 +239,8 @@ impl Lookup for ThreadDeletionQuery {
         let thread = self.thread;
         let Some(head) = rows::get(tables, &HeadKey { thread })? else { return missing() };
         let is_pair = rows::expect(tables, &ThreadKey { thread })?.kind == ThreadKind::OneToOne;
-        let pair = if is_pair && head.deletion.is_some() { membership::members(tables, thread)? } else { Vec::new() };
+        // The thread can be deleted and become due before the caller's next command, which must then name its held members.
+        let pair = if is_pair { membership::members(tables, thread)? } else { Vec::new() };
         Ok(ThreadDeletionState {
             pair: pair.into_iter().map(|(user, _)| user).collect(),
             is_erased: head.deletion.is_some_and(|deletion| deletion.is_erased),
