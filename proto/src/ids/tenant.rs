@@ -7,7 +7,9 @@
 //! Must not know: how a request names its tenant.
 //! Invariants: no id that a client can send contains `:` or `!`, so a client can name neither another tenant's user nor a backend.
 
-use super::{InvalidId, LocalUserId, NameText, TenantId, UserId, is_name};
+use super::name_text::NameText;
+use super::names::is_name;
+use super::{InvalidId, LocalUserId, TenantId, UserId};
 
 const SEPARATOR: char = ':';
 const BACKEND: char = '!';

@@ -14,7 +14,7 @@ crate::wire_code! {
         2 => Collaborator = "collaborator",
         /// Can start one-to-one chats with the members of their threads.
         3 => Contact = "contact",
-        /// Can only take part in the threads to which they were added.
+        /// Can only take part in the threads to which they were added or invited.
         4 => Participant = "participant",
     }
 }
@@ -24,6 +24,8 @@ crate::wire_code! {
 pub enum Permission {
     /// See users with whom one shares no thread.
     FindPeople,
+    /// List, read and join public channels, whose members would then be visible.
+    FindChannels,
     /// Create one-to-one threads.
     StartChats,
     /// Create private channels.
@@ -61,6 +63,7 @@ impl Permission {
     pub fn action(self) -> &'static str {
         match self {
             Self::FindPeople => "find people",
+            Self::FindChannels => "find or join channels",
             Self::StartChats => "start chats",
             Self::CreateChannels => "create channels",
             Self::PublishChannels => "publish channels",

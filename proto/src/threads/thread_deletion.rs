@@ -45,7 +45,7 @@ crate::wire_struct! {
 crate::wire_struct! {
     /// The response to [`ThreadDeletionQuery`].
     pub struct ThreadDeletionState {
-        /// The former members of a deleted one-to-one thread.
+        /// The two users of a one-to-one thread, even if its deletion has removed them.
         1 => pair: Vec<UserId>,
         2 => is_erased: bool,
         /// The thread is under a legal hold, as far as its shard knows.

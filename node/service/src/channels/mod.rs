@@ -20,6 +20,7 @@ use messenger_proto::channel::{
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::model::{Role, Thread};
+use messenger_proto::user_roles::Permission;
 
 /// The channels to list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +50,7 @@ pub fn words(text: &str) -> Vec<String> {
 /// A shard's refusal.
 pub async fn list(actor: Actor<'_>, listing: Listing) -> Result<(Vec<ChannelEntry>, Option<ChannelPlace>), Refusal> {
     actor.refuse_guest().await?;
+    actor.permit(Permission::FindChannels).await?;
     let Listing { words, private_too, archived_too, after, limit } = listing;
     let viewer = actor.identity.user.clone();
     let mut query = ChannelsQuery { viewer, visibility: ChannelVisibility::Public, words, archived_too, after, limit };
@@ -75,13 +77,13 @@ fn merge(parts: Vec<ChannelsAnswer>, limit: usize) -> (Vec<ChannelEntry>, Option
     (found.into_iter().map(|channel| channel.entry).collect(), next)
 }
 
-/// Returns a channel that is public or has the actor as a member, with up to `limit` of its newest messages. A guest must be a
-/// member.
+/// Returns a channel that is public or has the actor as a member, with up to `limit` of its newest messages. A guest or a
+/// restricted user must be a member.
 ///
 /// # Errors
 /// A shard's refusal.
 pub async fn preview(actor: Actor<'_>, thread: ThreadId, limit: u32) -> Result<ChannelPreview, Refusal> {
-    if actor.is_guest().await? {
+    if actor.sees_only_members().await? {
         threads::one(actor, thread).await?;
     }
     let blocked = if limit == 0 { Vec::new() } else { users::blocks(actor).await? };
@@ -95,6 +97,7 @@ pub async fn preview(actor: Actor<'_>, thread: ThreadId, limit: u32) -> Result<C
 /// [`ErrorCode::Conflict`] if the actor is in too many threads; a shard's refusal.
 pub async fn join(actor: Actor<'_>, thread: ThreadId, as_server_admin: bool) -> Result<Thread, Refusal> {
     actor.refuse_guest().await?;
+    actor.permit(Permission::FindChannels).await?;
     let access = Some(threads::prepare_join(actor, thread).await?);
     let basis = if as_server_admin { JoinBasis::ServerAdmin } else { JoinBasis::Public };
     let reply = actor.do_once(JoinChannel { thread, user: actor.identity.user.clone(), basis, access }).await?;
@@ -112,8 +115,8 @@ pub async fn update(
     as_server_admin: bool,
 ) -> Result<ChannelEntry, Refusal> {
     actor.refuse_guest().await?;
-    if change.visibility == Some(messenger_proto::channel::ChannelVisibility::Public) {
-        actor.permit(messenger_proto::user_roles::Permission::PublishChannels).await?;
+    if change.visibility == Some(ChannelVisibility::Public) {
+        actor.permit(Permission::PublishChannels).await?;
     }
     if as_server_admin && change.is_default == Some(true) {
         check_default_limit(actor, thread).await?;

@@ -85,7 +85,7 @@ async fn search_with(actor: Actor<'_>, search: &Search, public: Option<&PublicAc
 
 /// Only a full member on their own device searches channels without joining them. A key or an app has to join, which members see.
 async fn public_access(actor: Actor<'_>) -> Result<Option<PublicAccess>, Refusal> {
-    if actor.identity.holder != Holder::Device || actor.is_guest().await? {
+    if actor.identity.holder != Holder::Device || actor.sees_only_members().await? {
         return Ok(None);
     }
     Ok(Some(PublicAccess { blocked: users::blocks(actor).await? }))

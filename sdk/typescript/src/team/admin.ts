@@ -6,7 +6,7 @@ import { call, pageOf, route } from "./json-calls.js";
 export type { ReportContext };
 
 export type ServerRole = "user" | "moderator" | "admin";
-export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim" | "backend";
+export type GrantedScope = "chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim";
 /** A system that provisions accounts. */
 export type DirectorySource = "scim" | "ldap" | "saml";
 

@@ -16,7 +16,7 @@ import { ListEnd, usePaged } from "../team/loading";
 import { ActiveIntegrations, refreshIntegrations } from "./integrations";
 import { act, admin, dateOf, DAY, loadNames, Secret, Select } from "./parts";
 
-const SCOPES: GrantedScope[] = ["chat.read", "chat.write", "webhooks", "moderation", "system", "backend"];
+const SCOPES: GrantedScope[] = ["chat.read", "chat.write", "webhooks", "moderation", "system"];
 /** 0 means that the key does not expire. */
 const LIFETIMES = [0, 30 * DAY, 90 * DAY, 365 * DAY];
 
