@@ -37,7 +37,7 @@ async fn a_role_from_a_claim_or_from_the_backend_restricts_a_user() {
     }
     let unrestricted = json!([200, 201, 201, 201, 201, 200, 201]);
     for (role, expected, found) in [
-        ("member", unrestricted.clone(), json!(["mate", "stranger"])),
+        ("member", unrestricted, json!(["mate", "stranger"])),
         ("collaborator", json!([200, 201, 201, 201, 403, 200, 201]), json!(["mate", "stranger"])),
         ("contact", json!([404, 201, 403, 403, 403, 403, 403]), json!(["mate"])),
         ("participant", json!([404, 403, 403, 403, 403, 403, 403]), json!(["mate"])),
@@ -68,7 +68,9 @@ async fn a_role_from_a_claim_or_from_the_backend_restricts_a_user() {
     }
     checks.status(&tenant.backend.send("PATCH /v1/backend/users/sam", &json!({"role": "participant"})).await, 200);
     let acting = tenant.backend.with("messenger-user", "sam");
-    checks.equal("the backend's attempts at ", &attempts(&tenant, "sam", &acting, &checks).await, &unrestricted);
+    // No key that acts for a user may create an invite link, which would outlive the key.
+    let expected = json!([200, 201, 201, 201, 201, 200, 403]);
+    checks.equal("the backend's attempts at ", &attempts(&tenant, "sam", &acting, &checks).await, &expected);
     checks.finish();
 }
 

@@ -65,7 +65,7 @@ impl FromRequestParts<GatewayState> for Authorized {
     type Rejection = ApiError;
     async fn from_request_parts(parts: &mut Parts, _: &GatewayState) -> Result<Self, ApiError> {
         let missing = || ApiError::internal("operation requires a token but has no authentication");
-        parts.extensions.remove().ok_or_else(missing)
+        parts.extensions.get().cloned().ok_or_else(missing)
     }
 }
 

@@ -38,7 +38,7 @@ async fn a_preflight_is_told_what_the_api_takes() {
         let told = preflight(&world, THREAD, ORIGIN).await.expect_empty(204);
         assert_eq!(told.header("access-control-allow-origin"), Some(ORIGIN));
         assert_eq!(told.header("access-control-allow-methods"), Some(METHODS));
-        assert_eq!(told.header("allow"), Some("GET, HEAD, PATCH, OPTIONS"));
+        assert_eq!(told.header("allow"), Some("GET, HEAD, PATCH, DELETE, OPTIONS"));
         let allowed = told.header("access-control-allow-headers").unwrap();
         for name in ["Authorization", "Content-Type", "Idempotency-Key", "If-Match", "If-None-Match"] {
             assert!(allowed.split(", ").any(|allowed| allowed == name), "{name} in {allowed}");

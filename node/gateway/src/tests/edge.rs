@@ -118,7 +118,7 @@ async fn what_is_not_there_is_404_and_what_is_not_done_405() {
     }
     let rows = [
         ("/v1/threads", "GET, HEAD, POST, OPTIONS"),
-        (UNKNOWN, "GET, HEAD, PATCH, OPTIONS"),
+        (UNKNOWN, "GET, HEAD, PATCH, DELETE, OPTIONS"),
         (&format!("{UNKNOWN}/participants"), "GET, HEAD, POST, OPTIONS"),
         (&format!("{UNKNOWN}/participants/bob"), "PATCH, DELETE, OPTIONS"),
         (&format!("{UNKNOWN}/messages"), "GET, HEAD, POST, OPTIONS"),

@@ -95,12 +95,15 @@ pub(crate) async fn add(
     let users = without_repeats(&named, None);
     let thread = (thread, history.unwrap_or_default());
     let policy = (state.asks_consent(), state.has_accounts());
-    let Replied { replayed: was_replayed, body: thread } =
-        threads::add_participants(state.actor(&actor), policy, key.as_ref(), thread, &named, users).await?;
+    let added = threads::add_participants(state.actor(&actor), policy, key.as_ref(), thread, &named, users);
     // Handing conversations over is the ordinary work of a backend or a service account. If the query fails, the request counts.
-    if actor.scopes.contains(Scope::Backend)
-        || service_accounts::is_service(state.router(), &actor.user, state.deadline()).await.unwrap_or_default()
-    {
+    let is_exempt = async {
+        actor.scopes.contains(Scope::Backend)
+            || service_accounts::is_service(state.router(), &actor.user, state.deadline()).await.unwrap_or_default()
+    };
+    let (added, is_exempt) = tokio::join!(added, is_exempt);
+    let Replied { replayed: was_replayed, body: thread } = added?;
+    if is_exempt {
         state.rates().refund(Class::Threads, &actor, address);
     }
     Ok(replayed(answer_done(&state, StatusCode::OK, &thread)?, was_replayed))

@@ -99,6 +99,8 @@ families! {
     retained_thread: RetainedThreadKey,
     // Its assets go with the last messages that name them, and groups that show them.
     asset_room: AssetRoomKey,
+    // The erasure of the tenant deletes it, once the user's files are gone.
+    tenant_user: TenantUserKey,
 }
 
 /// Where older versions of a user's rows may be on disk, in its own shard and in those of its threads.
