@@ -831,11 +831,14 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Retrieve the cluster's retention */
+        /**
+         * Retrieve the cluster's retention
+         * @description For a backend key in a tenant, returns that tenant's maximum age instead.
+         */
         get: operations["getClusterRetention"];
         /**
          * Set the cluster's retention
-         * @description Older messages, including existing ones, are erased permanently with their files in every thread that is not under a legal hold. A first or shorter age is pending first, for a day by default. To cancel it, set the active age again.
+         * @description Older messages, including existing ones, are erased permanently with their files in every thread that is not under a legal hold. A first or shorter age is pending first, for a day by default. To cancel it, set the active age again. A backend key must act in a tenant, and sets that tenant's maximum age instead.
          */
         put: operations["setClusterRetention"];
         post?: never;
@@ -854,7 +857,7 @@ export interface paths {
         };
         /**
          * Preview the cluster's retention
-         * @description Counts the messages that a maximum age would erase, without changing anything. Threads under a legal hold are not counted.
+         * @description Counts the messages that a maximum age would erase, without changing anything. Threads under a legal hold are not counted. A backend key must act in a tenant, and previews that tenant's maximum age instead.
          */
         get: operations["previewClusterRetention"];
         put?: never;
@@ -2013,7 +2016,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Erase a tenant */
+        /**
+         * Erase a tenant
+         * @description Creates a task that permanently deletes the tenant's users, threads, files, webhooks, settings and limits. Threads under a legal hold are hidden but kept, and the task's result lists them. A key that belongs to the tenant is deleted too, so it can receive the result only through `callback_url`.
+         */
         post: operations["eraseTenant"];
         delete?: never;
         options?: never;
@@ -2030,7 +2036,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Export a tenant */
+        /**
+         * Export a tenant
+         * @description Creates a task whose `url` returns a zip archive with the tenant's users, server-readable threads, members, messages, reactions, metadata and files, as they are at the time of the download. `POST /v1/imports` reads the archive in another cluster. End-to-end encrypted threads and disappearing messages are not included.
+         */
         post: operations["exportTenant"];
         delete?: never;
         options?: never;
@@ -2052,7 +2061,10 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        /** Change a tenant's limits */
+        /**
+         * Change a tenant's limits
+         * @description Requires a key for all tenants. Omitted fields are unchanged, and null removes a limit. A lower limit deletes nothing.
+         */
         patch: operations["updateTenantLimits"];
         trace?: never;
     };
@@ -2063,7 +2075,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the tenants */
+        /**
+         * List the tenants
+         * @description Returns the tenants that have a user, a thread, a file or a limit, in order of id. Requires a key for all tenants.
+         */
         get: operations["listTenants"];
         put?: never;
         post?: never;
@@ -2080,7 +2095,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the threads of a tenant */
+        /**
+         * List the threads of a tenant
+         * @description Includes every thread that has not been deleted, whoever created it. All filters must match.
+         */
         get: operations["listBackendThreads"];
         put?: never;
         post?: never;
@@ -2097,9 +2115,15 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a thread by your own id */
+        /**
+         * Get a thread by your own id
+         * @description Use its `id` with the other routes of threads and messages.
+         */
         get: operations["getBackendThread"];
-        /** Create a thread under your own id */
+        /**
+         * Create a thread under your own id
+         * @description If the tenant already has a thread with this id, it is returned unchanged. The participants' privacy settings do not apply, and the thread is never a message request. No participant inherits its admin role.
+         */
         put: operations["createBackendThread"];
         post?: never;
         delete?: never;
@@ -2115,7 +2139,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a tenant's usage */
+        /**
+         * Get a tenant's usage
+         * @description Counts what the tenant stores now. The time that this takes grows with the number of users and threads.
+         */
         get: operations["getTenantUsage"];
         put?: never;
         post?: never;
@@ -2132,15 +2159,24 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a user with the role and the ban */
+        /**
+         * Get a user with the role and the ban
+         * @description A user exists from the first request of one of the user's tokens, or from the backend's first change.
+         */
         get: operations["getBackendUser"];
         put?: never;
         post?: never;
-        /** Delete a user */
+        /**
+         * Delete a user
+         * @description Deletion is permanent, and the id can never be used again in the tenant. The user's tokens are rejected at once, and the user is then removed from all threads.
+         */
         delete: operations["deleteBackendUser"];
         options?: never;
         head?: never;
-        /** Create or change a user */
+        /**
+         * Create or change a user
+         * @description Omitted fields are unchanged, and null removes a value. A user with a built-in account cannot be changed.
+         */
         patch: operations["upsertBackendUser"];
         trace?: never;
     };
@@ -2152,10 +2188,16 @@ export interface paths {
             cookie?: never;
         };
         get?: never;
-        /** Ban a user */
+        /**
+         * Ban a user
+         * @description The user's tokens are rejected with `suspended`, and the user's connections close. The user keeps all memberships and messages.
+         */
         put: operations["banBackendUser"];
         post?: never;
-        /** Lift a user's ban */
+        /**
+         * Lift a user's ban
+         * @description Tokens that have not expired are accepted again.
+         */
         delete: operations["unbanBackendUser"];
         options?: never;
         head?: never;
@@ -2188,7 +2230,7 @@ export interface paths {
         };
         /**
          * List and search public channels
-         * @description Channels are sorted by title. To create one, use `POST /v1/threads` with the type `CHANNEL`.
+         * @description Channels are sorted by title. To create one, use `POST /v1/threads` with the type `CHANNEL`. A backend key also receives the private channels.
          */
         get: operations["listChannels"];
         put?: never;
@@ -2270,7 +2312,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the threads that you can restore */
+        /**
+         * List the threads that you can restore
+         * @description The order is arbitrary but stable.
+         */
         get: operations["listDeletedThreads"];
         put?: never;
         post?: never;
@@ -2386,7 +2431,7 @@ export interface paths {
         };
         /**
          * Download a data export
-         * @description Returns one JSON object per line (`application/x-ndjson`). Each object has a single field that names its type: `export`, `user`, `account`, `session`, `device`, `settings`, `notification_preferences`, `block`, `user_group`, `sidebar_section`, `saved_message`, `reminder`, `scheduled_message`, `api_key`, `thread`, `person` or `message`, with fields as in the corresponding routes. Each thread is followed by the names of its participants and by its messages, oldest first. Encrypted content is exported as stored; other messages have a readable `text` field. The last line is an `end` object. If it is missing, the download was interrupted and can be retried. The export of a thread has only `export`, `thread`, `person`, `message` and `end` lines, or is an HTML page (`text/html`).
+         * @description Returns one JSON object per line (`application/x-ndjson`). Each object has a single field that names its type: `export`, `user`, `account`, `session`, `device`, `settings`, `notification_preferences`, `block`, `user_group`, `sidebar_section`, `saved_message`, `reminder`, `scheduled_message`, `api_key`, `thread`, `person` or `message`, with fields as in the corresponding routes. Each thread is followed by the names of its participants and by its messages, oldest first. Encrypted content is exported as stored; other messages have a readable `text` field. The last line is an `end` object. If it is missing, the download was interrupted and can be retried. The export of a thread has only `export`, `thread`, `person`, `message` and `end` lines, or is an HTML page (`text/html`). The export of a tenant is a zip archive.
          */
         get: operations["downloadExport"];
         put?: never;
@@ -2431,8 +2476,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Import a Slack or Mattermost export
-         * @description Requires the admin role. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into channels and other server-readable threads, with their authors, times, replies, mentions, pins, reactions and files, and keeps custom properties as metadata. Imported messages are not sent to devices, notifications or webhooks, and importing the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that names the file and the line. If the import would give history to existing accounts by their addresses or usernames, or deactivate accounts that are in use, it stores nothing: the task fails with `conflict`, `result.proposals` has their number, and its output lists them for you to confirm.
+         * Import an export of Slack, Mattermost, Stream or a tenant
+         * @description Requires the admin role or a backend key. A backend can import only Stream's files and the exports of tenants, whose users keep their ids and get no accounts. Without `Messenger-Tenant`, a key for all tenants imports each team into the tenant of that name. Upload the archive to `/v1/media` or `/v1/assets` first. The task imports its conversations into channels and other server-readable threads, with their authors, times, replies, mentions, pins, reactions and files, and keeps custom properties as metadata. Imported messages are not sent to devices, notifications or webhooks, and importing the same archive again creates nothing twice. The task's `result` has the counts, and lists the guests and what was skipped or changed. A damaged archive fails the task before anything is stored, with an error that names the file and the line. If the import would give history to existing accounts by their addresses or usernames, or deactivate accounts that are in use, it stores nothing: the task fails with `conflict`, `result.proposals` has their number, and its output lists them for you to confirm.
          */
         post: operations["beginImport"];
         delete?: never;
@@ -3333,7 +3378,10 @@ export interface paths {
         get: operations["getThread"];
         put?: never;
         post?: never;
-        /** Delete a thread */
+        /**
+         * Delete a thread
+         * @description Hides the thread at once, and removes all participants. It can be restored for a day, and is then erased unless a legal hold applies. Server admins and backend keys can delete any thread. The admins of a group or channel can delete it unless it is a default channel or the backend created it. Repeating the request returns 204.
+         */
         delete: operations["deleteThread"];
         options?: never;
         head?: never;
@@ -4032,7 +4080,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Restore a deleted thread */
+        /**
+         * Restore a deleted thread
+         * @description The participants return with their roles and history. Server admins, backend keys and the user who deleted the thread can restore it until its erasure starts.
+         */
         post: operations["restoreThread"];
         delete?: never;
         options?: never;
@@ -5091,13 +5142,13 @@ export interface paths {
         };
         /**
          * List webhooks
-         * @description Admins get all webhooks of the cluster. Other callers get their own.
+         * @description Admins get the webhooks outside tenants, and a backend key those of its tenant. Other callers get their own.
          */
         get: operations["listWebhooks"];
         put?: never;
         /**
          * Create a webhook
-         * @description Requires an admin's token with both chat scopes, or an API key with the `webhooks` scope. The response contains the signing secret, which cannot be retrieved later.
+         * @description Requires an admin's token with both chat scopes, or an API key with the `webhooks` or `backend` scope. The response contains the signing secret, which cannot be retrieved later.
          */
         post: operations["createWebhook"];
         delete?: never;
@@ -5796,8 +5847,51 @@ export interface components {
         /** @description The kind of an author. */
         AuthorType: "user" | "system" | "incoming_webhook";
         /** @description A thread, as the backend sees it. */
-        BackendThread: components["schemas"]["Thread"] & {
+        BackendThread: {
+            channel?: components["schemas"]["ChannelSettings"];
+            created_at: components["schemas"]["Time"];
+            created_by: components["schemas"]["UserId"];
+            description: string | null;
+            /**
+             * @description `e2e`: only the participants' devices can read the messages. `server`: the server can read and search them.
+             * @enum {string}
+             */
+            encryption: "e2e" | "server";
             external_id: string | null;
+            id: components["schemas"]["ThreadId"];
+            last_msg_id: components["schemas"]["MessageId"] | null;
+            /**
+             * Format: int64
+             * @description The sequence number of the latest event in the thread.
+             */
+            last_seq: number;
+            /**
+             * Format: int32
+             * @description The age at which messages are erased, if one is set for this thread. The cluster may have a lower one.
+             */
+            max_age_seconds?: number;
+            /** @description Your personal settings for the thread. */
+            me: components["schemas"]["OwnThreadSettings"];
+            /**
+             * Format: int32
+             * @description The number of participants of a channel. Absent for other threads.
+             */
+            member_count?: number;
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
+            /** @description For a channel, only you and up to 20 admins. List its participants to get all of them. */
+            participants: components["schemas"]["Participant"][];
+            picture: string | null;
+            /** @description Absent in a one-to-one thread. */
+            rules?: components["schemas"]["ThreadRules"];
+            /** @description Reserved. Currently empty. */
+            settings: Record<string, never>;
+            title: string | null;
+            /** @enum {string} */
+            type: "1_TO_1" | "GROUP" | "CHANNEL";
+            updated_at: components["schemas"]["Time"];
         };
         /** @description A page of a tenant's threads. */
         BackendThreadPage: {
@@ -5805,11 +5899,42 @@ export interface components {
             threads: components["schemas"]["BackendThread"][];
         };
         /** @description A user, as the backend sees it. */
-        BackendUser: components["schemas"]["User"] & {
+        BackendUser: {
+            /** @description Whether the user's tokens are rejected. */
             banned: boolean;
+            /** @description Present and true if the user was created as a bot. */
+            bot?: boolean;
+            /** @description Whether the user was deleted. If so, all other profile fields are null, and the user's messages are anonymous. */
+            deleted: boolean;
+            display_name: string | null;
+            first_name: string | null;
+            /** @description Present and true while the user is deactivated, and so cannot sign in. */
+            is_deactivated?: boolean;
+            /** @description Present and true if the user is a guest. */
+            is_guest?: boolean;
+            /** @description Present and true if an admin has designated the user as a service account. */
+            is_service?: boolean;
+            /** @description Visible only to users who can see this user's presence. */
+            last_active_at: components["schemas"]["Time"] | null;
+            last_name: string | null;
+            /** @description The fields that only the backend can change. */
             locked_fields: ("display_name" | "first_name" | "last_name" | "picture" | "status" | "metadata")[];
+            /** @description The fields that a directory or the application's backend manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any. */
+            managed_fields?: string[];
+            /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
+            metadata?: {
+                [key: string]: unknown;
+            };
+            picture: string | null;
             /** @enum {string} */
             role: "member" | "collaborator" | "contact" | "participant";
+            /** @description An emoji, or a name such as `:palm_tree:`. Absent if it is not set. */
+            status_emoji?: string;
+            /** @description When the status message and emoji expire. No frame is sent at that time. Absent if they do not expire. */
+            status_expires_at?: components["schemas"]["Time"];
+            status_message: string | null;
+            user_id: components["schemas"]["UserId"];
+            username: string | null;
         };
         /** @description Changes to a user. Omitted fields are unchanged. */
         BackendUserChange: {
@@ -6326,7 +6451,7 @@ export interface components {
              */
             max_pins: number;
         };
-        /** @description The maximum age of all messages in the cluster, or null. */
+        /** @description The maximum age of all messages in the cluster or in the tenant, or null. */
         ClusterRetention: {
             max_age_seconds: number | null;
             pending?: components["schemas"]["PendingRetention"];
@@ -6545,7 +6670,7 @@ export interface components {
             /** @description The path of the image. It changes when the image is replaced. */
             url: string;
         };
-        /** @description The custom emoji of the cluster. */
+        /** @description The custom emoji of the cluster or, in a tenant, of that tenant. */
         CustomEmojiList: {
             emoji: components["schemas"]["CustomEmoji"][];
         };
@@ -6592,6 +6717,7 @@ export interface components {
         DeletedThread: {
             deleted_at: components["schemas"]["Time"];
             deleted_by: components["schemas"]["UserId"];
+            /** @description When the erasure starts. If this time has passed, a legal hold may be delaying it. */
             erase_at: components["schemas"]["Time"];
             id: components["schemas"]["ThreadId"];
             title: string | null;
@@ -6971,7 +7097,7 @@ export interface components {
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
-            /** @description The fields that a directory manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any. */
+            /** @description The fields that a directory or the application's backend manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any. */
             managed_fields?: string[];
             /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
             metadata?: {
@@ -6979,6 +7105,11 @@ export interface components {
             };
             mutual_contacts: number | null;
             picture: string | null;
+            /**
+             * @description The role that restricts what the user can do. `GET /v1/users/me` returns it unless it is `member`.
+             * @enum {string}
+             */
+            role?: "member" | "collaborator" | "contact" | "participant";
             /** @description An emoji, or a name such as `:palm_tree:`. Absent if it is not set. */
             status_emoji?: string;
             /** @description When the status message and emoji expire. No frame is sent at that time. Absent if they do not expire. */
@@ -8155,7 +8286,7 @@ export interface components {
             expires_in_seconds?: number | null;
             name?: string | null;
             /** @description `scim` cannot be combined with another scope. */
-            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim" | "backend")[];
+            scopes: ("chat.read" | "chat.write" | "webhooks" | "moderation" | "system" | "scim")[];
             /** @description The owner. */
             user_id: components["schemas"]["UserId"];
         };
@@ -8254,13 +8385,14 @@ export interface components {
         };
         /** @description An import. */
         NewImport: {
-            /** @description The archive that you uploaded: a zip file, or Mattermost's JSONL file. It is deleted when the import succeeds. */
+            /** @description The archive that you uploaded: a zip file, or a JSON file of Mattermost or Stream. It is deleted when the import succeeds. */
             asset_id: string;
             callback_url?: string | null;
             download_files?: boolean | null;
             match_usernames?: boolean | null;
             profile_properties?: boolean | null;
             source?: string | null;
+            team?: string | null;
             user_map_asset_id?: string | null;
             users?: components["schemas"]["ImportedUser"][] | null;
         };
@@ -8370,7 +8502,6 @@ export interface components {
         };
         /** @description The users to add. */
         NewParticipants: {
-            /** @description Lets the new participants of a server-readable group read its earlier messages. */
             history?: boolean | null;
             user_ids: components["schemas"]["UserId"][];
         };
@@ -8475,6 +8606,7 @@ export interface components {
         /** @description A request to erase a tenant. */
         NewTenantErasure: {
             callback_url?: string | null;
+            /** @description The id of the request's tenant, as a confirmation. */
             tenant: components["schemas"]["TenantId"];
         };
         /** @description The thread to create. */
@@ -8526,11 +8658,12 @@ export interface components {
         };
         /** @description A new webhook. */
         NewWebhook: {
+            all_tenants?: boolean | null;
             all_threads?: boolean | null;
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             /** @description `*` selects every type that the webhook may receive, except receipts. */
-            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created")[];
+            events: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created" | "thread.deleted" | "thread.restored")[];
             listener?: boolean | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -9973,7 +10106,7 @@ export interface components {
             /** @description When the task is deleted. */
             expires_at: components["schemas"]["Time"];
             id: components["schemas"]["TaskId"];
-            /** @description `export`, `thread_export`, `user_batch`, `import` or `compliance_export`. */
+            /** @description `export`, `thread_export`, `tenant_export`, `user_batch`, `import`, `compliance_export` or `tenant_erasure`. */
             kind: string;
             /** @description How much is done, and the total once it is known. The unit depends on the kind. */
             progress: {
@@ -10001,6 +10134,7 @@ export interface components {
         Tenant: {
             id: components["schemas"]["TenantId"];
         };
+        /** @description The application's own id of one of its customers. */
         TenantId: string;
         /** @description The limits of a tenant. */
         TenantLimits: {
@@ -10017,9 +10151,25 @@ export interface components {
         };
         /** @description What a tenant stores. */
         TenantUsage: {
+            /**
+             * Format: int64
+             * @description The events of those threads since their creation: messages, edits, deletions, reactions, and changes of the thread or its participants. Receipts do not count.
+             */
             events: number;
+            /**
+             * Format: int64
+             * @description The size of all files, including unfinished uploads. Each file counts as at least 4,096 bytes.
+             */
             file_bytes: number;
+            /**
+             * Format: int64
+             * @description The threads that are not deleted.
+             */
             threads: number;
+            /**
+             * Format: int64
+             * @description The users who have signed in or whom the backend has created, unless they are deleted.
+             */
             users: number;
         };
         /** @description A thread, as seen by a participant. */
@@ -10099,7 +10249,7 @@ export interface components {
             /** @enum {string} */
             type: "1_TO_1" | "GROUP" | "CHANNEL";
         };
-        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null). `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated` frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and `participant` (a new role). */
+        /** @description A thread changed. The other fields depend on `op`. `created` has `thread`. `participant_added` has `participant`; the added user also receives `thread`, as `GET` returns it. `participant_removed` has `user_id` and `promoted` (the user who became admin as a result, or null), and may have `thread_deleted`. `updated` has whichever of `title`, `description` and `picture` changed. `pinned` and `unpinned` have `message_id`. An `updated` frame may instead have one of `rules`, `max_age_seconds`, `metadata`, `ban`, `join_request`, `imported` and `participant` (a new role). */
         ThreadFrame: {
             at: components["schemas"]["Time"];
             ban?: components["schemas"]["BanChange"];
@@ -10141,7 +10291,7 @@ export interface components {
             /** @enum {string} */
             t: "thread";
             thread?: components["schemas"]["Thread"];
-            /** @description In `participant_removed`: the thread was deleted. */
+            /** @description Present and true in `participant_removed` if the user was removed because the thread was deleted. */
             thread_deleted?: boolean;
             thread_id: components["schemas"]["ThreadId"];
             title?: string | null;
@@ -10227,6 +10377,12 @@ export interface components {
             locked?: boolean;
             max_age_seconds: number | null;
             pending?: components["schemas"]["PendingRetention"];
+            /**
+             * Format: int32
+             * @description Present only if the thread's tenant has a maximum age.
+             */
+            tenant_max_age_seconds?: number;
+            tenant_pending?: components["schemas"]["PendingRetention"];
         };
         /** @description Who may do what in a group or channel. Admins may always do everything. */
         ThreadRules: {
@@ -10539,13 +10695,18 @@ export interface components {
             /** @description Visible only to users who can see this user's presence. */
             last_active_at: components["schemas"]["Time"] | null;
             last_name: string | null;
-            /** @description The fields that a directory manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any. */
+            /** @description The fields that a directory or the application's backend manages, which you cannot change. Only `GET /v1/users/me` returns it, and only if there are any. */
             managed_fields?: string[];
             /** @description Data that an application defines. It is not encrypted. Keys have 1 to 64 characters from `A-Z a-z 0-9 _ . -`, values are any JSON, and together they have up to 4096 bytes. */
             metadata?: {
                 [key: string]: unknown;
             };
             picture: string | null;
+            /**
+             * @description The role that restricts what the user can do. `GET /v1/users/me` returns it unless it is `member`.
+             * @enum {string}
+             */
+            role?: "member" | "collaborator" | "contact" | "participant";
             /** @description An emoji, or a name such as `:palm_tree:`. Absent if it is not set. */
             status_emoji?: string;
             /** @description When the status message and emoji expire. No frame is sent at that time. Absent if they do not expire. */
@@ -10753,6 +10914,7 @@ export interface components {
         };
         /** @description An endpoint that receives events. */
         Webhook: {
+            all_tenants?: boolean | null;
             /** @description Whether the webhook receives all threads and users, or only the threads that its owner is in. */
             all_threads: boolean;
             api_version: string;
@@ -10777,6 +10939,8 @@ export interface components {
             secret?: string | null;
             /** @description Present when the webhook is retrieved or listed, and when a replay is started. */
             status?: components["schemas"]["WebhookQueueStatus"] | null;
+            /** @description The tenant whose events the webhook receives. Absent outside tenants. */
+            tenant?: components["schemas"]["TenantId"] | null;
             url: string | null;
         };
         /** @description One request to the endpoint. */
@@ -10792,7 +10956,7 @@ export interface components {
             api_version?: ("2026-12-26" | "preview") | null;
             description?: string | null;
             enabled?: boolean | null;
-            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created")[] | null;
+            events?: ("*" | "message.*" | "reaction.*" | "thread.*" | "member.*" | "receipt.*" | "user.*" | "report.*" | "message.created" | "message.updated" | "message.deleted" | "message.pinned" | "message.unpinned" | "reaction.added" | "reaction.removed" | "thread.created" | "thread.updated" | "member.added" | "member.removed" | "receipt.delivered" | "receipt.read" | "command.invoked" | "user.created" | "user.updated" | "user.suspended" | "user.unsuspended" | "user.deleted" | "report.created" | "member.updated" | "member.banned" | "member.unbanned" | "member.requested" | "interaction.created" | "thread.deleted" | "thread.restored")[] | null;
             next_api_version?: ("2026-12-26" | "preview") | null;
             payload?: ("thin" | "fat") | null;
             url?: string | null;
@@ -14532,6 +14696,388 @@ export interface operations {
             };
         };
     };
+    eraseTenant: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Identifies the request for at least 24 hours. A retry with the same key and body returns the original response. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "tenant": "clinic"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewTenantErasure"];
+            };
+        };
+        responses: {
+            /** @description The erasure task. Poll it until it is ready. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Task"];
+                };
+            };
+        };
+    };
+    exportTenant: {
+        parameters: {
+            query?: {
+                /** @description The URL to notify when the task ends. */
+                callback_url?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The export task. Poll it until it is ready. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Task"];
+                };
+            };
+        };
+    };
+    getTenantLimits: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The limits. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantLimits"];
+                };
+            };
+        };
+    };
+    updateTenantLimits: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "storage_bytes": 1000000000
+                 *     }
+                 */
+                "application/json": components["schemas"]["TenantLimitsChange"];
+            };
+        };
+        responses: {
+            /** @description The limits. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantLimits"];
+                };
+            };
+        };
+    };
+    listTenants: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of tenants. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantPage"];
+                };
+            };
+        };
+    };
+    listBackendThreads: {
+        parameters: {
+            query?: {
+                /** @description Lists only threads whose `updated_at` is before this time. */
+                active_before?: components["schemas"]["Time"];
+                /** @description Lists only threads whose `updated_at` is this time or later. */
+                active_since?: components["schemas"]["Time"];
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description Lists only threads in which this user is a participant. */
+                member?: components["schemas"]["UserId"];
+                /** @description Lists only threads whose metadata has this key with the value `metadata_value`. */
+                metadata_key?: string;
+                /** @description Required with `metadata_key`. Matches an equal string, and a number or boolean that is written this way. */
+                metadata_value?: string;
+                /** @description `activity` lists the most recently active threads first. A thread that becomes active meanwhile can be missing from later pages, and the request fails with 409 if a shard has more than 10,000 threads to sort. By default, the order is arbitrary but stable. */
+                order?: "activity";
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+                /** @description Lists only threads of this type. */
+                type?: "1_TO_1" | "GROUP" | "CHANNEL";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of threads. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThreadPage"];
+                };
+            };
+        };
+    };
+    getBackendThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The application's own id of the thread. */
+                external_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The thread. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+        };
+    };
+    createBackendThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The application's own id of the thread. */
+                external_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "participants": [
+                 *         "bob",
+                 *         "carol"
+                 *       ],
+                 *       "title": "Visit 42",
+                 *       "type": "GROUP"
+                 *     }
+                 */
+                "application/json": components["schemas"]["NewBackendThread"];
+            };
+        };
+        responses: {
+            /** @description The thread that already has this id. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+            /** @description The new thread. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendThread"];
+                };
+            };
+        };
+    };
+    getTenantUsage: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The usage. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TenantUsage"];
+                };
+            };
+        };
+    };
+    getBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendUser"];
+                };
+            };
+        };
+    };
+    deleteBackendUser: {
+        parameters: {
+            query?: {
+                /** @description `erase` deletes the user's messages. By default they are kept, without the user's name. */
+                messages?: "keep" | "erase";
+            };
+            header?: never;
+            path: {
+                /** @description The user id. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    upsertBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "display_name": "Sam Lee",
+                 *       "locked_fields": [
+                 *         "display_name"
+                 *       ],
+                 *       "role": "participant"
+                 *     }
+                 */
+                "application/json": components["schemas"]["BackendUserChange"];
+            };
+        };
+        responses: {
+            /** @description The user. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BackendUser"];
+                };
+            };
+        };
+    };
+    banBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
+    unbanBackendUser: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The user id. */
+                user_id: components["schemas"]["UserId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     getCapabilities: {
         parameters: {
             query?: never;
@@ -14681,6 +15227,31 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ChannelPreview"];
+                };
+            };
+        };
+    };
+    listDeletedThreads: {
+        parameters: {
+            query?: {
+                /** @description The `next_cursor` value from the previous page. */
+                cursor?: string;
+                /** @description The maximum number of items in a page. A page may have fewer items, or none, without being the last. The last page has a null `next_cursor`. */
+                page_size?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of deleted threads. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["DeletedThreadPage"];
                 };
             };
         };
@@ -16459,6 +17030,27 @@ export interface operations {
             };
         };
     };
+    deleteThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+        };
+    };
     updateThread: {
         parameters: {
             query?: never;
@@ -16546,399 +17138,6 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["AppHome"];
-                };
-            };
-        };
-    };
-    listBackendThreads: {
-        parameters: {
-            query?: {
-                active_before?: components["schemas"]["Time"];
-                active_since?: components["schemas"]["Time"];
-                cursor?: string;
-                member?: components["schemas"]["UserId"];
-                metadata_key?: string;
-                metadata_value?: string;
-                order?: "activity";
-                page_size?: number;
-                type?: "1_TO_1" | "GROUP" | "CHANNEL";
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendThreadPage"];
-                };
-            };
-        };
-    };
-    createBackendThread: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                external_id: string;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["NewBackendThread"];
-            };
-        };
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendThread"];
-                };
-            };
-            /** @description The request succeeded. */
-            201: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendThread"];
-                };
-            };
-        };
-    };
-    getBackendThread: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                external_id: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendThread"];
-                };
-            };
-        };
-    };
-    getBackendUser: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                user_id: components["schemas"]["UserId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendUser"];
-                };
-            };
-        };
-    };
-    upsertBackendUser: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                user_id: components["schemas"]["UserId"];
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["BackendUserChange"];
-            };
-        };
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["BackendUser"];
-                };
-            };
-        };
-    };
-    deleteBackendUser: {
-        parameters: {
-            query?: {
-                messages?: "keep" | "erase";
-            };
-            header?: never;
-            path: {
-                user_id: components["schemas"]["UserId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-        };
-    };
-    banBackendUser: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                user_id: components["schemas"]["UserId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-        };
-    };
-    unbanBackendUser: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                user_id: components["schemas"]["UserId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-        };
-    };
-    deleteThread: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                thread_id: components["schemas"]["ThreadId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-        };
-    };
-    restoreThread: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                thread_id: components["schemas"]["ThreadId"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-        };
-    };
-    listDeletedThreads: {
-        parameters: {
-            query?: {
-                cursor?: string;
-                page_size?: number;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["DeletedThreadPage"];
-                };
-            };
-        };
-    };
-    listTenants: {
-        parameters: {
-            query?: {
-                cursor?: string;
-                page_size?: number;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["TenantPage"];
-                };
-            };
-        };
-    };
-    getTenantUsage: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["TenantUsage"];
-                };
-            };
-        };
-    };
-    getTenantLimits: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["TenantLimits"];
-                };
-            };
-        };
-    };
-    updateTenantLimits: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["TenantLimitsChange"];
-            };
-        };
-        responses: {
-            /** @description The request succeeded. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["TenantLimits"];
-                };
-            };
-        };
-    };
-    eraseTenant: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["NewTenantErasure"];
-            };
-        };
-        responses: {
-            /** @description The request succeeded. */
-            202: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Task"];
-                };
-            };
-        };
-    };
-    exportTenant: {
-        parameters: {
-            query?: {
-                callback_url?: string;
-            };
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The request succeeded. */
-            202: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Task"];
                 };
             };
         };
@@ -18168,6 +18367,27 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["ReplyThreadPage"];
                 };
+            };
+        };
+    };
+    restoreThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The thread id. */
+                thread_id: components["schemas"]["ThreadId"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
