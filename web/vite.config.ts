@@ -139,7 +139,8 @@ export default defineConfig({
     // A table of each chunk's dependencies would add to the first load, and the service worker has them cached after the first visit.
     modulePreload: { polyfill: false, resolveDependencies: (_file, files, { hostType }) => (hostType === "html" ? files : []) },
   },
-  worker: { format: "es" },
+  // The annotations in comments are only for bundlers, and the worker is part of the first load.
+  worker: { format: "es", rolldownOptions: { output: { comments: { annotation: false } } } },
   server: { proxy, fs: { allow: [path("..")] } },
   preview: { proxy },
   // The default timeout of five seconds is too short for the tests with random input on a busy machine.
