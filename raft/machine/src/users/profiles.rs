@@ -69,8 +69,8 @@ pub(crate) fn put(step: &mut Step<'_>, user: &UserId, profile: Profile) -> Resul
     }
     let former_picture = former.as_ref().and_then(|former| former.picture.as_ref());
     profile_pictures::change(step, user, former_picture, profile.picture.as_ref())?;
-    // Nobody has to hear that someone has no name yet.
-    let is_news = former.is_some() || profile != Profile::default();
+    // An empty profile is announced only in a tenant, whose threads appoint no admin whose role they do not know.
+    let is_news = former.is_some() || profile != Profile::default() || user.tenant_name().is_some();
     let listed = index(&step.rows, user)?;
     step.put(&key, &Profile { updated_at: step.now, ..profile });
     relist(step, user, &listed)?;
