@@ -16,13 +16,20 @@ use bytes::Bytes;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use messenger_proto::ids::NodeId;
 use std::collections::BTreeSet;
-use tokio::time::Instant;
+use std::pin::pin;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// A confirmation holds only a vote, so a longer body need not be decoded.
 const CONFIRMATION_BYTES_MAX: usize = 64;
 
-/// Asks the voters whether they follow the leader with this vote, which is this node's own, until a majority of each
-/// configuration says so. This node counts as following, so the caller must have checked its vote after the query started.
+/// How long the voters that complete a majority have to respond, before the others receive a heartbeat too.
+const FIRST_VOTERS_WITHIN: Duration = Duration::from_millis(10);
+
+/// Whether a majority of each configuration follows the leader with this vote, which must be this node's own. This node counts as
+/// following, so the caller must have checked its vote after the query started.
+///
+/// Within one data center, only as many voters as a majority needs receive a heartbeat, unless one of them fails or is slow.
 pub async fn still_leads(
     links: &Links,
     group: GroupId,
@@ -38,26 +45,49 @@ pub async fn still_leads(
     let mut following = BTreeSet::from([this]);
     let heartbeat = Append { vote, prev_log_id: None, leader_commit: None, entries: Vec::new() };
     let Some(body) = encode_parts(0, &heartbeat, usize::MAX).pop() else { return false };
-    let others: BTreeSet<u64> = configurations.iter().flatten().copied().filter(|voter| *voter != this).collect();
-    let mut answers: FuturesUnordered<_> = others
-        .into_iter()
-        .map(|voter| {
-            let body = body.clone();
-            async move {
-                let answer = links.call(NodeId(voter), Lane::Priority, Method::Heartbeat, group, body, deadline).await;
-                let follows =
-                    answer.ok().and_then(|answer| decode_append_result(answer).ok()).is_some_and(|r| r.is_ok());
-                follows.then_some(voter)
-            }
-        })
-        .collect();
-    while !is_majority(&following, configurations) {
-        match answers.next().await {
-            Some(follower) => following.extend(follower),
-            None => return false,
+    let heartbeat = |voter: u64| {
+        let body = body.clone();
+        async move {
+            let answer = links.call(NodeId(voter), Lane::Priority, Method::Heartbeat, group, body, deadline).await;
+            let follows = answer.ok().and_then(|answer| decode_append_result(answer).ok()).is_some_and(|r| r.is_ok());
+            follows.then_some(voter)
         }
+    };
+    let (mut first, mut spare) = divide_voters(this, group.0.into(), configurations);
+    if !links.round_trip().is_zero() {
+        first.append(&mut spare);
+    }
+    let mut answers: FuturesUnordered<_> = first.into_iter().map(heartbeat).collect();
+    let mut overdue = pin!(sleep(FIRST_VOTERS_WITHIN));
+    while !is_majority(&following, configurations) {
+        let follower = tokio::select! {
+            biased;
+            answer = answers.next() => answer.flatten(),
+            () = &mut overdue, if !spare.is_empty() => None,
+        };
+        if follower.is_none() {
+            answers.extend(spare.drain(..).map(heartbeat));
+            if answers.is_empty() {
+                return false;
+            }
+        }
+        following.extend(follower);
     }
     true
+}
+
+/// Divides the other voters into those that complete a majority with `leader`, and the rest. `rotation` spreads groups over voters.
+fn divide_voters(leader: u64, rotation: u64, configurations: &[BTreeSet<u64>]) -> (Vec<u64>, Vec<u64>) {
+    let others: BTreeSet<u64> = configurations.iter().flatten().copied().filter(|voter| *voter != leader).collect();
+    let mut spare = Vec::from_iter(others);
+    let by = rotation.checked_rem(spare.len() as u64).unwrap_or(0);
+    spare.rotate_left(by as usize);
+    let (mut majority, mut first) = (BTreeSet::from([leader]), Vec::new());
+    while let Some(voter) = spare.pop_if(|_| !is_majority(&majority, configurations)) {
+        majority.insert(voter);
+        first.push(voter);
+    }
+    (first, spare)
 }
 
 /// Whether the body of a heartbeat comes from [`still_leads`], which sends no log position.
@@ -77,6 +107,17 @@ pub(crate) fn is_majority(nodes: &BTreeSet<u64>, configurations: &[BTreeSet<u64>
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_first_heartbeats_go_to_a_bare_majority() {
+        let divide = |rotation, lists: &[&[u64]]| {
+            divide_voters(1, rotation, &lists.iter().map(|list| list.iter().copied().collect()).collect::<Vec<_>>())
+        };
+        assert_eq!([0, 1].map(|rotation| divide(rotation, &[&[1, 2, 3]])), [(vec![3], vec![2]), (vec![2], vec![3])]);
+        assert_eq!(divide(0, &[&[1, 2, 3, 4, 5]]), (vec![5, 4], vec![2, 3]));
+        assert_eq!(divide(0, &[&[1, 2, 3], &[2, 3, 4]]), (vec![4, 3], vec![2]), "the leader is being replaced");
+        assert_eq!(divide(7, &[&[1]]), (vec![], vec![]));
+    }
 
     #[test]
     fn a_majority_is_one_of_every_configuration() {
