@@ -85,13 +85,16 @@ class Run:
 
     def generator(self, *arguments: object) -> contextlib.AbstractContextManager[subprocess.Popen[str]]:
         """Runs `messenger bench`, which prints one report per line."""
-        return running([self.options.binary, "bench", *map(str, arguments), "--output", "json"], stdout=subprocess.PIPE)
+        return running([self.options.binary, "bench", *map(str, arguments), "--output", "json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def reports(self, *arguments: object) -> Iterator[Any]:
-        """Runs `messenger bench`, and yields each report when it is printed."""
+        """Runs `messenger bench`, and yields each report when it is printed. With `--lockstep`, it waits until the next is requested."""
         with self.generator(*arguments) as child:
             for line in child.stdout or ():
                 yield json.loads(line)
+                if "--lockstep" in arguments and child.stdin:
+                    with contextlib.suppress(BrokenPipeError):
+                        os.write(child.stdin.fileno(), b"\n")
             if child.wait() != 0:
                 raise BenchError(f"`bench {arguments[0]}` exited with status {child.returncode}")
 
@@ -190,6 +193,23 @@ class Side:
 
 def together(run: Run, sides: dict[str, Side]) -> dict[str, list[Any]]:
     """Runs benchmarks on new clusters at the same time, so that a change in the machine's speed affects all of them."""
+    in_step = threading.Barrier(len(sides))
+
+    def measure(arguments: list[object]) -> list[Any]:
+        reports = []
+        try:
+            for report in run.reports(*arguments):
+                if "phase" not in report:
+                    reports.append(report)
+                    continue
+                # If another side has failed, its error is the one to report.
+                with contextlib.suppress(threading.BrokenBarrierError):
+                    if in_step.wait() == 0:
+                        say(f"  {report['phase']}")
+        finally:
+            in_step.abort()
+        return reports
+
     # The servers stop before the pool is joined, which ends the load generators after a timeout.
     with ThreadPoolExecutor() as pool, contextlib.ExitStack() as servers:
         commands = {}
@@ -198,8 +218,7 @@ def together(run: Run, sides: dict[str, Side]) -> dict[str, list[Any]]:
             servers.callback(shutil.rmtree, directory, ignore_errors=True)
             started = servers.enter_context(cluster(side.binary, directory, run.options.port + 10 * at, side.nodes, *shards))
             commands[name] = [*side.command, *started.target(), *pids(started.pids)]
-        reports = pool.map(lambda arguments: list(run.reports(*arguments)), commands.values())
-        return dict(zip(commands, reports, strict=True))
+        return dict(zip(commands, pool.map(measure, commands.values()), strict=True))
 
 
 def side_by_side(run: Run, *command: object, nodes: int = 3, shards: int | None = None) -> dict[str, list[Any]]:
@@ -232,25 +251,26 @@ def ratio(run: Run) -> None:
     }
 
 
-def day_command(run: Run, *load: object) -> list[object]:
-    return ["day", *(["--quick"] if run.options.quick else []), *load]
+def day_command(run: Run, shards: int, *load: object) -> list[object]:
+    return ["day", "--lockstep", "--shards", shards, *(["--quick"] if run.options.quick else []), *load]
 
 
 def day(run: Run) -> None:
-    command = day_command(run, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
+    command = day_command(run, bench_tables.DAY_SHARDS, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
     run.results["day"] = last(side_by_side(run, *command))
 
 
 def large_day(run: Run) -> None:
-    command = day_command(run, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
-    run.results["large-day"] = last(side_by_side(run, *command, nodes=run.size(9, 3), shards=run.size(bench_tables.LARGE_SHARDS, 6)))
+    shards = run.size(bench_tables.LARGE_SHARDS, 6)
+    command = day_command(run, shards, "--users", run.size(600, 12), "--rounds", 1, "--unbatched")
+    run.results["large-day"] = last(side_by_side(run, *command, nodes=run.size(9, 3), shards=shards))
 
 
 def waking(run: Run) -> None:
     """Measures users who have missed nothing, on a small and a large cluster, and with few and many threads."""
 
     def side(users: int, threads: int, nodes: int = 3, shards: int = bench_tables.DAY_SHARDS) -> Side:
-        command = day_command(run, "--users", run.size(users, 12), "--threads", threads, "--groups-only", "--rounds", 0)
+        command = day_command(run, shards, "--users", run.size(users, 12), "--threads", threads, "--groups-only", "--rounds", 0)
         return Side(run.options.binary, command, nodes, shards)
 
     usual = run.size(100, 20)

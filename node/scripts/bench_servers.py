@@ -60,7 +60,7 @@ def running(
     command: Sequence[str | pathlib.Path], stop: signal.Signals = signal.SIGKILL, **options: Any
 ) -> Iterator[subprocess.Popen[str]]:
     """Runs a command in a new process group, and ends that group on exit."""
-    child = subprocess.Popen(command, stdin=subprocess.DEVNULL, text=True, process_group=0, **options)
+    child = subprocess.Popen(command, text=True, process_group=0, **{"stdin": subprocess.DEVNULL, **options})
     try:
         yield child
     finally:

@@ -7,6 +7,7 @@
 use super::fleet::{FleetError, device, run_name, user};
 use super::load::{Plan, Progress, on_own_thread};
 use super::payload::Payload;
+use super::processes::processor_time;
 use super::send_socket::{Counted, kind};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_client::{ClientError, Draft, NewThread, Rest, RestConfig, Servers, SocketConfig, fresh_key};
@@ -115,22 +116,6 @@ async fn send(rest: Rest, thread: ThreadId, payload: usize, counts: Rc<Counts>) 
     }
 }
 
-/// Between two ticks in which Linux tells processor time.
-const TICK: Duration = Duration::from_millis(10);
-
-/// Processor time that some processes have had, threads that ended included; `None` if there are none or one can't be read.
-fn cpu(pids: &[u32]) -> Option<Duration> {
-    let one = |pid: &u32| cpu_of(&std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?);
-    if pids.is_empty() { None } else { pids.iter().map(one).sum() }
-}
-
-fn cpu_of(stat: &str) -> Option<Duration> {
-    // The name may hold anything. The twelfth and thirteenth field after it are time in the program and in the system.
-    let (_, fields) = stat.rsplit_once(')')?;
-    let mut ticks = fields.split_whitespace().skip(11).map(|field| field.parse::<u32>().ok());
-    Some(TICK * (ticks.next()?? + ticks.next()??))
-}
-
 async fn run(config: FanOut, plan: Plan, progress: Progress) -> Result<FanOutReport, FleetError> {
     let run = run_name();
     let users: Vec<UserId> = (0..config.members).map(|number| user(&run, "m", number)).collect();
@@ -155,13 +140,14 @@ async fn run(config: FanOut, plan: Plan, progress: Progress) -> Result<FanOutRep
     }
     let began = Instant::now();
     sleep_until(began + plan.warmup).await;
-    let (opened, cpu_before) = (Instant::now(), cpu(&config.pids));
+    let (opened, cpu_before) = (Instant::now(), processor_time(&config.pids));
     let before = (counts.sent.get(), counts.failed.get(), counts.delivered.get());
     while opened.elapsed() < plan.measured {
         sleep(Duration::from_millis(100).min(plan.measured)).await;
         progress(began.elapsed(), counts.delivered.get() - before.2);
     }
-    let used = cpu_before.zip(cpu(&config.pids)).map(|(before, after)| after.saturating_sub(before).as_secs_f64());
+    let used =
+        cpu_before.zip(processor_time(&config.pids)).map(|(before, after)| after.saturating_sub(before).as_secs_f64());
     let (seconds, deliveries) = (opened.elapsed().as_secs_f64(), counts.delivered.get() - before.2);
     let lost = counts.lost.get();
     tasks.shutdown().await;
@@ -180,18 +166,4 @@ async fn run(config: FanOut, plan: Plan, progress: Progress) -> Result<FanOutRep
         cpu_seconds: used,
         deliveries_per_cpu_second: used.filter(|used| *used > 0.0).map(|used| deliveries as f64 / used),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn processor_time_is_read_whatever_a_process_is_called() {
-        let stat = "7 (a) b 1) S 1 7 7 0 -1 4194560 19 0 0 0 250 50 9 9 20 0 1 0 75 8 0";
-        assert_eq!(cpu_of(stat), Some(Duration::from_secs(3)));
-        assert_eq!(cpu_of("7 (a) S 1"), None);
-        assert!(cpu(&[std::process::id()]).is_some());
-        assert_eq!(cpu(&[]), None);
-    }
 }

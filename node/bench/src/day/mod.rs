@@ -34,6 +34,10 @@ const COHORTS: usize = 4;
 const REFRESHES: u64 = 3;
 /// How often an operation with nothing new is repeated after the first.
 const REPEATS: usize = 5;
+/// The nodes have finished their background work when their rate is more than this share of the previous one.
+const STEADY: f64 = 0.9;
+/// The most periods that the benchmark waits for that.
+const SETTLING_MAX: usize = 12;
 
 /// What to run.
 #[derive(Debug, Clone)]
@@ -44,6 +48,8 @@ pub struct DayLoad {
     pub key: DevKey,
     /// The nodes' processes.
     pub pids: Vec<u32>,
+    /// The number of shards, which a trickle of messages keeps active; at least 1.
+    pub shards: u16,
     /// The users and their threads.
     pub population: Population,
     /// Whether a wake includes the requests that the web client adds to those of the SDK.
@@ -108,8 +114,7 @@ pub struct DayReport {
     pub users: usize,
     /// The mean number of threads per user.
     pub mean_threads: f64,
-    /// The cores that all nodes use while no device is connected. If a day was measured, four messages a second keep the shards
-    /// active meanwhile.
+    /// The cores that all nodes use while no device is connected. A trickle of messages keeps the shards active meanwhile.
     pub idle_cores: f64,
     /// `None` if no round was measured.
     pub day: Option<DayCost>,
@@ -154,16 +159,19 @@ async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, Fl
     bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle / 3).await?;
     bench.phase(&mut devices, &[Step::Reconnect], load.settle).await?;
 
-    progress("measuring operations with nothing new".into());
-    let (nothing_new, mut idle) = bench.nothing_new(&mut devices).await?;
     let (mut usage, mut unbatched) = (DayUsage::default(), DayUsage::default());
-    if load.rounds > 0 || load.unbatched {
-        idle = tokio::select! {
-            error = pulse.run() => return Err(error),
-            idle = bench.rounds(&mut devices, &mut usage, &mut unbatched, progress) => idle?,
-        };
-        bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
-    }
+    let measure = async {
+        let (nothing_new, mut idle) = bench.nothing_new(&mut devices, progress).await?;
+        if load.rounds > 0 || load.unbatched {
+            idle = bench.rounds(&mut devices, &mut usage, &mut unbatched, progress).await?;
+            bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
+        }
+        Ok::<_, FleetError>((nothing_new, idle))
+    };
+    let (nothing_new, idle) = tokio::select! {
+        error = pulse.run() => return Err(error),
+        measured = measure => measured?,
+    };
     Ok(DayReport {
         web: load.web,
         users: devices.len(),
@@ -201,9 +209,33 @@ impl Bench<'_> {
         Ok(if earlier.cores() < idle.cores() { earlier } else { idle })
     }
 
+    /// Waits for the background work of earlier phases, announces the next phase, and returns the idle rate.
+    async fn settle(&mut self, next: &str, progress: &impl Fn(String)) -> Result<Usage, FleetError> {
+        let period = self.load.settle / 3;
+        let mut earlier = self.meter.lap(0, period).await?;
+        for _ in 0..SETTLING_MAX {
+            let later = self.meter.lap(0, period).await?;
+            if later.cores() > STEADY * std::mem::replace(&mut earlier, later).cores() {
+                break;
+            }
+        }
+        self.announce(next.into(), progress).await?;
+        self.meter.lap(0, self.load.settle).await
+    }
+
+    /// Announces a phase. `progress` can block the pulse, so the shards get time to become active again.
+    async fn announce(&mut self, phase: String, progress: &impl Fn(String)) -> Result<(), FleetError> {
+        progress(phase);
+        self.meter.lap(0, self.load.settle / 3).await.map(drop)
+    }
+
     /// Measures the operations of devices that have missed nothing, while no user sends. Returns their costs and the idle rate.
-    async fn nothing_new(&mut self, devices: &mut [Device<'_>]) -> Result<(Vec<UnchangedCost>, Usage), FleetError> {
-        let idle = self.meter.lap(0, self.load.settle).await?;
+    async fn nothing_new(
+        &mut self,
+        devices: &mut [Device<'_>],
+        progress: &impl Fn(String),
+    ) -> Result<(Vec<UnchangedCost>, Usage), FleetError> {
+        let idle = self.settle("measuring operations with nothing new", progress).await?;
         let mut usages = Vec::new();
         for (kind, step, deferred) in [
             ("list", Step::FirstPage, Duration::ZERO),
@@ -235,13 +267,13 @@ impl Bench<'_> {
         progress("warming up".into());
         self.round(devices, 0, Duration::ZERO, &mut DayUsage::default()).await?;
         self.meter.lap(0, load.settle).await?;
-        let idle = self.meter.lap(0, load.settle).await?;
+        let idle = self.settle("measuring the idle rate", progress).await?;
         for round in 1..=load.rounds {
-            progress(format!("round {round} of {}", load.rounds));
+            self.announce(format!("round {round} of {}", load.rounds), progress).await?;
             self.round(devices, round, load.settle, usage).await?;
         }
         if load.unbatched {
-            progress("a round with one request at a time".into());
+            self.announce("a round with one request at a time".into(), progress).await?;
             self.concurrency = 1;
             self.round(devices, load.rounds + 1, load.settle, unbatched).await?;
             self.concurrency = load.concurrency;

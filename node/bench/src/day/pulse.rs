@@ -5,7 +5,7 @@
 //!
 //! Owns: the threads of the pulse, and its rate.
 //! Must not know: the phases, or the users who wake.
-//! Invariants: the rate is constant. With up to eight shards of equal size, each receives a message at least every four seconds.
+//! Invariants: the rate is constant. If the shards are of equal size, each receives a message every four seconds.
 
 use super::DayLoad;
 use super::device::{clients, message};
@@ -20,15 +20,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};
 
-/// The slots are divided into this many ranges, and one thread in each receives the messages.
-const RANGES: u16 = 16;
-const INTERVAL: Duration = Duration::from_millis(250);
-/// The most threads that are created. On average, 54 cover all ranges.
-const THREADS_MAX: usize = 256;
+/// How often each shard receives a message.
+const PERIOD: Duration = Duration::from_secs(4);
+/// The most threads that are created for each shard. On average, 11 cover 108 shards.
+const THREADS_PER_SHARD_MAX: u32 = 32;
 
 pub(super) struct Pulse {
     rest: Rest,
-    threads: BTreeMap<u16, ThreadId>,
+    threads: BTreeMap<u32, ThreadId>,
 }
 
 impl Pulse {
@@ -36,10 +35,15 @@ impl Pulse {
         let run = run_name();
         let (rest, mut threads) = (clients(load, &user(&run, "p", 0), 0)?.0, BTreeMap::new());
         let body = json!({"type": "GROUP", "participants": [user(&run, "p", 1).as_str()]});
-        for _ in 0..THREADS_MAX {
+        let shards = u32::from(load.shards);
+        for _ in 0..THREADS_PER_SHARD_MAX * shards {
             let thread = post(&rest, "/v1/threads", &body).await?.parse().map_err(unexpected)?;
-            threads.insert(Slot::of_thread(thread).get() / (SLOT_COUNT / RANGES), thread);
-            if threads.len() == usize::from(RANGES) {
+            // The boundaries of shards are rounded, so only the middle half of each range is certain to be in its shard.
+            let quarter = u32::from(Slot::of_thread(thread).get()) * 4 * shards / u32::from(SLOT_COUNT);
+            if matches!(quarter % 4, 1 | 2) {
+                threads.insert(quarter / 4, thread);
+            }
+            if threads.len() == usize::from(load.shards) {
                 break;
             }
         }
@@ -48,7 +52,7 @@ impl Pulse {
 
     /// Sends until a message fails.
     pub(super) async fn run(&self) -> FleetError {
-        let mut ticks = interval(INTERVAL);
+        let mut ticks = interval(PERIOD / self.threads.len().max(1) as u32);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         for (client_seq, thread) in (0..).zip(self.threads.values().cycle()) {
             ticks.tick().await;

@@ -34,6 +34,9 @@ pub struct DayArgs {
     /// Ids of the local server processes whose CPU time is measured
     #[arg(long, required = true, value_delimiter = ',')]
     pids: Vec<u32>,
+    /// Number of shards in the cluster. A trickle of messages keeps each active, as other users would
+    #[arg(long, default_value_t = 6, value_parser = value_parser!(u16).range(1..=512))]
+    shards: u16,
     /// Number of users
     #[arg(long, default_value = "200", default_value_if("quick", "true", "12"), value_parser = value_parser!(u16).range(4..=5_000))]
     users: u16,
@@ -76,6 +79,9 @@ pub struct DayArgs {
     /// Default to 12 users, up to 30 threads, 1 round and 1s to settle; the results are rough
     #[arg(long)]
     quick: bool,
+    /// Before each phase, print it as JSON and wait for a line on standard input, so that a script can keep several runs in step
+    #[arg(long)]
+    lockstep: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     output: Output,
@@ -97,6 +103,7 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
         servers,
         key: DevKey::load(&args.data.data)?,
         pids,
+        shards: args.shards,
         population: Population {
             users: args.users.into(),
             threads: args.threads.map(usize::from),
@@ -115,7 +122,14 @@ pub(super) async fn day(args: DayArgs) -> Result<(), CliError> {
     };
     let spinner = spinner("creating the threads");
     let shown = spinner.clone();
-    let report = bench::day(load, move |phase| shown.set_message(phase)).await;
+    let progress = move |phase: String| {
+        if args.lockstep {
+            outln!("{}", serde_json::json!({"phase": phase}));
+            let _ = std::io::stdin().read_line(&mut String::new());
+        }
+        shown.set_message(phase);
+    };
+    let report = bench::day(load, progress).await;
     spinner.finish_and_clear();
     let report = report?;
     if args.output == Output::Json {
