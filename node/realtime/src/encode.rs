@@ -99,19 +99,21 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
             (EventKind::Message { sender: message.sender.clone(), hidden_from }, body)
         }
         ThreadEventBody::Created(created) => {
-            (EventKind::Thread { removed: None, hidden_from }, events::created(head, created))
+            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::created(head, created))
         }
         ThreadEventBody::ParticipantAdded(added) => {
-            (EventKind::Thread { removed: None, hidden_from }, events::joined(head, added))
+            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::joined(head, added))
         }
         ThreadEventBody::ParticipantRemoved(removed) => {
-            (EventKind::Thread { removed: Some(removed.user.clone()), hidden_from }, events::left(head, removed))
+            let kind = EventKind::Thread { removed: Some(removed.user.clone()), hidden_from, archived: None };
+            (kind, events::left(head, removed))
         }
         ThreadEventBody::Updated(updated) => {
-            (EventKind::Thread { removed: None, hidden_from }, events::updated(head, updated))
+            let archived = updated.channel.map(|settings| settings.archived);
+            (EventKind::Thread { removed: None, hidden_from, archived }, events::updated(head, updated))
         }
         ThreadEventBody::Imported(imported) => {
-            (EventKind::Thread { removed: None, hidden_from }, events::imported(head, imported))
+            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::imported(head, imported))
         }
         ThreadEventBody::Shown(shown) => (EventKind::Shown { to: shown.to.clone() }, Bytes::new()),
         ThreadEventBody::Edited(edited) => (EventKind::Change { hidden_from }, events::edited(&head, edited, sealed)),

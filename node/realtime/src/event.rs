@@ -55,6 +55,8 @@ pub enum EventKind {
         removed: Option<UserId>,
         /// Members who block whoever changed it, where that hides the change.
         hidden_from: Vec<UserId>,
+        /// Whether the channel is archived, if the event changed a channel's settings.
+        archived: Option<bool>,
     },
     /// One or more consecutive joins and departures, of which a channel announces only the number of members.
     Members {

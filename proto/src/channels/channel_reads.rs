@@ -24,5 +24,7 @@ crate::wire_struct! {
     pub struct ResumedChannel {
         /// The user's current read marker, if there is one.
         1 => read: Option<ChannelRead>,
+        /// Whether the channel is archived now.
+        2 [Compatible] => archived: bool,
     }
 }

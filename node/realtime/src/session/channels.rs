@@ -1,6 +1,7 @@
 //! A session's state in channels.
 //!
-//! Owns: which of the session's threads are channels, and which of the user's own read markers the device has received.
+//! Owns: which of the session's threads are channels, which of those are archived, and which of the user's own read markers the
+//! device has received.
 //! Must not know: how a marker is encoded, or how it reached the node.
 //! Invariants: on one connection a channel's marker only moves forward, and a device never receives its own; a marker is held
 //! while the channel is replayed, so that it follows the replayed messages.
@@ -10,9 +11,11 @@ use crate::event::OwnRead;
 use bytes::Bytes;
 use messenger_proto::ids::{MessageId, ThreadId};
 
-/// The user's read marker in one channel.
+/// A session's state in one channel.
 #[derive(Debug, Default)]
-pub(super) struct ReadMarker {
+pub(super) struct ChannelState {
+    is_archived: bool,
+    /// The user's read marker.
     up_to: Option<MessageId>,
     /// The frame for `up_to`, until it is queued.
     unsent: Option<Bytes>,
@@ -43,6 +46,18 @@ impl Session {
     #[must_use]
     pub fn is_channel(&self, thread: ThreadId) -> bool {
         self.channels.contains_key(&thread)
+    }
+
+    /// Records whether a channel is archived, as a resume or a live event reports it.
+    pub fn set_archived(&mut self, thread: ThreadId, is_archived: bool) {
+        if self.threads.contains_key(&thread) {
+            self.channels.entry(thread).or_default().is_archived = is_archived;
+        }
+    }
+
+    /// The state is current only while the session receives the channel's events.
+    pub(super) fn is_archived(&self, thread: ThreadId) -> bool {
+        self.channels.get(&thread).is_some_and(|channel| channel.is_archived)
     }
 
     pub(super) fn send_marker(&mut self, thread: ThreadId) {

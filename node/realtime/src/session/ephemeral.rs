@@ -21,7 +21,12 @@ impl Session {
             EphemeralKind::BlockedBy => true,
             EphemeralKind::Blocked => self.away.blocked(&frame.from, frame.version),
             EphemeralKind::Presence => audience::shows(&frame.from, &frame.away, viewer),
-            EphemeralKind::Typing(thread) => self.hears(thread) && audience::shows(&frame.from, &frame.away, viewer),
+            // The recipient checks for an archived channel, because the typist's session may not be subscribed to its events.
+            EphemeralKind::Typing(thread) => {
+                self.hears(thread)
+                    && (frame.stops || !self.is_archived(thread))
+                    && audience::shows(&frame.from, &frame.away, viewer)
+            }
         };
         if shown {
             self.push(frame.body.clone());
@@ -58,12 +63,12 @@ impl Session {
         cursor.is_some_and(|cursor| !matches!(cursor.feed, Feed::Muted))
     }
 
-    /// Takes note when the user lets a thread in, or declines it.
+    /// Records that the user accepted or declined a thread, or that a channel was archived or restored.
     pub(super) fn heed(&mut self, event: &SharedEvent) {
-        if let EventKind::Settings { of, state, .. } = &event.kind
-            && *of == self.user
-        {
-            self.stands(event.thread, *state);
+        match &event.kind {
+            EventKind::Settings { of, state, .. } if *of == self.user => self.stands(event.thread, *state),
+            EventKind::Thread { archived: Some(archived), .. } => self.set_archived(event.thread, *archived),
+            _ => {}
         }
     }
 

@@ -59,7 +59,7 @@ pub struct Session {
     /// Where the device was in threads its user left: it may come back.
     gone: BTreeMap<ThreadId, Cursor>,
     /// Those of `threads` that are known to be channels.
-    channels: BTreeMap<ThreadId, channels::ReadMarker>,
+    channels: BTreeMap<ThreadId, channels::ChannelState>,
     /// `None`: every thread.
     filter: Option<BTreeSet<ThreadId>>,
     window: Window,

@@ -243,6 +243,9 @@ impl ThreadFeed {
             Ok(resumed) => {
                 let state = if resumed.requested { ThreadState::Requested } else { ThreadState::Accepted };
                 self.session.stands(self.thread, state);
+                if let Some(channel) = &resumed.channel {
+                    self.session.set_archived(self.thread, channel.archived);
+                }
                 self.session.resumed(&shared(resumed));
                 // The mailbox does not need them: the session itself hides typing in a thread that is a request.
                 self.session.take_requests();

@@ -365,6 +365,7 @@ impl Replay {
                     session.stands(thread.thread, state);
                     if let Some(channel) = &thread.channel {
                         session.mark_channel(thread.thread, channel.read.as_ref().map(encode::own_read).as_ref());
+                        session.set_archived(thread.thread, channel.archived);
                     }
                     let reply_threads = std::mem::take(&mut thread.reply_threads);
                     session.resumed(&shared(thread));

@@ -10,6 +10,7 @@ use crate::engine::step::Step;
 use crate::engine::tables::{TableError, Tables};
 use crate::messages::rows::watermark::{Mark, WatermarkKey, WatermarkRow};
 use crate::threads::rows::head::{HeadRow, LastMessage};
+use crate::threads::rows::thread::ThreadKey;
 use messenger_proto::channel_reads::{ChannelRead, ResumedChannel};
 use messenger_proto::command::MarkRead;
 use messenger_proto::event::Event;
@@ -51,5 +52,6 @@ pub(crate) fn resumed(
     let marks = rows::get(tables, &WatermarkKey { thread, user: user.clone() })?.unwrap_or_default();
     let device = marks.reader;
     let read = marks.read.map(|mark| ChannelRead { thread, user: user.clone(), device, up_to: mark.id, at: mark.at });
-    Ok(Some(ResumedChannel { read }))
+    let settings = rows::get(tables, &ThreadKey { thread })?.and_then(|row| row.channel);
+    Ok(Some(ResumedChannel { read, archived: settings.is_some_and(|settings| settings.archived) }))
 }

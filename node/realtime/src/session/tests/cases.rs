@@ -134,7 +134,7 @@ fn reads_that_were_held_back_are_told_before_the_removal_and_acknowledged_with_i
     let read = Arc::new(SharedEvent { rev: Rev(2), seq: None, kind, ..(*message(thread, 2)).clone() });
     session.live(&read);
     let (kind, position) = (
-        EventKind::Thread { removed: Some(user("me-1")), hidden_from: Vec::new() },
+        EventKind::Thread { removed: Some(user("me-1")), hidden_from: Vec::new(), archived: None },
         Position { seq: Seq(2), rev: Rev(3) },
     );
     let removal = Arc::new(SharedEvent { rev: Rev(3), seq: Some(Seq(2)), kind, ..(*message(thread, 2)).clone() });

@@ -1,8 +1,10 @@
-//! Tests of read markers in channels.
+//! Tests of read markers and typing indicators in channels.
 
 use super::super::*;
 use super::world::{phone, thread_id, user};
+use crate::encode;
 use crate::event::OwnRead;
+use messenger_proto::ephemeral::Typing;
 use messenger_proto::ids::MessageId;
 
 fn read(thread: ThreadId, up_to: u128, device: Option<DeviceId>) -> OwnRead {
@@ -64,4 +66,30 @@ fn a_lost_marker_is_recovered_from_storage() {
         resume(&mut session, thread, Some(&read(thread, stored, None)), false);
     }
     assert_eq!(frames(&mut session), ["2", "CaughtUp", "3"]);
+}
+
+#[test]
+fn an_archived_channel_shows_only_the_end_of_typing() {
+    let (mut session, thread) = resuming();
+    let typing = |stop| {
+        encode::typing(&Typing { thread, user: user("other"), stop, away: Vec::new(), version: 0, channel: true })
+    };
+    session.set_archived(thread, true);
+    resume(&mut session, thread, None, false);
+    assert!(!session.show(&typing(false)));
+    assert!(session.show(&typing(true)));
+    for (n, archived, is_shown) in [(2, Some(false), true), (3, Some(true), false), (4, None, false)] {
+        session.live(&Arc::new(SharedEvent {
+            at: messenger_proto::ids::Millis(0),
+            thread,
+            rev: Rev(n),
+            seq: Some(Seq(n)),
+            kind: EventKind::Thread { removed: None, hidden_from: Vec::new(), archived },
+            body: Bytes::new(),
+            for_sender: Bytes::new(),
+            for_device: Bytes::new(),
+            span: None,
+        }));
+        assert_eq!(session.show(&typing(false)), is_shown, "after event {n}");
+    }
 }

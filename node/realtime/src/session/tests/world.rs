@@ -250,7 +250,7 @@ impl World {
         let seq = history.append(
             thread,
             true,
-            EventKind::Thread { removed: (!present).then_some(me), hidden_from: Vec::new() },
+            EventKind::Thread { removed: (!present).then_some(me), hidden_from: Vec::new(), archived: None },
         );
         if present {
             history.windows.push((seq, None));

@@ -304,6 +304,15 @@ fn the_default_channels_are_joined_when_a_person_can_first_sign_in() {
 }
 
 #[test]
+fn a_resume_reports_whether_the_channel_is_archived() {
+    let mut shard = world(Private, &[]).threads;
+    for is_archived in [true, false] {
+        shard.run(change("ann", false, archived(is_archived))).unwrap();
+        assert_eq!(shard.resume_one(GROUP, "ann", None, None).channel.unwrap().archived, is_archived);
+    }
+}
+
+#[test]
 fn a_new_account_joins_a_default_channel_once() {
     let mut shard = world(Private, &[]).threads;
     let welcome = || join_by("bob", JoinBasis::NewAccount);
