@@ -181,7 +181,11 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// See [`DefaultChannelsQuery`].
-    pub struct DefaultChannels { 1 => threads: Vec<ThreadId> }
+    pub struct DefaultChannels {
+        1 => threads: Vec<ThreadId>,
+        /// The workspace names that those channels have in their metadata.
+        2 [Compatible] => workspace_names: Vec<crate::workspace::ChannelWorkspaceName>,
+    }
 }
 
 crate::wire_struct! {

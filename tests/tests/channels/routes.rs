@@ -274,6 +274,28 @@ async fn a_new_account_joins_the_default_channels_even_if_the_node_crashes() {
     let _ = admin.patch(&path, &default).await.expect(200);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn archiving_a_default_channel_stores_the_workspace_name_unless_there_is_one() {
+    let cluster = Cluster::start(Size { nodes: 1, shards: 2 });
+    let admin = Client(with_role(&cluster, "admin").await);
+    let [owner, outsider] = ["owner", "outsider"].map(|name| Client(cluster.device(1, name, "phone")));
+    let body = json!({"title": "general", "visibility": "public", "metadata": {"messenger.workspace": "Acme"}});
+    let path = format!("/v1/channels/{}", text(&try_create(&owner, body).await.expect(201), "id"));
+    let _ = admin.patch(&path, &json!({"default": true})).await.expect(200);
+    let name = async || outsider.get("/v1/workspace").await.expect(200)["name"].clone();
+
+    let archive = json!({"archived": true});
+    assert_eq!(outsider.patch(&path, &archive).await.status, 403);
+    assert_eq!(name().await, Value::Null);
+    let _ = owner.patch(&path, &archive).await.expect(200);
+    assert_eq!(name().await, "Acme");
+
+    let _ = admin.put("/v1/admin/workspace", &json!({"name": "Other"})).await.expect(204);
+    let _ = owner.patch(&path, &json!({"archived": false})).await.expect(200);
+    let _ = owner.patch(&path, &archive).await.expect(200);
+    assert_eq!(name().await, "Other");
+}
+
 #[tokio::test]
 async fn a_channel_offers_the_slash_commands_of_any_member() {
     let cluster = Cluster::shared();

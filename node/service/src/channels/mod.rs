@@ -6,6 +6,7 @@
 
 mod defaults;
 pub mod names;
+mod workspace_name;
 
 pub use defaults::{DefaultsLookup, join_defaults};
 
@@ -120,6 +121,9 @@ pub async fn update(
     }
     if as_server_admin && change.is_default == Some(true) {
         check_default_limit(actor, thread).await?;
+    }
+    if change.archived == Some(true) || (as_server_admin && change.is_default == Some(false)) {
+        Box::pin(workspace_name::keep(actor, thread, as_server_admin)).await?;
     }
     let access = if as_server_admin { Some(threads::begin(actor, thread).await?) } else { None };
     let may_name = change.title.is_some() || change.visibility.is_some();

@@ -17,6 +17,7 @@ use crate::tenants::indexes;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::{ThreadKey, ThreadRow};
+use crate::threads::thread_policy;
 use crate::users::blocks::hidden;
 use messenger_proto::channel::{
     ChannelEntry, ChannelVisibility, ChannelsAnswer, ChannelsQuery, DEFAULT_CHANNELS_MAX, DefaultChannels,
@@ -25,6 +26,7 @@ use messenger_proto::channel::{
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::{Millis, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;
+use messenger_proto::workspace::{ChannelWorkspaceName, WORKSPACE_NAME_KEY};
 use messenger_text::fold;
 use std::ops::ControlFlow;
 
@@ -156,6 +158,21 @@ impl Lookup for DefaultChannelsQuery {
         let range = KeyWriter::of::<DefaultChannelKey>().range();
         // Concurrent requests can exceed the limit, which is checked before a command is proposed.
         let found = rows::collect::<DefaultChannelKey>(tables, &range, Direction::Forward, 2 * DEFAULT_CHANNELS_MAX)?;
-        Ok(DefaultChannels { threads: found.into_iter().map(|(key, _)| key.thread).collect() })
+        let threads: Vec<_> = found.into_iter().map(|(key, _)| key.thread).collect();
+        let mut workspace_names = Vec::new();
+        for thread in &threads {
+            workspace_names.extend(workspace_name(tables, *thread)?);
+        }
+        Ok(DefaultChannels { threads, workspace_names })
     }
+}
+
+fn workspace_name(tables: &dyn Tables, thread: ThreadId) -> Result<Option<ChannelWorkspaceName>, TableError> {
+    let (Some(head), Some(row)) = (rows::get(tables, &HeadKey { thread })?, rows::get(tables, &ThreadKey { thread })?)
+    else {
+        return Ok(None);
+    };
+    let metadata = thread_policy::of(tables, thread, &head)?.and_then(|policy| policy.metadata).unwrap_or_default();
+    let entry = metadata.entries.into_iter().find(|entry| entry.key == WORKSPACE_NAME_KEY);
+    Ok(entry.map(|entry| ChannelWorkspaceName { created_at: row.created_at, json: entry.json }))
 }

@@ -18,7 +18,10 @@ impl Rule for SetWorkspaceName {
         if self.name.as_ref().is_some_and(|name| name.len() > WORKSPACE_NAME_MAX) {
             return refuse_field("name", "is too long");
         }
-        step.put(&WorkspaceKey, &Workspace { name: self.name.clone() });
+        let is_kept = self.only_if_absent && step.get(&WorkspaceKey)?.is_some_and(|stored| stored.name.is_some());
+        if !is_kept {
+            step.put(&WorkspaceKey, &Workspace { name: self.name.clone() });
+        }
         Ok(Outcome::done(None))
     }
 }

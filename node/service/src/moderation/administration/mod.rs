@@ -162,7 +162,7 @@ pub async fn workspace(actor: Actor<'_>) -> Result<Workspace, Refusal> {
 /// # Errors
 /// The shard's refusal.
 pub async fn set_workspace_name(actor: Actor<'_>, name: Option<String>) -> Result<(), Refusal> {
-    run(actor, SetWorkspaceName { name }).await
+    run(actor, SetWorkspaceName { name, only_if_absent: false }).await
 }
 
 /// The custom emoji of the actor's tenant.
