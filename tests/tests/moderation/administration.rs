@@ -146,6 +146,11 @@ async fn the_first_admin_invites_people_into_a_closed_cluster() {
     let _ = admin.delete(&format!("{INVITES}/me/{}", text(&revoked, "id"))).await.expect(204);
     join(&cluster, "cy", &revoked).await.expect_problem(403, "invalid_invitation");
 
+    let project = admin.group("project", &["somebody"]).await;
+    let for_guest = admin.post(INVITES, &[], &json!({"guest": {"thread_ids": [project]}})).await.expect(201);
+    let gus = device_of(&cluster, 1, &join(&cluster, "gus", &for_guest).await.expect(201));
+    assert_eq!(admin.get(&format!("/v1/admin/users/{}", gus.user)).await.expect(200)["is_guest"], true);
+
     let by_mail = json!({"email": "di@example.org", "origin": "https://chat.example", "role": "moderator"});
     let _ = admin.post(INVITES, &[], &by_mail).await.expect(201);
     // `messenger dev` exited with its only node, so the mail stays in the directory.
