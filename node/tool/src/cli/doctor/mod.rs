@@ -46,9 +46,7 @@ const EXAMPLES: &str = "Examples:
   sudo messenger doctor --url https://chat.example.org --output json
   docker compose exec node-1 messenger doctor
 
-Checks the configuration, readiness, open-file limit, clock, disk sync time, free space, certificates, peers, storage,
-mail server, LDAP directory, emergency admins, WebSocket connections, uploads and the age of the last backup. Run it on
-the node's host or in its container. The node can be running or stopped.
+Run it on the node's host or in its container. The node can be running or stopped.
 
 Reads node.env, cluster/operator.secret and cluster/ca/ca.pem from the directory of the configuration file, if they
 exist. When run as root, it then switches to the node's user.
@@ -57,7 +55,7 @@ Exits with status 1 if a check fails, and with status 3 if the configuration can
 
 /// Check a node and its host, and show how to fix each problem
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = help())]
 pub struct DoctorArgs {
     /// The node's configuration file
     #[arg(long, env = "MESSENGER_CONFIG", value_name = "FILE", default_value = INSTALLED_CONFIG)]
@@ -116,6 +114,12 @@ const CHECKS: &[(&str, Check)] = &[
     ("backup-location", |node| wait_for(restore::backup_location(node))),
 ];
 
+fn help() -> String {
+    let names: Vec<&str> = CHECKS.iter().map(|(name, _)| *name).collect();
+    let lines: Vec<String> = names.chunks(7).map(|line| line.join(", ")).collect();
+    format!("Checks:\n  {}\n\n{EXAMPLES}", lines.join(",\n  "))
+}
+
 fn wait_for(check: impl Future<Output = Vec<Finding>>) -> Vec<Finding> {
     Handle::current().block_on(check)
 }
@@ -162,6 +166,16 @@ fn now_seconds() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_help_names_every_check() {
+        let command = DoctorArgs::augment_args(clap::Command::new("doctor"));
+        let help = command.get_after_help().unwrap().to_string();
+        let listed: Vec<_> = help.split([' ', ',', '\n']).collect();
+        for (name, _) in CHECKS {
+            assert!(listed.contains(name), "{name} is missing from {help}");
+        }
+    }
 
     #[tokio::test]
     async fn a_blocked_check_times_out() {
