@@ -309,3 +309,40 @@ test("archiving the default channel asks first, and the workspace keeps its name
   await eve.page.reload();
   for (const person of [ann, eve, await signUp(all, "Nia Newcomer")]) await name(person).waitFor();
 });
+
+test("all reports of a deleted message are resolved together", async () => {
+  const { ann, mo, eve } = await team();
+  const channel = await eve.ask("POST", "/v1/threads", { type: "CHANNEL", title: "deals", participants: [ann.id, mo.id] });
+  const sent = [];
+  for (const text of ["Free phones", "Free cars", "Free boats"]) sent.push(await eve.say(channel, text));
+  for (const [index, { id }] of sent.entries())
+    for (const { ask } of [ann, mo]) await ask("POST", "/v1/reports", { message_id: id, reason: "spam", note: `Deal ${index}` });
+  await ann.ask("DELETE", `/v1/moderation/messages/${sent[1].id}`);
+  const openReports = async () => {
+    const { reports } = await mo.ask("GET", "/v1/moderation/reports?status=open");
+    return sent.map(({ id }) => reports.filter((report) => report.message_id === id).length);
+  };
+
+  await open(mo.page, "reports");
+  // A report loads its message and its note when it becomes visible.
+  const firstOf = async (note) => {
+    const reports = items(mo.page, "Reports");
+    await reports.first().waitFor();
+    const found = reports.filter({ hasText: note }).first();
+    for (const report of await reports.all()) {
+      await report.scrollIntoViewIfNeeded();
+      await report.getByText("Chat", { exact: true }).waitFor();
+    }
+    return found;
+  };
+  const phones = await firstOf("Deal 0");
+  await button(phones, "Delete message").click();
+  await confirm(mo.page, "Delete message");
+  await phones.waitFor({ state: "detached" });
+  assert.deepEqual(await openReports(), [0, 2, 2]);
+
+  const cars = await firstOf("Deal 1");
+  await button(cars, "Mark as resolved").click();
+  await cars.waitFor({ state: "detached" });
+  assert.deepEqual(await openReports(), [0, 0, 2]);
+});

@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import actions from "#react/strings/generated/actions";
 import { stringsOf } from "#react/strings/index";
-import type { AbuseReport, AdminOverview, ReportContext, ServerRole } from "messenger-sdk/team";
+import type { AbuseReport, AdminOverview, AdminPage, ReportContext, ServerRole } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
@@ -40,6 +40,17 @@ function useWasVisible(element: { current: Element | null }): boolean {
 /** The messages that were deleted from this screen. Several reports can display the same one. */
 const deleted = signal<readonly string[]>([]);
 
+/** Resolves a report of a deleted message, and then the message's other open reports, including those on pages that are not loaded. */
+async function resolveAll(report: AbuseReport): Promise<void> {
+  await admin.setResolved(report, true);
+  let cursor: string | null = null;
+  do {
+    const page: AdminPage<AbuseReport> = await admin.reports("open", cursor);
+    for (const other of page.items) if (other.message_id === report.message_id) await admin.setResolved(other, true);
+    cursor = page.next;
+  } while (cursor !== null);
+}
+
 function Report({ report, role, onChange }: { report: AbuseReport; role: ServerRole; onChange(): void }): JSX.Element {
   const { message_id: message, thread_id: thread, author, resolved_by: resolver, resolved_at: resolvedAt } = report;
   const sender = accountOf(report);
@@ -50,16 +61,18 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
   const deleteAndResolve = async (id: string): Promise<void> => {
     await admin.deleteMessage(id);
     deleted.value = [...deleted.value, id];
-    await admin.setResolved(report, true);
+    await resolveAll(report);
   };
   const deleteMessage = (id: string): void => act(deleteAndResolve(id), onChange);
   const isDeleted = message !== undefined && deleted.value.includes(message);
   const card = useRef<HTMLLIElement>(null);
   const wasVisible = useWasVisible(card);
   const context = useValue(() => (wasVisible ? loadContext(report) : Promise.resolve(undefined)), [wasVisible, isDeleted].join());
-  // The server does not report whether an encrypted message still exists. Deleting one resolves its report.
+  // The server does not report whether an encrypted message still exists. Deleting one resolves its reports.
   const mayExist = message !== undefined && !isDeleted && (context.value?.thread?.encryption === "e2e" || context.error !== null);
   const canDelete = context.value?.message !== undefined || (mayExist && resolver === undefined);
+  const isGone = isDeleted || (message !== undefined && context.value?.thread?.encryption === "server" && context.value.message === undefined);
+  const toggle = (): void => act(isGone && resolver === undefined ? resolveAll(report) : admin.setResolved(report, resolver === undefined), onChange);
   return (
     <li ref={card} class="stack admin-card">
       <div class="row">
@@ -75,7 +88,7 @@ function Report({ report, role, onChange }: { report: AbuseReport; role: ServerR
         {mayExist && !canDelete && <span class="block">{tv().reopenToDelete}</span>}
       </p>
       <div class="admin-actions">
-        <button type="button" class="button" onClick={() => act(admin.setResolved(report, resolver === undefined), onChange)}>{resolver === undefined ? ta().resolve : ta().reopen}</button>
+        <button type="button" class="button" onClick={toggle}>{resolver === undefined ? ta().resolve : ta().reopen}</button>
         <button type="button" class="button" onClick={() => openAccount(sender, role, onChange)}>{webhook !== undefined || system ? ta().viewOwner : ta().viewAccount}</button>
         {webhook !== undefined && thread !== undefined && (
           <button type="button" class="button danger" onClick={() => ask(ta().revokeWebhookAsk, ta().revokeWebhookHint, ta().revokeWebhook, () => revoke(thread, webhook.id))}>{ta().revokeWebhook}</button>
