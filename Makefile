@@ -217,7 +217,7 @@ bench: $(if $(BINARY),,$(SHIPPED)) ## measure chat traffic beside ejabberd, and 
 
 bench-pressure: $(if $(BINARY)$(MESSENGER_BIN),,build) ## measure a cut-off node, overload, a reconnect storm and background work against their targets
 	@exec node/scripts/bench.py "$(or $(BINARY),$(MESSENGER_BIN),$(MESSENGER))" --results .bench/pressure.json $(if $(SET),--set $(SET)) \
-	  --parts $(or $(PARTS),cut-off overload-rest overload-socket overload-many storm webhooks offloading)
+	  --parts $(or $(PARTS),cut-off overload-rest overload-socket overload-many overload-tenant storm webhooks offloading)
 
 bench-ldap: $(if $(BINARY),,$(SHIPPED)) ## measure the synchronization of a large LDAP directory and its effect on messages
 	@.ci/servers

@@ -235,6 +235,14 @@ def cut_off(results: Any) -> str:
 
 
 def overload(results: Any) -> str:
+    return overload_table(results, {"overload-rest": "REST", "overload-socket": "Sockets", "overload-many": "REST, many busy users"})
+
+
+def overload_by_a_tenant(results: Any) -> str:
+    return overload_table(results, {"overload-tenant": "Result"})
+
+
+def overload_table(results: Any, names: dict[str, str]) -> str:
     def column(of: Any) -> list[tuple[str, str, object]]:
         busy, quiet = of["busy"], of["quiet"]
         accepted, succeeded = of["accepted_per_s"] / of["capacity_per_s"], quiet["accepted"] / quiet["sent"]
@@ -252,8 +260,22 @@ def overload(results: Any) -> str:
             ("Busy users' failures", "", codes(busy)),
         ]
 
-    names = {"overload-rest": "REST", "overload-socket": "Sockets", "overload-many": "REST, many busy users"}
     return against_targets({name: column(results[key]) for key, name in names.items() if key in results})
+
+
+def tenants(results: Any) -> str:
+    def row(name: str, windows: Sequence[Any]) -> list[object]:
+        costs = [micros(statistics.median(window[key] for window in windows)) for key in ("one_us", "many_us")]
+        ratios = [window["many_us"] / window["one_us"] for window in windows]
+        median, extremes = spread(ratios)
+        return [name, *costs, "1.10", verdict(median, statistics.median(ratios) <= 1.1), extremes]
+
+    of = results["tenants"]
+    names = {"send": "Send", "list": "Thread list", "message_search": "Message search", "people_search": "People search"}
+    head = ["Server CPU per request", "1 tenant", f"{of['settings']['tenants']:,} tenants", "Target", "Median ratio", "Range"]
+    rows = [row(name, of["operations"][key]) for key, name in names.items()]
+    note = "" if of["was_idle"] else " **The clusters were still busy with the setup when the measurement began.**"
+    return f"{table(head, rows)}\n\nRequests: {of['attempts']:,}. Failed: {codes(of)}.{note}"
 
 
 def storm(results: Any) -> str:
@@ -462,7 +484,7 @@ def render(results: Any) -> dict[str, str]:
     tables = {}
     chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
     capacity = (day, large_day, waking_by_cluster, waking_by_threads, scale, sockets, threaded_sockets, stored, planner, sizing)
-    for make in (*chat, *capacity, channel, joins, inbox, streams, split, cold, logs, features, search):
+    for make in (*chat, *capacity, tenants, overload_by_a_tenant, channel, joins, inbox, streams, split, cold, logs, features, search):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

@@ -1,4 +1,4 @@
-"""The parts of bench.py that measure a cluster under pressure.
+"""The parts of bench.py that measure a cluster under pressure, or with many tenants.
 
 This package starts the clusters and injects the faults. The clients are in sdk/typescript/scripts/pressure.
 """
@@ -44,6 +44,11 @@ class Trial:
         nodes = self.settings["nodes"]
         return cluster(self.binary, self.directory / "cluster", self.port, nodes, "--shards", str(2 * nodes), environment=environment)
 
+    def reference(self) -> "Trial":
+        """The same trial in another directory and on other ports, for a cluster to compare with."""
+        (directory := self.directory / "reference").mkdir()
+        return dataclasses.replace(self, directory=directory, port=self.port + 10)
+
     def set_background_percent(self) -> None:
         """Writes the setting into the nodes' configurations, for their next start."""
         for path in self.directory.glob("cluster/node-*/node.toml"):
@@ -67,9 +72,7 @@ def cut_off(trial: Trial) -> Any:
 
 def overload(trial: Trial) -> Any:
     """A second cluster with the same restriction measures the capacity."""
-    second = dataclasses.replace(trial, directory=trial.directory / "reference", port=trial.port + 10)
-    second.directory.mkdir()
-    with trial.cluster() as started, second.cluster() as reference, contextlib.ExitStack() as restrictions:
+    with trial.cluster() as started, trial.reference().cluster() as reference, contextlib.ExitStack() as restrictions:
         began = used = 0.0
 
         def restrict() -> None:
@@ -80,6 +83,13 @@ def overload(trial: Trial) -> Any:
 
         result = trial.clients("overload", started, restrict, reference=addresses(reference))
         return result | {"cores": (processor_seconds(started.pids) - used) / (time.monotonic() - began)}
+
+
+def tenants(trial: Trial) -> Any:
+    """A second cluster has the same users, threads and messages in one tenant."""
+    with trial.cluster() as started, trial.reference().cluster() as reference:
+        second = addresses(reference) | {"pids": reference.pids}
+        return trial.clients("tenants", started, pids=started.pids, reference=second, ticks_per_s=os.sysconf("SC_CLK_TCK"))
 
 
 def storm(trial: Trial) -> Any:
@@ -110,11 +120,13 @@ PARTS: dict[str, tuple[Callable[[Trial], Any], dict[str, Any]]] = {
     "overload-rest": (overload, OVERLOAD),
     "overload-socket": (overload, OVERLOAD | {"transport": "socket"}),
     "overload-many": (overload, OVERLOAD | {"busy": 100}),
+    "overload-tenant": (overload, OVERLOAD | {"busy": 1000, "busy_tenant": "busy", "quiet_tenant": "quiet"}),
+    "tenants": (tenants, {"nodes": 3, "tenants": 2000, "seconds": 3, "rounds": 6}),
     "storm": (storm, {"nodes": 3, "devices": 400, "users": 20, "threads": 100, "seconds": 5}),
     "webhooks": (webhooks, BACKGROUND | {"seconds": 6, "rounds": 4}),
     "offloading": (offloading, BACKGROUND | {"threads": 24, "messages": 512}),
 }
-QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2, "rounds": 1}
+QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2, "rounds": 1, "tenants": 4}
 
 
 def setting(text: str) -> tuple[str, float]:

@@ -11,7 +11,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { WebSocket } from "ws";
 import { inParallel, TIMEOUT_MS } from "./load.js";
 
-/** @typedef {{ servers: string[], admin: string, data: string, days_ago?: number }} Cluster */
+/** @typedef {{ servers: string[], admin: string, data: string, days_ago?: number, tenant?: string, agent?: Agent }} Cluster */
 
 const SETUP_ATTEMPTS = 10;
 const ACK_DELAY_MS = 20;
@@ -25,12 +25,15 @@ export function releasedSdk({ data }) {
   return import(pathToFileURL(join(directory, "sdk.mjs")).href);
 }
 
+/** Returns a pool of HTTP connections. Its timeout closes an idle connection before the node does, which could lose a request. */
+export const connectionPool = () => new Agent({ keepAlive: true, maxFreeSockets: Infinity, timeout: TIMEOUT_MS });
+
 /** An HTTP client that opens another connection whenever all of its connections are busy. */
 class Http {
-  // The timeout closes an idle connection before the node does, which could lose a request.
-  #agent = new Agent({ keepAlive: true, maxFreeSockets: Infinity, timeout: TIMEOUT_MS });
+  #agent;
 
-  constructor(server, token) {
+  constructor(server, token, agent = connectionPool()) {
+    this.#agent = agent;
     this.server = server;
     this.token = token;
   }
@@ -75,12 +78,12 @@ class Http {
 export const operator = ({ admin, data }) => new Http(admin, readFileSync(join(data, "keys/operator"), "utf8").trim());
 
 /** Signs a token with the cluster's development key. */
-export function tokenFor({ data, days_ago = 0 }, user, device) {
+export function tokenFor({ data, days_ago = 0, tenant }, user, device) {
   const secret = Buffer.from(JSON.parse(readFileSync(join(data, "keys/dev.json"), "utf8")).keys[0].secret, "base64");
   const part = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
   const iat = Math.floor(Date.now() / 1000) - days_ago * 86_400;
   const claims = { iss: "messenger-dev", aud: "messenger", sub: user, did: device, scope: "chat.read chat.write", iat, exp: iat + 3600 };
-  const signed = `${part({ alg: "HS256", kid: "dev" })}.${part(claims)}`;
+  const signed = `${part({ alg: "HS256", kid: "dev" })}.${part({ ...claims, messenger_tenant: tenant })}`;
   return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
 }
 
@@ -96,7 +99,7 @@ export class Device extends Http {
 
   /** @param {Cluster} cluster */
   constructor(cluster, user, node) {
-    super(cluster.servers[node % cluster.servers.length], tokenFor(cluster, user, "main"));
+    super(cluster.servers[node % cluster.servers.length], tokenFor(cluster, user, "main"), cluster.agent);
   }
 
   /** Creates a thread with one message, and makes it the destination of `send`. */

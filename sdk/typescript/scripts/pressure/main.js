@@ -8,8 +8,9 @@ import { fill, offloading, webhooks } from "./background.js";
 import { cutOff } from "./cut-off.js";
 import { overload } from "./overload.js";
 import { storm } from "./storm.js";
+import { tenants } from "./tenants.js";
 
-const SCENARIOS = { "cut-off": cutOff, overload, storm, webhooks, fill, offloading };
+const SCENARIOS = { "cut-off": cutOff, overload, storm, webhooks, fill, offloading, tenants };
 
 const [name, settings] = process.argv.slice(2);
 const result = await SCENARIOS[name](JSON.parse(settings), () => console.log(JSON.stringify("ready")));

@@ -16,7 +16,8 @@ const RAMP = 0.2;
 
 export async function overload(settings, restrictNodes) {
   const { transport, seconds, times } = settings;
-  const inBoth = (kind) => Promise.all([settings, settings.reference].map((cluster) => senders(cluster, kind, settings[kind], transport)));
+  const usersOf = (cluster, kind) => senders({ ...cluster, tenant: settings[`${kind}_tenant`] }, kind, settings[kind], transport);
+  const inBoth = (kind) => Promise.all([settings, settings.reference].map((cluster) => usersOf(cluster, kind)));
   const [busy, saturating] = await inBoth("busy");
   const [quiet, quietAtReference] = await inBoth("quiet");
   restrictNodes();
@@ -29,7 +30,9 @@ export async function overload(settings, restrictNodes) {
   await sleep(rampSeconds * 1000);
   const since = (time) => completions.length - 1 - completions.findLastIndex((ended) => ended < time);
   const capacity = () => Math.max(1, since(now() - rampSeconds * 1000) / rampSeconds);
-  const quietRate = () => quiet.length * Math.min(1, (QUIET_SHARE * capacity()) / (busy.length + quiet.length));
+  // A node divides its capacity equally between tenants, however many users each has.
+  const equalShare = settings.quiet_tenant ? 1 / 2 : quiet.length / (busy.length + quiet.length);
+  const quietRate = () => Math.min(quiet.length, QUIET_SHARE * equalShare * capacity());
   const counted = (device) => ({
     async send() {
       const outcome = await device.send();
