@@ -149,11 +149,12 @@ impl Budget {
         self.0.freed.notify_waiters();
     }
 
-    /// Whether less than a quarter is free.
+    /// Whether less than a third is free. This must become true before one address has used its share of three quarters, because
+    /// that share rejects light and heavy clients alike.
     #[must_use]
     pub fn is_nearly_full(&self) -> bool {
         let usage = self.lock();
-        usage.free() < usage.size / 4
+        usage.free() < usage.size / 3
     }
 
     /// A claim of nothing, which can grow.

@@ -55,6 +55,16 @@ fn an_office_or_an_ipv6_site_gets_three_quarters() {
 }
 
 #[test]
+fn a_budget_is_nearly_full_before_one_address_has_used_its_share() {
+    let (budget, office) = (Budget::new("units", 1_200), at("192.0.2.1").site_only());
+    let mut held: Vec<_> = (0..800).map(|_| budget.take(office, 1).unwrap()).collect();
+    assert!(!budget.is_nearly_full());
+    held.push(budget.take(office, 1).unwrap());
+    assert!(budget.is_nearly_full());
+    assert_eq!((held.len(), fill(&budget, office).len()), (801, 99));
+}
+
+#[test]
 fn a_tenant_leaves_a_tenth_to_other_tenants() {
     let budget = Budget::new("units", 1_000);
     let held: Vec<_> = (0..1_000).flat_map(|n| fill(&budget, tenant_user("clinic", n))).collect();

@@ -155,7 +155,7 @@ impl InFlight {
         self.request_bytes.resize(limits.request_bytes as usize);
     }
 
-    /// Whether more than three quarters of the limit on requests in flight is used.
+    /// Whether more than two thirds of the limit on requests in flight is used.
     pub(crate) fn is_crowded(&self) -> bool {
         self.requests.is_nearly_full()
     }
