@@ -2097,7 +2097,7 @@ export interface paths {
         };
         /**
          * List the threads of a tenant
-         * @description Includes every thread that has not been deleted, whoever created it. All filters must match.
+         * @description Includes every thread that has not been deleted, regardless of its creator. All filters must match.
          */
         get: operations["listBackendThreads"];
         put?: never;

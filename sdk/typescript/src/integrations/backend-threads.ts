@@ -25,7 +25,7 @@ export class BackendThreads {
     return this.#api.get("/v1/threads/{thread_id}", { ...options, path: { thread_id: threadId } });
   }
 
-  /** Iterates over the threads that match all filters, whoever created them. */
+  /** Iterates over the threads that match all filters, regardless of their creators. */
   list(filter: FilterOf<"/v1/backend/threads"> = {}, options: CallOptions = {}): Items<BackendThread> {
     return itemsOf("threads", (position) => this.#api.get("/v1/backend/threads", { ...options, query: { ...filter, ...position } }));
   }

@@ -45,7 +45,7 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         handler: |method| on(method, list),
         id: "listBackendThreads",
         summary: "List the threads of a tenant",
-        about: "Includes every thread that has not been deleted, whoever created it. All filters must match.",
+        about: "Includes every thread that has not been deleted, regardless of its creator. All filters must match.",
         query: &[
             parameter::<UserId>("member", "Lists only threads in which this user is a participant."),
             filter::TYPE,
