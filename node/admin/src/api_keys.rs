@@ -26,8 +26,10 @@ use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
 use messenger_integrations::takeover;
 use messenger_proto::api_key::{
-    API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeysAnswer, ApiKeysQuery, KeyScope, ListedApiKey,
+    API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeyQuery, ApiKeysAnswer, ApiKeysQuery, KeyScope,
+    ListedApiKey,
 };
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_service::access::api_keys::{self, NewApiKey};
 use messenger_service::users::profiles::{name_bot, tidy};
@@ -84,10 +86,14 @@ async fn list(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<R
 
 /// What is to be made, but for whom.
 fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewApiKey, ApiError> {
-    let ApiKeyRequest { name, scopes, networks, seconds, .. } = asked;
+    let ApiKeyRequest { name, scopes, networks, seconds, display_name, .. } = asked;
     let mut errors = Vec::new();
-    if user.as_ref().is_none_or(UserId::is_backend) {
+    let is_backend = scopes.iter().any(|scope| scope == KeyScope::Backend.as_str());
+    if user.as_ref().is_none_or(|user| user.is_backend() && !is_backend) {
         errors.push(FieldError::new("user", "must be a username or a user id"));
+    }
+    if is_backend && display_name.is_some() {
+        errors.push(FieldError::new("display_name", "must be omitted, because a backend has no profile"));
     }
     let name = name.and_then(|name| tidy(&name));
     if name.as_ref().is_some_and(|name| name.len() > API_KEY_NAME_MAX) {
@@ -154,8 +160,14 @@ async fn revoke(
     let user = UserId::from_internal(part("user_id")).map_err(|_| ApiError::field("user_id", "must be a user id"))?;
     let device: DeviceId =
         part("device_id").parse().map_err(|_| ApiError::field("device_id", "must be a device id"))?;
-    let (ways, key) = ((&context.router, &context.revocations), (user.clone(), device.clone()));
-    api_keys::revoke(ways, None, key, AdminContext::deadline()).await?;
+    let (router, deadline) = (&context.router, AdminContext::deadline());
+    // A backend key is created with the id `ops` and stored under `ops!`. A revocation with the first id must not miss it.
+    let may_be_backend = !user.is_backend()
+        && router.has(Feature::Tenants)
+        && router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline).await?.key.is_none();
+    for owner in std::iter::once(user.clone()).chain(may_be_backend.then(|| user.to_backend())) {
+        api_keys::revoke((router, &context.revocations), None, (owner, device.clone()), deadline).await?;
+    }
     json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string() })
 }
 

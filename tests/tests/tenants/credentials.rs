@@ -3,6 +3,7 @@
 use super::{Caller, Checks, Tenant, backend_key, column, id_of, operate};
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, unique};
+use messenger_tests::socket::{Socket, handshake};
 use serde_json::{Value, json};
 
 const TENANT: &str = "messenger-tenant";
@@ -131,5 +132,20 @@ async fn malformed_claims_headers_and_internal_ids_are_rejected() {
     checks.problem(&outsider.with(TENANT, name).call(&read).await, "missing_scope");
     checks.problem(&tenant.user("ann").with(TENANT, "other").call(&read).await, "unauthenticated");
     checks.problem(&tenant.user("eve").with(USER, "ann").call(&read).await, "missing_scope");
+    checks.finish();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backend_key_opens_no_socket_and_outlives_the_ban_of_its_namesake() {
+    let (cluster, checks) = (Cluster::shared(), Checks::default());
+    let tenant = Tenant::new(&cluster).await;
+    checks.success(&tenant.backend.send("PATCH /v1/backend/users/ops", &json!({"display_name": "Ops"})).await);
+    checks.success(&tenant.backend.call("PUT /v1/backend/users/ops/ban").await);
+    checks.problem(&tenant.user("ops").call("GET /v1/users/me").await, "suspended");
+    checks.status(&tenant.backend.call("GET /v1/backend/threads").await, 200);
+
+    let address = cluster.client_addr(1);
+    let opened = Socket::try_open(address, handshake(address, "", Some(&tenant.backend.device.token))).await;
+    checks.holds(opened.is_err(), "a backend key has opened a socket");
     checks.finish();
 }

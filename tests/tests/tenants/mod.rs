@@ -252,7 +252,7 @@ async fn operate(cluster: &Cluster, path: &str, body: &Value) -> Value {
     Box::pin(eventually(path, request)).await.expect(200)
 }
 
-/// Creates a key with the `backend` scope for the user with this internal id.
+/// Creates a key with the `backend` scope under this internal id.
 pub(crate) async fn backend_key(cluster: &Cluster, owner: &str) -> Device {
     let key = operate(cluster, "/admin/keys", &json!({"user_id": owner, "scopes": ["backend"]})).await;
     Device::new(cluster.client_addr(1), owner, &text(&key, "device_id"), text(&key, "key"))
@@ -262,7 +262,7 @@ pub(crate) async fn backend_key(cluster: &Cluster, owner: &str) -> Device {
 struct Tenant<'a> {
     cluster: &'a Cluster,
     name: String,
-    /// A key of the tenant's user `ops`.
+    /// A key of the tenant's backend `ops`.
     backend: Caller,
 }
 

@@ -226,8 +226,8 @@ pub enum Holder {
     },
     /// A program that acts for the user, by an API key of this one's.
     ActsBy(UserId),
-    /// An application's backend, by a key of this user with [`Scope::Backend`]. The identity's user is a
-    /// [backend](UserId::is_backend) in the request's tenant.
+    /// An application's backend, by a key with [`Scope::Backend`] that is stored under this [backend](UserId::is_backend). The
+    /// identity's user is the backend of the same name in the request's tenant.
     Backend(UserId),
     /// A third party's app that the user let in, or that acts for itself.
     App(AppId),

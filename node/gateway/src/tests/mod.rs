@@ -3,6 +3,7 @@
 mod accounts;
 mod assets;
 mod audited;
+mod backend_keys;
 mod bodies;
 mod bots;
 mod browsers;

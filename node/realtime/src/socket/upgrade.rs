@@ -233,6 +233,10 @@ async fn identify(
 
 /// Whether a token is good for a connection, and for one of this device.
 pub(super) fn admit(identity: &Identity, device: Option<&DeviceId>) -> Result<(), ApiError> {
+    if identity.user.is_backend() {
+        let detail = "A backend key cannot open a WebSocket. Use a user's token, or receive events with a webhook.";
+        return Err(ApiError::new(ErrorCode::MissingScope, detail));
+    }
     if !identity.scopes.contains(Scope::Read) {
         return Err(ApiError::missing_scope(Scope::Read.as_str()));
     }

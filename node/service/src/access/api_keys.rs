@@ -40,17 +40,21 @@ fn once(bearer: Option<Bearer>) -> CommandHeader {
     CommandHeader { id: CommandId(rand::random()), retention: Retention::Minted, body_hash: 0, bearer }
 }
 
-/// Creates a key for an operator, or for `admin`, with whose session and role it then ends.
+/// Creates a key for an operator, or for `admin`, with whose session and role it then ends. A key with the `backend` scope is
+/// stored under the [backend](UserId::to_backend) of that name, which no token and no client can name.
 ///
 /// # Errors
 /// [`ErrorCode::Conflict`] when the user has too many; an invalid request if `scim` is not the only
 /// scope; the shard's refusal.
 pub async fn create(
     router: &Router,
-    new: NewApiKey,
+    mut new: NewApiKey,
     admin: Option<&Identity>,
     deadline: Instant,
 ) -> Result<ApiKeyText, Refusal> {
+    if new.scopes.contains(&KeyScope::Backend) {
+        new.user = new.user.to_backend();
+    }
     let text = ApiKeyText::draw(new.user.clone());
     store(router, new, &text, admin, deadline).await?;
     Ok(text)

@@ -61,10 +61,9 @@ async fn manages_webhooks(router: &Router, user: &UserId, now: Millis) -> Result
     if !user.is_backend() {
         return Ok(is_admin(router, user, step_deadline()).await? || has_webhook_key(router, user, now).await?);
     }
-    // A backend's key is stored under a user of the same name, either in the tenant or outside tenants.
-    let name = user.local_id();
-    let (inside, outside) = (user.peer(&name), name.within(None));
-    Ok(has_webhook_key(router, &inside, now).await? || has_webhook_key(router, &outside, now).await?)
+    // A backend's key is stored under the backend of the same name, either in the tenant or outside tenants.
+    let outside = user.local_id().within(None).to_backend();
+    Ok(has_webhook_key(router, user, now).await? || has_webhook_key(router, &outside, now).await?)
 }
 
 async fn has_webhook_key(router: &Router, user: &UserId, now: Millis) -> Result<bool, Refusal> {

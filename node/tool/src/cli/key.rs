@@ -31,7 +31,8 @@ Prints the key once; it is not stored and cannot be shown again. The `act` scope
 users. The `webhooks` scope allows managing webhooks, which receive the events of the owner's threads. The
 `moderation` scope allows deleting any message, and listing and resolving reports. The `system` scope allows
 posting system messages into any server-readable thread. The `backend` scope includes all of these, and allows
-managing the threads and users of the owner's tenant, or of all tenants if the owner has none.";
+managing the threads and users of the tenant in --id, or of all tenants if it names none. Such a key belongs to no
+user, and is listed under its id followed by `!`.";
 
 const LIST_EXAMPLES: &str = "\
 Examples:

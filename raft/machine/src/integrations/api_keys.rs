@@ -21,7 +21,7 @@ use crate::users::deletion;
 use messenger_proto::account_kind::AccountKind;
 use messenger_proto::api_key::{
     API_KEY_USE_EVERY_MS, API_KEYS_MAX, API_KEYS_PAGE_MAX, ApiKey, ApiKeyAnswer, ApiKeyPlace, ApiKeyQuery,
-    ApiKeysAnswer, ApiKeysQuery, CreateApiKey, DeleteApiKey, END_API_KEY, ListedApiKey, NoteApiKeyUse,
+    ApiKeysAnswer, ApiKeysQuery, CreateApiKey, DeleteApiKey, END_API_KEY, KeyScope, ListedApiKey, NoteApiKeyUse,
 };
 use messenger_proto::command::{Command, OutboxBarrier};
 use messenger_proto::error::ErrorCode;
@@ -66,6 +66,9 @@ pub(crate) fn end_at_expiry(
 
 impl Rule for CreateApiKey {
     fn carry_out(&self, step: &mut Step<'_>, _: &Command) -> Result<Outcome, Stop> {
+        if self.user.is_backend() != self.key.scopes.contains(&KeyScope::Backend) {
+            return refuse(ErrorCode::Forbidden, "a key has the backend scope exactly if it belongs to a backend");
+        }
         if deletion::is_deleted(&step.rows, &self.user)? {
             return refuse(ErrorCode::UserDeleted, "the user was deleted");
         }

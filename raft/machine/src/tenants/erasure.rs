@@ -3,7 +3,7 @@
 //! Owns: listing what remains, and when a user leaves the tenant's list.
 //! Must not know: the order of the steps, which the erasure's task decides.
 //! Invariants: a user leaves the list only when it has no files, no legal hold and no pending erasure, so the list is the task's
-//! whole state. A backend is never deleted, because it owns that task.
+//! whole state. A backend loses its keys but is never deleted, because it owns that task.
 
 use super::rows::tenant_thread::TenantThreadKey;
 use super::rows::tenant_user::TenantUserKey;
@@ -19,7 +19,7 @@ use crate::files::assets;
 use crate::files::rows::asset::AssetKey;
 use crate::files::rows::asset_room::AssetRoomKey;
 use crate::integrations::rows::task::TaskKey;
-use crate::integrations::tasks;
+use crate::integrations::{api_keys, tasks};
 use crate::moderation::user_holds;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::thread_policy;
@@ -45,7 +45,7 @@ const TASK_ROWS_MAX: u32 = 512;
 /// Whether a command adds its user to the tenant's list. Work that continues after an erasure must not add one again.
 pub(super) fn may_list(step: &Step<'_>, user: &UserId, op: &Op) -> Result<bool, TableError> {
     if user.is_backend() {
-        return Ok(matches!(op, Op::BeginAsset(_) | Op::BeginTask(_)));
+        return Ok(matches!(op, Op::BeginAsset(_) | Op::BeginTask(_) | Op::CreateApiKey(_)));
     }
     Ok(matches!(op, Op::DeleteUser(_)) || !deletion::is_deleted(&step.rows, user)?)
 }
@@ -129,6 +129,8 @@ impl Rule for ReleaseTenantUser {
         let mut released =
             if has_files { expire_files(step, user, self.after, command.id)? } else { TenantUserReleased::default() };
         released.is_pending |= if user.is_backend() {
+            // A backend is in no thread, so there is no barrier to wait for.
+            api_keys::delete_where(step, user, |_| true)?;
             delete_tasks(step, user)?
         } else {
             let subject: JobSubject = user.clone().into();

@@ -122,7 +122,7 @@ impl Scene {
 
 /// Stores a key as an operator would, and returns its text.
 fn backend_key(cluster: &mut Cluster) -> String {
-    let text = ApiKeyText::draw(UserId::new("ops").unwrap());
+    let text = ApiKeyText::draw(UserId::new("ops").unwrap().to_backend());
     let key = ApiKey {
         hash: text.hash(),
         name: None,

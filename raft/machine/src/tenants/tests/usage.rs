@@ -5,6 +5,7 @@ use crate::engine::rows::subject_jobs::SubjectJobsKey;
 use crate::engine::tests::*;
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::tenants::rows::tenant_user::TenantUserKey;
+use messenger_proto::api_key::{ApiKey, ApiKeyAnswer, ApiKeyQuery, CreateApiKey, KeyScope};
 use messenger_proto::asset::{AssetId, BeginAsset, EndAsset, ForgetAsset};
 use messenger_proto::backend::ManageUser;
 use messenger_proto::export::TaskId;
@@ -165,5 +166,33 @@ fn a_backend_keeps_only_its_erasure_which_does_not_list_the_tenant_again() {
     execute(&mut shard, FinishTask { user: id(backend), id: erasure, result: None, error: None });
     let exists = |task: TaskId| query(&shard, TaskQuery { user: id(backend), id: task }).task.is_some();
     assert_eq!([exists(import), exists(erasure)], [false, true]);
+    assert!(listed(&shard, None, 10).is_empty());
+}
+
+#[test]
+fn a_backend_key_belongs_to_a_backend_and_is_erased_with_its_tenant() {
+    let create = |owner: &str, scope| {
+        let key = ApiKey {
+            hash: vec![7; 32].into(),
+            name: None,
+            scopes: vec![scope],
+            networks: Vec::new(),
+            created_at: Millis(0),
+            expires_at: None,
+            used_at: None,
+            issuer: None,
+            by_operator: true,
+            is_replaced: false,
+        };
+        CreateApiKey { user: id(owner), device: device("key-1"), key: key.into() }
+    };
+    let (mut shard, backend) = (new_shard(), "clinic:ops!");
+    assert_eq!(shard.refused(create("clinic:ops", KeyScope::Backend).into()), ErrorCode::Forbidden);
+    assert_eq!(shard.refused(create(backend, KeyScope::Read).into()), ErrorCode::Forbidden);
+    execute(&mut shard, create(backend, KeyScope::Backend));
+    assert_eq!(listed(&shard, None, 10), ["clinic"]);
+    assert_eq!(release(&mut shard, backend), TenantUserReleased::default());
+    let found = query(&shard, ApiKeyQuery { user: id(backend), device: device("key-1") });
+    assert_eq!(found, ApiKeyAnswer { key: None, revoked: true });
     assert!(listed(&shard, None, 10).is_empty());
 }

@@ -73,7 +73,7 @@ pub async fn all(scene: &Scene) {
     let path = format!("/v1/tasks/{}", text(&task, "id"));
     let ended = async || Some(backend.get(&path).await).filter(|task| task["state"] != "running");
     let task = eventually("the tenant is erased", ended).await;
-    assert_eq!(task["result"], json!({ "users": 3, "threads": 1, "held_threads": 0, "held_thread_ids": [] }), "{task}");
+    assert_eq!(task["result"], json!({ "users": 2, "threads": 1, "held_threads": 0, "held_thread_ids": [] }), "{task}");
     assert_eq!(backend.get(USAGE).await, json!({ "users": 0, "threads": 0, "events": 0, "file_bytes": 0 }));
     assert_eq!(backend.get(LIMITS).await, json!({ "storage_bytes": null }));
     assert!(!backend.is_listed().await);
