@@ -156,7 +156,7 @@ impl Believed {
     pub fn read(config: &AuthConfig) -> Result<Self, BootError> {
         let named = |field: &'static str| move |error| BootError::Config(format!("{field}: {error}"));
         Ok(Self {
-            keys: auth::load_keys(&config.keys).map_err(named("auth.keys"))?,
+            keys: auth::load_keys(&config.keys).map_err(named("auth.keys"))?.requiring_tenant(config.require_tenant),
             encryption_keys: auth::load_encryption_keys(&config.keys).map_err(named("auth.keys"))?,
             operators: auth::load_operators(config.operators.as_deref()).map_err(named("auth.operators"))?,
         })

@@ -94,6 +94,9 @@ impl Claims {
             let what = "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not me";
             reader.take(TENANT, |value| TenantId::new(value.as_str()?).ok(), what)
         });
+        if tenant.is_none() && keys.requires_tenant {
+            reader.complain(TENANT, "is missing, and this cluster requires it (auth.require_tenant)");
+        }
         let user = user.map(|user| user.local_id().within(tenant.flatten().as_ref()));
         let user_role = claims.contains_key(USER_ROLE).then(|| {
             let what = "must be member, collaborator, contact or participant";

@@ -185,6 +185,8 @@ pub struct KeySet {
     pub(super) users: UserRule,
     /// Whether the tokens' `role` counts.
     pub(super) gives_roles: bool,
+    /// Whether a token without a tenant is rejected.
+    pub(super) requires_tenant: bool,
     keys: HashMap<String, VerifyingKey>,
 }
 
@@ -222,13 +224,19 @@ impl KeySet {
             }
         }
         let (issuer, audience) = (config.issuer.clone(), config.audience.clone());
-        Ok(Self { issuer, audience, users: config.users(), gives_roles: false, keys })
+        Ok(Self { issuer, audience, users: config.users(), gives_roles: false, requires_tenant: false, keys })
     }
 
     /// The same, of tokens whose `role` counts.
     #[must_use]
     pub fn giving_roles(self) -> Self {
         Self { gives_roles: true, ..self }
+    }
+
+    /// The same keys, whose tokens must name a tenant if `requires_tenant` is set.
+    #[must_use]
+    pub fn requiring_tenant(self, requires_tenant: bool) -> Self {
+        Self { requires_tenant, ..self }
     }
 
     pub(super) fn find(&self, kid: &str) -> Option<&VerifyingKey> {

@@ -288,3 +288,22 @@ fn a_verified_token_is_remembered_and_a_forged_one_is_not() {
         assert!(authenticator.verify(&forged).is_err());
     }
 }
+
+#[test]
+fn a_required_tenant_applies_to_the_tokens_of_apps_but_not_of_accounts() {
+    let keys = || {
+        KeySet::load(&BelievedKeys::new("https://id.example", "messenger", vec![signing_key().key_config()])).unwrap()
+    };
+    let (authenticator, _) = authenticator();
+    let (without, in_north) = (signed(&claims()), signed(&with(&json!({"messenger_tenant": "north"}))));
+    assert_eq!(authenticator.verify(&without).unwrap().user.as_str(), "alice");
+
+    authenticator.replace(keys().requiring_tenant(true));
+    let error = authenticator.verify(&without).unwrap_err();
+    assert_eq!(error.code(), ErrorCode::Unauthenticated);
+    assert!(error.to_string().contains("messenger_tenant is missing"), "{error}");
+    assert_eq!(authenticator.verify(&in_north).unwrap().user.as_str(), "north:alice");
+
+    authenticator.believe_own(keys().giving_roles());
+    assert_eq!(authenticator.verify(&without).unwrap().user.as_str(), "alice");
+}

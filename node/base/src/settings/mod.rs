@@ -31,7 +31,7 @@ pub const ENCRYPTION_KEYS: &str = "auth.keys.encryption_keys";
 /// The name under which a node reports its operators.
 const OPERATORS: &str = "auth.operators";
 /// The sections and keys that are compared, except for those in [`LOCAL`].
-const COMPARED: [&str; 20] = [
+const COMPARED: [&str; 21] = [
     "accounts",
     "media",
     "mail",
@@ -44,6 +44,7 @@ const COMPARED: [&str; 20] = [
     "web",
     "webhooks.allowed_hosts",
     "auth.allowed_origins",
+    "auth.require_tenant",
     "cluster.replace_after_seconds",
     "cluster.round_trip_ms",
     LEADER_ZONES,

@@ -101,6 +101,7 @@ impl Layout {
                 keys: keys.clone(),
                 operators: Some(operators.clone()),
                 allowed_origins: vec![DEV_ORIGIN.into()],
+                require_tenant: false,
             },
             accounts: Some(AccountsConfig {
                 registration: Registration::Open,
