@@ -24,7 +24,7 @@ use messenger_base::operator_api::{
 };
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
-use messenger_integrations::takeover;
+use messenger_integrations::{takeover, webhooks};
 use messenger_proto::api_key::{
     API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeyQuery, ApiKeysAnswer, ApiKeysQuery, KeyScope,
     ListedApiKey,
@@ -150,17 +150,28 @@ async fn create(
     json_about(&key.user, &ApiKeyMade { user_id, device_id, key: Hidden(key.text()) })
 }
 
-/// `POST /admin/keys/{user_id}/{device_id}/revoke`
+/// `POST /admin/keys/{user_id}/{device_id}/revoke`, with an optional `successor` that receives the webhooks of a backend key.
 async fn revoke(
     State(context): State<Opaque<AdminContext>>,
     _: Named,
     params: RawPathParams,
+    uri: Uri,
 ) -> Result<Response, Problem> {
     let part = |name: &str| params.iter().find(|(param, _)| *param == name).map_or("", |(_, text)| text);
     let user = UserId::from_internal(part("user_id")).map_err(|_| ApiError::field("user_id", "must be a user id"))?;
     let device: DeviceId =
         part("device_id").parse().map_err(|_| ApiError::field("device_id", "must be a device id"))?;
     let (router, deadline) = (&context.router, AdminContext::deadline());
+    let mut query = Asked::of(&uri)?;
+    let successor: Option<DeviceId> = query.id("successor");
+    query.finish()?;
+    let mut moved_webhooks = None;
+    if let Some(successor) = &successor {
+        router.require(Feature::Tenants)?;
+        let backend = user.to_backend();
+        let moving = webhooks::move_to_successor(router, (&backend, &device), successor, context.now(), deadline);
+        moved_webhooks = Some(Box::pin(moving).await?);
+    }
     // A backend key is created with the id `ops` and stored under `ops!`. A revocation with the first id must not miss it.
     let may_be_backend = !user.is_backend()
         && router.has(Feature::Tenants)
@@ -168,7 +179,7 @@ async fn revoke(
     for owner in std::iter::once(user.clone()).chain(may_be_backend.then(|| user.to_backend())) {
         api_keys::revoke((router, &context.revocations), None, (owner, device.clone()), deadline).await?;
     }
-    json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string() })
+    json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string(), moved_webhooks })
 }
 
 /// `GET /admin/integrations`

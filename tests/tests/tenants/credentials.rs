@@ -149,3 +149,16 @@ async fn a_backend_key_opens_no_socket_and_outlives_the_ban_of_its_namesake() {
     checks.holds(opened.is_err(), "a backend key has opened a socket");
     checks.finish();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_rotates_a_backend_key_with_its_webhooks() {
+    let (cluster, checks) = (Cluster::start(super::SIZE), Checks::default());
+    let (old, new) = (Caller::of(backend_key(&cluster, "ops").await), Caller::of(backend_key(&cluster, "ops").await));
+    let listener = json!({"listener": true, "events": ["*"]});
+    checks.status(&old.with(TENANT, "north").send("POST /v1/webhooks", &listener).await, 201);
+    let path = format!("/admin/keys/ops!/{}/revoke?successor={}", old.device.device, new.device.device);
+    checks.equal("the moved webhooks", &operate(&cluster, &path, &json!({})).await["moved_webhooks"], &json!(1));
+    checks.status(&old.call("GET /v1/backend/threads").await, 401);
+    checks.status(&new.call("GET /v1/backend/threads").await, 200);
+    checks.finish();
+}

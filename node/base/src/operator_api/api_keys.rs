@@ -77,4 +77,7 @@ pub struct ApiKeyRevoked {
     pub user_id: String,
     /// The device that it was.
     pub device_id: String,
+    /// The number of webhooks that were moved to the key's successor, if the request named one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moved_webhooks: Option<usize>,
 }

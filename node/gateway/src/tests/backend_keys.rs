@@ -3,8 +3,11 @@
 use super::harness::{Client, World, world};
 use super::webhooks::{deadline, key, person};
 use messenger_base::auth::ApiKeyText;
+use messenger_integrations::webhooks::move_to_successor;
 use messenger_proto::accounts::ServerRole;
 use messenger_proto::api_key::KeyScope;
+use messenger_proto::error::ErrorCode;
+use messenger_proto::webhook::WebhooksQuery;
 use messenger_service::access::api_keys;
 use serde_json::json;
 
@@ -35,4 +38,32 @@ async fn no_user_or_admin_lists_or_ends_a_backend_key() {
 
     revoke(&world.state, &text).await;
     ops.get(THREADS).await.problem(401, "device_revoked");
+}
+
+#[tokio::test]
+async fn a_rotation_moves_the_webhooks_of_all_tenants_but_not_those_of_a_revoked_key() {
+    let world = world();
+    let ((old_client, old), (leaked_client, leaked)) = (backend(&world, "ops").await, backend(&world, "ops").await);
+    let ((_, new), (_, foreign)) = (backend(&world, "ops").await, backend(&world, "other").await);
+    let body = json!({"url": "https://crm.example.com/hooks", "events": ["*"]}).to_string();
+    for (client, tenant) in [(&old_client, "north"), (&old_client, "south"), (&leaked_client, "north")] {
+        client.post_text("/v1/webhooks", &[("messenger-tenant", tenant)], &body).await.expect(201);
+    }
+    let rotate = async |from: &ApiKeyText, to: &ApiKeyText| {
+        let moving =
+            move_to_successor(&world.router, (&from.user, &from.device), &to.device, world.state.now(), deadline());
+        moving.await.map_err(|refusal| refusal.code)
+    };
+    revoke(&world.state, &leaked).await;
+    for successor in [&old, &foreign, &leaked] {
+        assert_eq!(rotate(&old, successor).await, Err(ErrorCode::InvalidRequest));
+    }
+    assert_eq!(rotate(&leaked, &new).await, Err(ErrorCode::Conflict));
+    assert_eq!(rotate(&old, &new).await, Ok(2));
+    revoke(&world.state, &old).await;
+    assert_eq!(rotate(&old, &new).await, Ok(0), "a rotation can be repeated");
+
+    let webhooks = world.router.ask(WebhooksQuery {}, deadline()).await.unwrap().webhooks;
+    let count = |key: &ApiKeyText| webhooks.iter().filter(|it| it.key.as_ref() == Some(&key.device)).count();
+    assert_eq!([&old, &new, &leaked].map(count), [0, 2, 1]);
 }

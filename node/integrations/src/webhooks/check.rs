@@ -14,19 +14,16 @@ use messenger_base::metric_names::{
     WEBHOOK_BACKLOG, WEBHOOK_DEAD_LETTERS, WEBHOOK_MISSED_EVENTS, WEBHOOKS_FAILING, WEBHOOKS_OVERFLOWING,
 };
 use messenger_proto::accounts::{AccountQuery, ServerRole};
-use messenger_proto::api_key::ApiKeyQuery;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_proto::job::JobSubject;
-use messenger_proto::moderation::SuspensionQuery;
 use messenger_proto::request::CommandHeader;
-use messenger_proto::slack_app::SlackAppQuery;
 use messenger_proto::webhook::{
     ChangeWebhook, DeleteWebhook, DisabledReason, Registry, ScheduleWebhookCheck, Webhook, WebhooksQuery,
 };
 use messenger_raft::group::jobs::kinds::{Failure, Policy, Task};
 use messenger_router::Router;
-use messenger_service::access::issuers;
+use messenger_service::access::{api_keys, issuers};
 use metrics::gauge;
 use std::sync::{PoisonError, Weak};
 use std::time::Duration;
@@ -86,15 +83,17 @@ pub(crate) async fn is_authorized(router: &Router, webhook: &Webhook, now: Milli
         return Ok(false);
     }
     let Some(device) = &webhook.key else { return Ok(true) };
-    let key = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline()).await?.key;
-    let Some(key) = key.filter(|key| key.expires_at.is_none_or(|end| now < end)) else { return Ok(false) };
-    // A key that has ended with the admin who created it may not have been deleted yet.
-    if let Some(issuer) = &key.issuer
-        && !issuers::is_honored(router, issuer, deadline()).await?
-    {
+    api_keys::is_valid(router, (user, device), now, deadline()).await
+}
+
+/// Whether a webhook must be disabled. A rotation moves it to another key and then revokes the one that the caller has read, so the
+/// registry is read again.
+async fn has_lost_authorization(router: &Router, webhook: &Webhook, now: Millis) -> Result<bool, Refusal> {
+    if is_authorized(router, webhook, now).await? {
         return Ok(false);
     }
-    Ok(!router.ask(SuspensionQuery { user: user.clone() }, deadline()).await?.covers(device))
+    let registry = router.ask(WebhooksQuery {}, deadline()).await?;
+    Ok(registry.webhooks.iter().any(|current| current.id == webhook.id && current.key == webhook.key))
 }
 
 impl Webhooks {
@@ -145,7 +144,7 @@ impl Webhooks {
                 webhook.credential_owner().cloned().is_some_and(|owner| task.subject == JobSubject::from(owner));
             if (is_owned || webhook.key.is_some())
                 && webhook.disabled.is_none()
-                && !is_authorized(&router, webhook, self.now()).await.map_err(Failure::new)?
+                && has_lost_authorization(&router, webhook, self.now()).await.map_err(Failure::new)?
             {
                 if !is_owned {
                     // As in the periodic check, a failed alert does not keep the webhook enabled.
@@ -177,14 +176,7 @@ impl Webhooks {
         let unchanged = ChangeWebhook { id, ..ChangeWebhook::default() };
         let backlog_max = Some(config.backlog).filter(|limit| *limit != webhook.backlog_max);
         let (mut change, mut alerts) = (ChangeWebhook { backlog_max, ..unchanged.clone() }, Vec::new());
-        if !is_authorized(router, webhook, now).await? {
-            // Rotating a Slack app's credentials revokes the key that this check read before the rotation.
-            if webhook.slack.is_some() {
-                let current = router.ask(SlackAppQuery { id }, deadline()).await?.webhook;
-                if current.is_none_or(|current| current.key != webhook.key) {
-                    return Ok(());
-                }
-            }
+        if has_lost_authorization(router, webhook, now).await? {
             change.disable = Some(DisabledReason::Unauthorized);
             alerts.push(AlertKind::Unauthorized);
         } else if webhook.url.is_some() && statistics.is_complete() {
@@ -246,6 +238,7 @@ mod tests {
     use messenger_proto::command::Op;
     use messenger_proto::ids::{DeviceId, NodeId, ShardId, UserId};
     use messenger_proto::rpc::{ShardCall, ShardOutcome, ShardRequest};
+    use messenger_proto::webhook::{CreateWebhook, KeyChange};
     use messenger_router::{CallError, ShardStream, ShardTransport};
     use std::sync::{Arc, Mutex};
     use tokio::time::Instant;
@@ -307,6 +300,18 @@ mod tests {
         let webhook = Webhook { owner, key: Some(device), key_owner: Some(ops), all_threads: true, ..webhook("") };
         assert_eq!(is_authorized(&router, &webhook, NOW).await, Ok(true));
         assert_eq!(is_authorized(&router, &webhook, end).await, Ok(false));
+    }
+
+    #[tokio::test]
+    async fn a_webhook_that_has_moved_to_another_key_does_not_end_with_the_old_one() {
+        let rows = Rows::default();
+        let router = Router::new(rows.clone(), tokio::sync::watch::channel(Arc::new(cluster_state())).1);
+        let read = Webhook { key: DeviceId::new("revoked").ok(), ..webhook("https://example.com/hook") };
+        rows.run(CreateWebhook { webhook: Box::new(read.clone()) });
+        assert_eq!(has_lost_authorization(&router, &read, NOW).await, Ok(true));
+        let key = Some(KeyChange { to: DeviceId::new("successor").ok(), password_mark: None, issuer: None });
+        rows.run(ChangeWebhook { id: read.id, key, ..ChangeWebhook::default() });
+        assert_eq!(has_lost_authorization(&router, &read, NOW).await, Ok(false));
     }
 
     #[tokio::test]

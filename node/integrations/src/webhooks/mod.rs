@@ -18,6 +18,7 @@ mod health;
 pub mod management;
 mod payload;
 mod registry;
+mod rotation;
 mod slack;
 #[cfg(test)]
 mod tests;
@@ -27,6 +28,7 @@ pub(crate) use check::is_authorized;
 pub use messenger_raft::group::jobs::courier::Turn;
 pub use payload::{payload, request_headers};
 pub use registry::{Statistics, reconcile, statistics, sync};
+pub use rotation::move_to_successor;
 
 use courier::HttpCourier;
 use messenger_identity::notifications::account_mail::Mails;

@@ -5,17 +5,20 @@
 //! Invariants: a key's text is given to who makes it, once; once a revocation is answered, no node goes by the key.
 
 use crate::access::credentials::CreatingSession;
+use crate::access::issuers;
 use crate::access::revocations::Revocations;
 use crate::actor::Actor;
 use messenger_base::auth::{ApiKeyText, Identity};
 use messenger_base::config::Network;
 use messenger_proto::api_key::{
-    API_KEYS_PAGE_MAX, ApiKey, ApiKeysQuery, CreateApiKey, DeleteApiKey, KeyScope, ListedApiKey, StopApiKey,
+    API_KEYS_PAGE_MAX, ApiKey, ApiKeyQuery, ApiKeysQuery, CreateApiKey, DeleteApiKey, KeyScope, ListedApiKey,
+    StopApiKey,
 };
 use messenger_proto::command::{Bearer, Retention};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, DeviceId, Millis, UserId};
+use messenger_proto::moderation::SuspensionQuery;
 use messenger_proto::request::CommandHeader;
 use messenger_proto::slot::Slot;
 use messenger_router::Router;
@@ -103,6 +106,27 @@ pub async fn store(
 pub async fn of_user(router: &Router, user: &UserId, deadline: Instant) -> Result<Vec<ListedApiKey>, Refusal> {
     let query = ApiKeysQuery { user: Some(user.clone()), after: None, limit: API_KEYS_PAGE_MAX };
     Ok(router.ask_at(Slot::of_user(user), query, deadline).await?.keys)
+}
+
+/// Whether a key exists, has not expired, and has neither been suspended nor ended with its issuer. It reads the shards, not a cache.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn is_valid(
+    router: &Router,
+    (user, device): (&UserId, &DeviceId),
+    now: Millis,
+    deadline: Instant,
+) -> Result<bool, Refusal> {
+    let key = router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline).await?.key;
+    let Some(key) = key.filter(|key| key.expires_at.is_none_or(|end| now < end)) else { return Ok(false) };
+    // A key that has ended with the admin who created it may not have been deleted yet.
+    if let Some(issuer) = &key.issuer
+        && !issuers::is_honored(router, issuer, deadline).await?
+    {
+        return Ok(false);
+    }
+    Ok(!router.ask(SuspensionQuery { user: user.clone() }, deadline).await?.covers(device))
 }
 
 /// Deletes a key that has ended with its admin. From version 12, its settings are kept for a takeover.

@@ -12,10 +12,10 @@ use clap::{Args, Subcommand};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use messenger_base::auth::ApiKeyText;
-use messenger_base::operator_api::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRow};
+use messenger_base::operator_api::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow};
 use messenger_client::Call;
 use messenger_proto::api_key::KeyScope;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{DeviceId, UserId};
 use serde_json::value::RawValue;
 use std::fmt::Write;
 use std::time::Duration;
@@ -42,9 +42,10 @@ Examples:
 const REVOKE_EXAMPLES: &str = "Examples:
   messenger key revoke key-52be1788e8df268a
   messenger key revoke mk_CgZoZWxwZXI…
+  messenger key revoke key-52be1788e8df268a --successor key-0c1f7a90d3b2e644
   messenger key revoke --all
 
-When the command returns, every node rejects the key.";
+When the command returns, every node rejects the key. Its webhooks are disabled, unless --successor moves them.";
 
 /// Keys asked for at a time.
 const PAGE: u32 = 200;
@@ -122,6 +123,9 @@ struct RevokeArgs {
     /// Revoke the keys of all users, for example after a restore
     #[arg(long, conflicts_with = "key")]
     all: bool,
+    /// Rotate a backend key: move its webhooks to this key of the same backend. Omit it if the old key has leaked
+    #[arg(long, value_name = "KEY_ID", conflicts_with = "all")]
+    successor: Option<DeviceId>,
     #[command(flatten)]
     admin: AdminArgs,
 }
@@ -235,7 +239,7 @@ pub(super) async fn revoke_all(admin: &AdminArgs) -> Result<Vec<ApiKeyRow>, CliE
     Ok(keys)
 }
 
-async fn revoke(RevokeArgs { key, admin, .. }: &RevokeArgs) -> Result<(), CliError> {
+async fn revoke(RevokeArgs { key, successor, admin, .. }: &RevokeArgs) -> Result<(), CliError> {
     let Some(key) = key else {
         let keys = revoke_all(admin).await?;
         for key in &keys {
@@ -250,7 +254,12 @@ async fn revoke(RevokeArgs { key, admin, .. }: &RevokeArgs) -> Result<(), CliErr
     };
     let none = || CliError::Usage("API key not found: see `messenger key list`".into());
     let (user, device) = named.ok_or_else(none)?;
-    admin.ask(&Call::new(Method::POST, format!("/admin/keys/{user}/{device}/revoke")).body("{}")).await?;
+    let path = format!("/admin/keys/{user}/{device}/revoke");
+    let path = Query::default().with("successor", successor.as_ref()).of(&path);
+    let revoked: ApiKeyRevoked = admin.ask(&Call::new(Method::POST, path).body("{}")).await?.read()?;
+    if let Some((count, successor)) = revoked.moved_webhooks.zip(successor.as_ref()) {
+        outln!("moved {count} webhooks to {successor}");
+    }
     outln!("revoked {device} of {user}");
     Ok(())
 }
