@@ -87,7 +87,14 @@ messenger_proto::wire_struct! {
         2340 [ImportMatches] => confirmation: Option<ImportConfirmation>,
         /// The only Stream team to import.
         2700 [Tenants] => team: Option<String>,
+        /// The backend key with which the import ends.
+        2701 [Tenants] => key: Option<ImportKey>,
     }
+}
+
+messenger_proto::wire_struct! {
+    /// A backend key, by the id under which it is stored.
+    pub struct ImportKey { 1 => owner: UserId, 2 => device: DeviceId }
 }
 
 messenger_proto::wire_struct! {
@@ -205,12 +212,19 @@ struct Import {
 }
 
 impl Importer {
-    /// Executes an import from its checkpoint, and returns its report as JSON.
+    /// Executes an import from its checkpoint, and returns its report as JSON. It fails if the key that started it ends.
     ///
     /// # Errors
     /// [`Halt`].
     pub async fn work(self, run: Run) -> Result<String, Halt> {
-        let mut options = mapping::options(&run).await?;
+        let options = mapping::options(&run).await?;
+        let (router, accounts, key) = (run.router.clone(), self.accounts.clone(), options.key.clone());
+        let import = Box::pin(self.import(run, options));
+        let Some(ImportKey { owner, device }) = key else { return import.await };
+        tasks::while_key_is_valid(&router, (&owner, &device), move || accounts.now(), import).await
+    }
+
+    async fn import(self, run: Run, mut options: ImportOptions) -> Result<String, Halt> {
         let (router, admin, task) = (run.router.clone(), run.user.clone(), run.task.id);
         let (archive, identity) = (options.archive, self.identity(&admin));
         let actor = || Actor::internal(&identity, &router, deadline());

@@ -9,6 +9,7 @@ use messenger_proto::api_key::KeyScope;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::webhook::WebhooksQuery;
 use messenger_service::access::api_keys;
+use messenger_service::tasks::{Halt, while_key_is_valid};
 use serde_json::json;
 
 const THREADS: &str = "/v1/backend/threads";
@@ -66,4 +67,19 @@ async fn a_rotation_moves_the_webhooks_of_all_tenants_but_not_those_of_a_revoked
     let webhooks = world.router.ask(WebhooksQuery {}, deadline()).await.unwrap().webhooks;
     let count = |key: &ApiKeyText| webhooks.iter().filter(|it| it.key.as_ref() == Some(&key.device)).count();
     assert_eq!([&old, &new, &leaked].map(count), [0, 2, 1]);
+}
+
+#[tokio::test]
+async fn the_work_of_a_task_stops_when_its_key_is_revoked_and_does_not_resume() {
+    let world = world();
+    let (_, text) = backend(&world, "ops").await;
+    let (router, key, now) = (&world.router, (&text.user, &text.device), || world.state.now());
+    assert_eq!(while_key_is_valid(router, key, now, async { Ok(()) }).await, Ok(()));
+    let endless = async {
+        revoke(&world.state, &text).await;
+        std::future::pending::<Result<(), Halt>>().await
+    };
+    let stopped = while_key_is_valid(router, key, now, Box::pin(endless)).await;
+    assert!(matches!(&stopped, Err(Halt::Failed(error)) if error.code == ErrorCode::Forbidden), "{stopped:?}");
+    assert_eq!(while_key_is_valid(router, key, now, async { Ok(()) }).await, stopped);
 }

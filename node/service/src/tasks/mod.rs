@@ -8,7 +8,7 @@ mod run;
 
 pub use callback::{check_callback_url, send_callback};
 pub use run::step_deadline;
-pub use run::{Checkpoint, Halt, Run, execute, expire};
+pub use run::{Checkpoint, Halt, Run, execute, expire, while_key_is_valid};
 
 use crate::actor::Actor;
 use crate::actor::idempotency::{BodyHash, IdempotencyKey, Origin, PostPath};

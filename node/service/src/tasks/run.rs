@@ -4,11 +4,12 @@
 //! Must not know: what the work is, or how jobs are scheduled.
 //! Invariants: work starts only for a running task. The work since the last checkpoint can be repeated, so it must be idempotent.
 
+use crate::access::api_keys;
 use crate::actor::idempotency::Origin;
 use bytes::Bytes;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::export::TaskId;
-use messenger_proto::ids::UserId;
+use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::request::CommandHeader;
 use messenger_proto::task::{AdvanceTask, ExpireTask, FinishTask, Progress, Task, TaskError, TaskPartQuery, TaskQuery};
 use messenger_router::Router;
@@ -132,6 +133,39 @@ async fn ended(router: &Router, user: &UserId, id: TaskId) {
             return;
         }
     }
+}
+
+/// Runs `work` for as long as an API key is valid. The key is checked before the work starts, and then every two seconds.
+///
+/// # Errors
+/// [`Halt::Failed`] once the key has ended; [`Halt::Retry`] if it cannot be checked; the error of `work`.
+pub async fn while_key_is_valid<T>(
+    router: &Router,
+    key: (&UserId, &DeviceId),
+    now: impl Fn() -> Millis,
+    work: impl Future<Output = Result<T, Halt>>,
+) -> Result<T, Halt> {
+    require_key(router, key, now()).await?;
+    let key_ended = async {
+        loop {
+            sleep(WATCH_EVERY).await;
+            if let Err(halt) = require_key(router, key, now()).await {
+                return halt;
+            }
+        }
+    };
+    tokio::select! {
+        biased;
+        outcome = work => outcome,
+        halt = key_ended => Err(halt),
+    }
+}
+
+async fn require_key(router: &Router, key: (&UserId, &DeviceId), now: Millis) -> Result<(), Halt> {
+    if api_keys::is_valid(router, key, now, step_deadline()).await? {
+        return Ok(());
+    }
+    Err(Halt::failed(ErrorCode::Forbidden, "The API key that started the task was revoked or has expired."))
 }
 
 /// Runs `work` for a task unless the task has ended, and records its result, which is a JSON object, or its failure.

@@ -18,7 +18,7 @@ use axum::response::Response;
 use messenger_base::api::error::ApiError;
 use messenger_base::api::view::TaskView;
 use messenger_identity::organization::map_file::ROWS_MAX;
-use messenger_imports::{ImportConfirmation, ImportOptions, MappedUser};
+use messenger_imports::{ImportConfirmation, ImportKey, ImportOptions, MappedUser};
 use messenger_proto::asset::AssetId;
 use messenger_proto::error::ErrorCode as E;
 use messenger_proto::ids::LocalUserId;
@@ -177,6 +177,7 @@ async fn begin(State(state): State<GatewayState>, Caller(who): Caller, request: 
         profile_properties: new.profile_properties,
         confirmation: None,
         team: new.team.map(|Bounded(team)| team),
+        key: who.key_owner().map(|owner| ImportKey { owner: owner.clone(), device: who.device.clone() }),
         users: users
             .map(|it| MappedUser { name: it.name.0, user: who.user.peer(&it.user_id), required: it.required })
             .collect(),
