@@ -6,6 +6,7 @@
 
 use crate::GatewayState;
 use crate::routes::operation::Operation;
+use axum::extract::Request;
 use messenger_base::auth::{AuthError, Holder, Identity};
 use messenger_service::access::revocations::Decides;
 use std::sync::Arc;
@@ -66,6 +67,14 @@ impl CheckAfterBody {
         let is_needed =
             decides == Decides::Gateway || matches!(identity.holder, Holder::ActsBy(_) | Holder::Backend(_));
         is_needed.then(|| Self { identity: Arc::clone(identity), decides })
+    }
+
+    /// Adds the check of an acting key to a request whose operations are not known before its body. Each of those operations checks
+    /// the user itself.
+    pub(crate) fn add_for_key(request: &mut Request, identity: &Arc<Identity>) {
+        if let Some(check) = Self::of(identity, Decides::Shard) {
+            request.extensions_mut().insert(check);
+        }
     }
 
     pub(crate) async fn run(self, state: &GatewayState) -> Result<(), AuthError> {

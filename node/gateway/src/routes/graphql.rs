@@ -16,7 +16,7 @@ use super::operation::{Access, Operation, PROGRAM_READ, Verb, bare, body, parame
 use super::{closed, respond};
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
-use crate::middleware::authority::Authority;
+use crate::middleware::authority::{Authority, CheckAfterBody};
 use crate::middleware::limited::{check_guest, check_scope, peer_of};
 use crate::middleware::programs;
 use crate::parse::extract::{Params, bearer_of, idempotency_key, json_body};
@@ -174,7 +174,7 @@ impl RequestRecord {
 /// The token is invalid, a rate limit is exceeded, or the request is malformed.
 pub async fn read(
     state: &GatewayState,
-    request: Request,
+    mut request: Request,
     standing: &mut Option<Standing>,
 ) -> Result<(Client, GraphqlRequest, Bytes), ApiError> {
     let mut note = |charged: Charged| {
@@ -198,6 +198,7 @@ pub async fn read(
     if *request.method() != Method::POST {
         return Ok((client, from_query(request.uri())?, Bytes::new()));
     }
+    CheckAfterBody::add_for_key(&mut request, &client.identity);
     let body = json_body(state, request).await?;
     Ok((client, from_body(&body)?, body))
 }

@@ -1,7 +1,13 @@
 //! Tests of what ends a backend key, and of what ends with it.
 
-use super::harness::{Client, World, world};
+use super::harness::{Client, World, in_flight, world, world_with};
 use super::webhooks::{deadline, key, person};
+use crate::GatewayState;
+use crate::routes::graphql;
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::Method;
+use messenger_base::api::error::ApiError;
 use messenger_base::auth::ApiKeyText;
 use messenger_integrations::webhooks::move_to_successor;
 use messenger_proto::accounts::ServerRole;
@@ -20,7 +26,7 @@ async fn backend<'a>(world: &'a World, name: &str) -> (Client<'a>, ApiKeyText) {
     (client, text)
 }
 
-async fn revoke(state: &crate::GatewayState, key: &ApiKeyText) {
+async fn revoke(state: &GatewayState, key: &ApiKeyText) {
     let named = (key.user.clone(), key.device.clone());
     api_keys::revoke((state.router(), state.revocations()), None, named, deadline()).await.unwrap();
 }
@@ -82,4 +88,27 @@ async fn the_work_of_a_task_stops_when_its_key_is_revoked_and_does_not_resume() 
     let stopped = while_key_is_valid(router, key, now, Box::pin(endless)).await;
     assert!(matches!(&stopped, Err(Halt::Failed(error)) if error.code == ErrorCode::Forbidden), "{stopped:?}");
     assert_eq!(while_key_is_valid(router, key, now, async { Ok(()) }).await, stopped);
+}
+
+/// Reads and authorizes a request as the GraphQL server does before it sends a message.
+async fn authorize_send(State(state): State<GatewayState>, request: Request) -> Result<(), ApiError> {
+    let mut standing = None;
+    let (client, ..) = Box::pin(graphql::read(&state, request, &mut standing)).await?;
+    Box::pin(graphql::authorize(&state, &client, "sendMessage")).await
+}
+
+#[tokio::test]
+async fn graphql_rejects_a_key_that_is_revoked_before_the_body_arrives() {
+    const QUERY: &str = r#"{"query": "{ __typename }"}"#;
+    let world = world_with(in_flight(), axum::Router::new().route("/probe", axum::routing::post(authorize_send)));
+    for acting in [("messenger-tenant", "north"), ("messenger-user", "ann")] {
+        let ((ops, text), state) = (backend(&world, "ops").await, world.state.clone());
+        let headers = [("content-type", "application/json"), acting];
+        assert_eq!(ops.request(Method::POST, "/probe", &headers, Body::from(QUERY)).await.status, 200);
+        let late = Body::from_stream(futures_util::stream::once(async move {
+            revoke(&state, &text).await;
+            Ok::<_, String>(QUERY)
+        }));
+        ops.request(Method::POST, "/probe", &headers, late).await.problem(401, "device_revoked");
+    }
 }

@@ -8,6 +8,7 @@
 use super::oauth::issuer;
 use crate::GatewayState;
 use crate::middleware::audited::Gathered;
+use crate::middleware::authority::CheckAfterBody;
 use crate::middleware::limited::peer_of;
 use crate::middleware::programs;
 use crate::parse::extract::{bearer_of, json_body};
@@ -87,7 +88,7 @@ pub fn base_url(request: &Request) -> String {
 /// The server is disabled, the host, origin or credential is not accepted, a limit is exceeded, or the body is not JSON.
 pub async fn admit(
     state: &GatewayState,
-    request: Request,
+    mut request: Request,
     standing: &mut Option<Standing>,
 ) -> Result<(Client, HeaderMap, Bytes), ApiError> {
     let mut note = |charged: Charged| {
@@ -117,6 +118,7 @@ pub async fn admit(
     note(state.rates().charge_identity(Class::Reads, &identity))?;
     state.revocations().check(&identity, Decides::Gateway).await?;
     let trace = request.extensions().get::<TraceId>().copied().unwrap_or_else(TraceId::random);
+    CheckAfterBody::add_for_key(&mut request, &identity);
     let body = json_body(state, request).await?;
     if let Some(gathered) = gathered {
         gathered.discard();
