@@ -24,10 +24,12 @@ use messenger_base::operator_api::{
 };
 use messenger_erased::Opaque;
 use messenger_gateway::routing::{get, post};
-use messenger_integrations::takeover;
+use messenger_integrations::{takeover, webhooks};
 use messenger_proto::api_key::{
-    API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeysAnswer, ApiKeysQuery, KeyScope, ListedApiKey,
+    API_KEY_NAME_MAX, API_KEY_NETWORKS_MAX, ApiKeyPlace, ApiKeyQuery, ApiKeysAnswer, ApiKeysQuery, KeyScope,
+    ListedApiKey,
 };
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_service::access::api_keys::{self, NewApiKey};
 use messenger_service::users::profiles::{name_bot, tidy};
@@ -84,10 +86,14 @@ async fn list(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<R
 
 /// What is to be made, but for whom.
 fn read(asked: ApiKeyRequest, user: Option<UserId>, now: Millis) -> Result<NewApiKey, ApiError> {
-    let ApiKeyRequest { name, scopes, networks, seconds, .. } = asked;
+    let ApiKeyRequest { name, scopes, networks, seconds, display_name, .. } = asked;
     let mut errors = Vec::new();
-    if user.as_ref().is_none_or(UserId::is_backend) {
+    let is_backend = scopes.iter().any(|scope| scope == KeyScope::Backend.as_str());
+    if user.as_ref().is_none_or(|user| user.is_backend() && !is_backend) {
         errors.push(FieldError::new("user", "must be a username or a user id"));
+    }
+    if is_backend && display_name.is_some() {
+        errors.push(FieldError::new("display_name", "must be omitted, because a backend has no profile"));
     }
     let name = name.and_then(|name| tidy(&name));
     if name.as_ref().is_some_and(|name| name.len() > API_KEY_NAME_MAX) {
@@ -144,19 +150,36 @@ async fn create(
     json_about(&key.user, &ApiKeyMade { user_id, device_id, key: Hidden(key.text()) })
 }
 
-/// `POST /admin/keys/{user_id}/{device_id}/revoke`
+/// `POST /admin/keys/{user_id}/{device_id}/revoke`, with an optional `successor` that receives the webhooks of a backend key.
 async fn revoke(
     State(context): State<Opaque<AdminContext>>,
     _: Named,
     params: RawPathParams,
+    uri: Uri,
 ) -> Result<Response, Problem> {
     let part = |name: &str| params.iter().find(|(param, _)| *param == name).map_or("", |(_, text)| text);
     let user = UserId::from_internal(part("user_id")).map_err(|_| ApiError::field("user_id", "must be a user id"))?;
     let device: DeviceId =
         part("device_id").parse().map_err(|_| ApiError::field("device_id", "must be a device id"))?;
-    let (ways, key) = ((&context.router, &context.revocations), (user.clone(), device.clone()));
-    api_keys::revoke(ways, None, key, AdminContext::deadline()).await?;
-    json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string() })
+    let (router, deadline) = (&context.router, AdminContext::deadline());
+    let mut query = Asked::of(&uri)?;
+    let successor: Option<DeviceId> = query.id("successor");
+    query.finish()?;
+    let mut moved_webhooks = None;
+    if let Some(successor) = &successor {
+        router.require(Feature::Tenants)?;
+        let backend = user.to_backend();
+        let moving = webhooks::move_to_successor(router, (&backend, &device), successor, context.now(), deadline);
+        moved_webhooks = Some(Box::pin(moving).await?);
+    }
+    // A backend key is created with the id `ops` and stored under `ops!`. A revocation with the first id must not miss it.
+    let may_be_backend = !user.is_backend()
+        && router.has(Feature::Tenants)
+        && router.ask(ApiKeyQuery { user: user.clone(), device: device.clone() }, deadline).await?.key.is_none();
+    for owner in std::iter::once(user.clone()).chain(may_be_backend.then(|| user.to_backend())) {
+        api_keys::revoke((router, &context.revocations), None, (owner, device.clone()), deadline).await?;
+    }
+    json(&ApiKeyRevoked { user_id: user.to_string(), device_id: device.to_string(), moved_webhooks })
 }
 
 /// `GET /admin/integrations`

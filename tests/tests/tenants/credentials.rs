@@ -3,6 +3,7 @@
 use super::{Caller, Checks, Tenant, backend_key, column, id_of, operate};
 use messenger_tests::cluster::Cluster;
 use messenger_tests::device::{Device, unique};
+use messenger_tests::socket::{Socket, handshake};
 use serde_json::{Value, json};
 
 const TENANT: &str = "messenger-tenant";
@@ -131,5 +132,33 @@ async fn malformed_claims_headers_and_internal_ids_are_rejected() {
     checks.problem(&outsider.with(TENANT, name).call(&read).await, "missing_scope");
     checks.problem(&tenant.user("ann").with(TENANT, "other").call(&read).await, "unauthenticated");
     checks.problem(&tenant.user("eve").with(USER, "ann").call(&read).await, "missing_scope");
+    checks.finish();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backend_key_opens_no_socket_and_outlives_the_ban_of_its_namesake() {
+    let (cluster, checks) = (Cluster::shared(), Checks::default());
+    let tenant = Tenant::new(&cluster).await;
+    checks.success(&tenant.backend.send("PATCH /v1/backend/users/ops", &json!({"display_name": "Ops"})).await);
+    checks.success(&tenant.backend.call("PUT /v1/backend/users/ops/ban").await);
+    checks.problem(&tenant.user("ops").call("GET /v1/users/me").await, "suspended");
+    checks.status(&tenant.backend.call("GET /v1/backend/threads").await, 200);
+
+    let address = cluster.client_addr(1);
+    let opened = Socket::try_open(address, handshake(address, "", Some(&tenant.backend.device.token))).await;
+    checks.holds(opened.is_err(), "a backend key has opened a socket");
+    checks.finish();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_rotates_a_backend_key_with_its_webhooks() {
+    let (cluster, checks) = (Cluster::start(super::SIZE), Checks::default());
+    let (old, new) = (Caller::of(backend_key(&cluster, "ops").await), Caller::of(backend_key(&cluster, "ops").await));
+    let listener = json!({"listener": true, "events": ["*"]});
+    checks.status(&old.with(TENANT, "north").send("POST /v1/webhooks", &listener).await, 201);
+    let path = format!("/admin/keys/ops!/{}/revoke?successor={}", old.device.device, new.device.device);
+    checks.equal("the moved webhooks", &operate(&cluster, &path, &json!({})).await["moved_webhooks"], &json!(1));
+    checks.status(&old.call("GET /v1/backend/threads").await, 401);
+    checks.status(&new.call("GET /v1/backend/threads").await, 200);
     checks.finish();
 }
