@@ -6,6 +6,7 @@
 
 use crate::store::{Erased, Note};
 use messenger_machine::rows::account::AccountKey;
+use messenger_machine::rows::channel_name::ChannelNameKey;
 use messenger_machine::rows::delivery_response::DeliveryResponseKey;
 use messenger_machine::rows::dormant_summary::DormantSummaryKey;
 use messenger_machine::rows::earlier_text::EarlierTextKey;
@@ -17,6 +18,7 @@ use messenger_machine::rows::message_version::MessageVersionKey;
 use messenger_machine::rows::preserved_version::PreservedVersionKey;
 use messenger_machine::rows::scheduled_message::ScheduledMessageKey;
 use messenger_machine::rows::seen_version::SeenVersionKey;
+use messenger_machine::rows::tenant_channel_name::TenantChannelNameKey;
 use messenger_machine::rows::version_envelopes::VersionEnvelopesKey;
 use messenger_machine::rows::vote::VoteKey;
 use messenger_machine::rows::voted_poll::VotedPollKey;
@@ -46,6 +48,7 @@ messenger_proto::wire_struct! {
         4 => scheduled: bool,
         5 => all: bool,
         6 [Dormancy] => summaries: bool,
+        7 [ThreadDeletion] => channel_names: bool,
     }
 }
 
@@ -68,6 +71,8 @@ pub(in crate::group) struct Obsolete {
     scheduled: bool,
     /// Copies of dormant threads, which contain their last messages, were stored or dropped.
     summaries: bool,
+    /// A channel was erased. The keys of its earlier names are unknown, so this covers all names.
+    channel_names: bool,
     all: bool,
 }
 
@@ -107,14 +112,17 @@ impl Obsolete {
         // A scheduled message has a copy of its text in its owner's shard. A write does not show whether it replaces a row.
         let is_written = |tag: u8| writes.range([tag]..[tag + 1]).next().is_some();
         (found.scheduled, found.summaries) = (is_written(ScheduledMessageKey::TAG), is_written(DormantSummaryKey::TAG));
+        found.channel_names = commands.iter().any(|command| matches!(command.op, Op::ContinueThreadDeletion(_)))
+            && (is_written(ChannelNameKey::TAG) || is_written(TenantChannelNameKey::TAG));
         (is_in_log || found != Self::default()).then_some(found)
     }
 
     /// The stored form.
     pub(in crate::group) fn encode(self) -> Vec<u8> {
-        let Self { spans, users, accounts, scheduled, summaries, all } = self;
+        let Self { spans, users, accounts, scheduled, summaries, channel_names, all } = self;
         let spans = spans.into_iter().map(|(thread, (first, last))| ObsoleteSpan { thread, first, last }).collect();
-        ObsoleteRows { spans, users: users.into_iter().collect(), accounts, scheduled, summaries, all }.to_wire()
+        ObsoleteRows { spans, users: users.into_iter().collect(), accounts, scheduled, summaries, channel_names, all }
+            .to_wire()
     }
 
     /// Adds the rows of a stored note. A note that cannot be decoded covers all rows.
@@ -124,7 +132,8 @@ impl Obsolete {
             Note::All => None,
             Note::Rows(rows) => ObsoleteRows::from_wire(rows).ok(),
         };
-        let Some(ObsoleteRows { spans, users, accounts, scheduled, summaries, all: false }) = rows else {
+        let Some(ObsoleteRows { spans, users, accounts, scheduled, summaries, channel_names, all: false }) = rows
+        else {
             self.all = true;
             return;
         };
@@ -137,6 +146,7 @@ impl Obsolete {
         self.accounts |= accounts;
         self.scheduled |= scheduled;
         self.summaries |= summaries;
+        self.channel_names |= channel_names;
     }
 
     fn add_span(&mut self, thread: ThreadId, first: Seq, last: Seq) {
@@ -180,6 +190,8 @@ impl Obsolete {
             self.accounts.then(|| KeyWriter::of::<AccountKey>().range()),
             self.scheduled.then(|| KeyWriter::of::<ScheduledMessageKey>().range()),
             self.summaries.then(|| KeyWriter::of::<DormantSummaryKey>().range()),
+            self.channel_names.then(|| KeyWriter::of::<ChannelNameKey>().range()),
+            self.channel_names.then(|| KeyWriter::of::<TenantChannelNameKey>().range()),
         ];
         let others = self.users.iter().flat_map(places_of_user).chain(families.into_iter().flatten());
         Erased::Ranges(self.spans.iter().flat_map(rows).chain(others.map(|range| range.from..range.to)).collect())
@@ -189,6 +201,9 @@ impl Obsolete {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use messenger_proto::command::{Reply, ReplyBody};
+    use messenger_proto::request::CommandHeader;
+    use messenger_proto::retention::RetentionProgress;
     use proptest::prelude::*;
 
     fn thread(n: u64) -> ThreadId {
@@ -234,6 +249,31 @@ mod tests {
         overlay.delete(&key);
         let erased = Obsolete::of(&[], &Applied::default(), overlay.writes()).unwrap().rows();
         assert!(matches!(erased, Erased::Ranges(ranges) if ranges.iter().any(|range| range.contains(&key))));
+    }
+
+    #[test]
+    fn channel_names_are_compacted_only_if_an_erasure_removed_one() {
+        let (thread, name) = (thread(1), vec![TenantChannelNameKey::TAG, 1]);
+        let erasure = || Op::from(ContinueThreadDeletion { thread, held_members: Vec::new() });
+        for (op, removes_name, expected) in [
+            (erasure(), true, true),
+            (erasure(), false, false),
+            (ErasePreserved { thread }.into(), true, false),
+            (EraseVotes { thread }.into(), false, false),
+        ] {
+            let rows = messenger_machine::tables::MemoryTables::default();
+            let mut overlay = messenger_machine::tables::Overlay::new(&rows);
+            if removes_name {
+                overlay.delete(&name);
+            }
+            let body = ReplyBody::RetentionProgress(RetentionProgress { more: false });
+            let results = vec![Ok(Reply { replayed: false, body, barrier: None })];
+            let (commands, applied) = ([CommandHeader::INTERNAL.with(op)], Applied { results, ..Applied::default() });
+            let mut read = Obsolete::default();
+            read.add(Note::Rows(&Obsolete::of(&commands, &applied, overlay.writes()).unwrap().encode()));
+            let Erased::Ranges(ranges) = read.rows() else { panic!("all rows are compacted") };
+            assert_eq!(ranges.iter().any(|range| range.contains(&name)), expected, "{commands:?}");
+        }
     }
 
     proptest! {

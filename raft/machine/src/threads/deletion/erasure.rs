@@ -6,7 +6,6 @@
 //! the thread has only numbers, times, the emoji of reaction events, and the ids and settings of its former members and authors.
 
 use crate::channels::directory;
-use crate::channels::rows::channel_name::ChannelNameKey;
 use crate::engine::rows;
 use crate::engine::rows::incoming_webhooks::IncomingWebhooksKey;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
@@ -16,7 +15,6 @@ use crate::engine::tables::Direction;
 use crate::files::named_assets;
 use crate::messages::rows::event::EventKey;
 use crate::moderation::{retention, retention_delay};
-use crate::tenants::rows::tenant_channel_name::TenantChannelNameKey;
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::ban_count::BanCountKey;
@@ -54,12 +52,11 @@ fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
     ]
 }
 
-/// The key ranges, other than those of messages, whose older versions can contain text of an erased thread.
+/// The key ranges, other than those of messages and channel names, whose older versions can contain text of an erased thread.
 #[must_use]
 pub fn places_of_thread(thread: ThreadId) -> Vec<KeyRange> {
     let rewritten = [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread)];
-    let directories = [KeyWriter::of::<ChannelNameKey>().range(), KeyWriter::of::<TenantChannelNameKey>().range()];
-    deleted_rows(thread).into_iter().chain(rewritten).chain(directories).collect()
+    deleted_rows(thread).into_iter().chain(rewritten).collect()
 }
 
 /// Executes one batch, and records the progress in `deletion`.
