@@ -190,8 +190,8 @@ impl Rule for EraseOldMessages {
         if let (Some(max_age_s), false) = (max_age_s, user_holds::may_be_held(step, thread)?) {
             let head = step.head(thread)?;
             let mut messages = oldest(&step.rows, thread, &head, BATCH_MAX + 1)?;
-            // A deleted one-to-one thread has no members, so it does not receive a hold that is placed on one of them.
-            let is_paused = head.deletion.is_some() && user_holds::is_pair(&step.rows, thread)?;
+            // The erasure of a deleted thread uses the same cursor, and must visit every message itself.
+            let is_paused = head.deletion.as_ref().is_some_and(|deletion| deletion.blanked_to.is_some());
             let due = messages.iter().take_while(|(_, meta)| !is_paused && due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));

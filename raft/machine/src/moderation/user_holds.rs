@@ -23,6 +23,7 @@ use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use crate::engine::tables::{Direction, TableError, Tables};
 use crate::threads::member_snapshot::{self, Change};
 use crate::threads::membership;
+use crate::threads::rows::former_thread::FormerThreadKey;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::rows::thread::ThreadKey;
@@ -118,7 +119,18 @@ pub(crate) fn retained(
     Ok(found.into_iter().map(|(key, _)| key.thread).collect())
 }
 
-pub(super) fn is_pair(tables: &dyn Tables, thread: ThreadId) -> Result<bool, TableError> {
+/// Up to `limit` of the threads that a held user has left, which include the user's deleted one-to-one threads. Without a hold, it
+/// returns none: a deleted thread's job queries for the release.
+pub(crate) fn former_if_held(tables: &dyn Tables, user: &UserId, limit: usize) -> Result<Vec<ThreadId>, TableError> {
+    if !is_user_held(tables, user)? {
+        return Ok(Vec::new());
+    }
+    let range = KeyWriter::of::<FormerThreadKey>().slotted_user(user).range();
+    let found = rows::collect::<FormerThreadKey>(tables, &range, Direction::Forward, limit)?;
+    Ok(found.into_iter().map(|(key, _)| key.thread).collect())
+}
+
+fn is_pair(tables: &dyn Tables, thread: ThreadId) -> Result<bool, TableError> {
     // The head is usually cached, and rules out most groups.
     let is_small = rows::get(tables, &HeadKey { thread })?.is_some_and(|head| !head.channel && head.members <= 2);
     Ok(is_small && rows::expect(tables, &ThreadKey { thread })?.kind == ThreadKind::OneToOne)

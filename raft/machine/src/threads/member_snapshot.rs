@@ -87,7 +87,10 @@ pub(crate) fn changed(step: &mut Step<'_>, user: &UserId, change: Change) -> Res
     }
     step.put(&key, &row);
     let is_announced = change == Change::Blocks && step.has(Feature::DeviceSync);
-    if row.threads == 0 && !begun::any(&step.rows, user)? && !rows::any(&step.rows, &user_holds::retained_range(user))?
+    if row.threads == 0
+        && (!step.has(Feature::ThreadDeletion) || user_holds::former_if_held(&step.rows, user, 1)?.is_empty())
+        && !begun::any(&step.rows, user)?
+        && !rows::any(&step.rows, &user_holds::retained_range(user))?
     {
         if is_announced {
             revisions::collection_changed(step, user, Collection::Blocks)?;
@@ -143,7 +146,7 @@ pub fn member_snapshot_of(tables: &dyn Tables, user: &UserId) -> Result<MemberSn
 }
 
 /// The threads that are to be told of a user: those that its index names, those it is about to make, and those that a
-/// legal hold retains.
+/// legal hold retains or may cover.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
@@ -151,6 +154,7 @@ pub fn threads_told(tables: &dyn Tables, user: &UserId) -> Result<Vec<ThreadId>,
     let mut threads = threads_of(tables, user)?;
     threads.extend(begun::of(tables, user)?);
     threads.extend(user_holds::retained(tables, user, None, usize::MAX)?);
+    threads.extend(user_holds::former_if_held(tables, user, usize::MAX)?);
     Ok(threads)
 }
 
@@ -289,6 +293,10 @@ fn take(
 ) -> Result<Option<Former>, Stop> {
     let member = step.get(&MemberKey { thread, user: user.clone() })?;
     let Some(joined) = member.as_ref().and_then(MemberRow::current).map(|stay| stay.joined_seq) else {
+        // A deleted thread stores no snapshot versions, so it ignores a release, which could be older than the hold.
+        if snapshot.is_held && member.is_some() && step.head(thread)?.deletion.is_some_and(|it| !it.is_erased) {
+            user_holds::update_member(step, (thread, user), true, command)?;
+        }
         return Ok(None);
     };
     let key = MemberDevicesKey { thread, user: user.clone() };

@@ -39,6 +39,7 @@ use bytes::Bytes;
 use messenger_proto::command::{Command, IndexMembership, OutboxBarrier, RemoveParticipant, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::Event;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{CommandId, ThreadId, UserId};
 use messenger_proto::job::NewJob;
 use messenger_proto::leaving::{
@@ -168,6 +169,10 @@ fn forget(step: &mut Step<'_>, user: &UserId, thread: ThreadId) -> Result<(), Ta
     }
     let former = FormerThreadKey { user: user.clone(), thread };
     if step.get(&former)?.is_some() {
+        // This may be a deleted one-to-one thread, which an export of the held user must still find.
+        if step.has(Feature::ThreadDeletion) && user_holds::is_user_held(&step.rows, user)? {
+            user_holds::retain(step, user, thread)?;
+        }
         step.delete(&former);
     }
     Ok(())

@@ -5,12 +5,13 @@ use crate::engine::tests::*;
 use crate::first_jobs;
 use crate::threads::tests::group_admin::ask;
 use crate::users::tests::deletion::{finish, settle_outbox, tell_threads};
-use messenger_proto::compliance::{ExportedThreadQuery, JoinedThreadsQuery};
+use messenger_proto::compliance::{ExportedThreadQuery, ExportedVersionsQuery, JoinedThreadsQuery};
 use messenger_proto::ids::ThreadId;
 use messenger_proto::leaving::{DeleteUser, LeftMessages};
-use messenger_proto::preserved::{ERASE_PRESERVED, ErasePreserved, PreservedVersionsQuery};
+use messenger_proto::preserved::{ERASE_PRESERVED, ErasePreserved, PreservedVersionsQuery, VersionPosition};
 use messenger_proto::retention::{EraseOldMessages, SetLegalHold, SetThreadMaxAge, THREAD_RETENTION};
 use messenger_proto::slot::Slot;
+use messenger_proto::thread_deletion::{ContinueThreadDeletion, DeleteThread, RESTORABLE_MS};
 use messenger_proto::thread_policy::MaxAge;
 use messenger_proto::user_holds::{HeldPairsQuery, SetUserHold, UserHoldsQuery};
 use messenger_proto::version::Versions;
@@ -159,4 +160,54 @@ fn a_hold_survives_a_restore_and_a_split() {
     assert_eq!((preserved(&restored, PAIR), held(&restored)), (Some(1), 1));
     hold_ann(&mut restored, false);
     assert_eq!(preserved(&restored, PAIR), None);
+}
+
+/// Ann's only thread is a deleted one-to-one thread, with an ordinary message and one that disappears after a minute.
+fn with_deleted_pair() -> (Shard, DueMessage) {
+    let mut shard = newest();
+    shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
+    settle_outbox(&mut shard);
+    shard.send(PAIR, "bob", 1);
+    let Op::SendMessage(op) = send(PAIR, "bob", 2) else { unreachable!() };
+    shard.run(SendMessage { ttl_s: Some(60), ..op }.into()).unwrap();
+    shard
+        .run(DeleteThread { thread: PAIR, actor: user("root"), as_server_admin: true, erases_now: false }.into())
+        .unwrap();
+    settle_outbox(&mut shard);
+    let due = crate::due_messages(&shard.tables, 1).unwrap().remove(0);
+    (shard, due)
+}
+
+/// The number of versions in a compliance export of the one-to-one thread.
+fn exported_versions(shard: &Shard) -> usize {
+    let query = ExportedVersionsQuery { thread: PAIR, after: VersionPosition::end_of(Seq(0)), last: Seq(99) };
+    ask(shard, query).unwrap().versions.len()
+}
+
+#[test]
+fn a_hold_applies_at_once_to_a_thread_that_was_deleted_earlier() {
+    let (mut shard, due) = with_deleted_pair();
+    hold_ann(&mut shard, true);
+    let covered = ask(&shard, HeldPairsQuery { user: user("ann"), after: None, limit: 9 }).unwrap().threads;
+    assert_eq!(covered.len(), 1);
+    shard.now += 120_000;
+    shard.run(ExpireMessages { due: vec![due] }.into()).unwrap();
+    shard.run(EraseOldMessages { thread: PAIR, cluster_max_age_s: Some(1), run: None }.into()).unwrap();
+    assert_eq!((preserved(&shard, PAIR), exported_versions(&shard)), (Some(1), 2));
+
+    shard.run(DeleteUser { user: user("ann"), messages: LeftMessages::Keep }.into()).unwrap();
+    finish(&mut shard);
+    assert_eq!(ask(&shard, JoinedThreadsQuery { user: user("ann"), after: None }).unwrap().threads, [PAIR]);
+}
+
+#[test]
+fn a_hold_that_arrives_after_the_query_of_the_deletion_job_loses_nothing() {
+    let (mut shard, _) = with_deleted_pair();
+    hold_ann(&mut shard, true);
+    shard.now += RESTORABLE_MS;
+    shard.run(ContinueThreadDeletion { thread: PAIR, held_members: Vec::new() }.into()).unwrap();
+    shard.run(ContinueThreadDeletion { thread: PAIR, held_members: users(&["ann"]) }.into()).unwrap();
+    let kept =
+        ask(&shard, ExportedVersionsQuery { thread: PAIR, after: VersionPosition::end_of(Seq(0)), last: Seq(99) });
+    assert!(kept.unwrap().versions[0].message.ciphertext.is_some());
 }

@@ -18,12 +18,12 @@ use messenger_proto::model::Encryption;
 use messenger_proto::moderation::{KeptReport, ReportsQuery};
 use messenger_proto::preserved::{PreservedVersionsQuery, VersionPosition};
 use messenger_proto::retention::{
-    ErasableQuery, EraseOldMessages, LegalHoldsQuery, OverdueThreadsQuery, SetLegalHold, ThreadRetentionQuery,
+    ErasableQuery, LegalHoldsQuery, OverdueThreadsQuery, SetLegalHold, ThreadRetentionQuery,
 };
 use messenger_proto::tenant_settings::{
     ContinueTenantRetention, EraseTenantSettings, SetTenantMaxAge, TENANT_RETENTION, TenantRetentionQuery,
 };
-use messenger_proto::thread_deletion::{ContinueThreadDeletion, DeleteThread, RestoreThread};
+use messenger_proto::thread_deletion::{ContinueThreadDeletion, DeleteThread};
 use messenger_proto::thread_policy::MaxAge;
 use messenger_proto::user_holds::{SetUserHold, UserHoldsQuery};
 use messenger_proto::version::Versions;
@@ -135,21 +135,6 @@ fn a_hold_keeps_a_deleted_thread_for_exports_until_it_is_released() {
         shard.run(advance()).unwrap();
     }
     assert_eq!((versions(&shard), shard.refused(hold(GROUP, "a:ops!", true))), (0, ErrorCode::NotFound));
-}
-
-#[test]
-fn a_maximum_age_pauses_while_a_one_to_one_thread_is_deleted() {
-    let mut shard = empty();
-    shard.run(create(PAIR, ThreadKind::OneToOne, "a:ann", &["a:bob"])).unwrap();
-    settle_outbox(&mut shard);
-    shard.send(PAIR, "a:ann", 1);
-    shard.now += 5_000;
-    shard.run(delete_now(PAIR)).unwrap();
-    settle_outbox(&mut shard);
-    shard.run(EraseOldMessages { thread: PAIR, cluster_max_age_s: Some(1), run: None }.into()).unwrap();
-    shard.run(RestoreThread { thread: PAIR, actor: user("a:ops!"), as_server_admin: false }.into()).unwrap();
-    settle_outbox(&mut shard);
-    assert!(shard.history(PAIR, "a:ann").unwrap()[0].ciphertext.is_some());
 }
 
 #[test]

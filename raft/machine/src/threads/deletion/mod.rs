@@ -183,6 +183,8 @@ fn erase_unless_held(
     } else if step.get(&key)?.is_some() {
         step.delete(&key);
         crate::moderation::preserved::schedule_erasure(step, thread, command)?;
+        // The hold may have arrived after the caller's query, so the caller must repeat it before anything is erased.
+        return Ok(true);
     }
     if user_holds::may_be_held(step, thread)? {
         schedule(step, thread, Millis(step.now.0.saturating_add(HELD_INTERVAL_MS)), command)?;
