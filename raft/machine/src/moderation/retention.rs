@@ -216,13 +216,23 @@ impl Rule for EraseOldMessages {
     }
 }
 
-/// Erases a batch of a thread's oldest messages, whatever their age. Returns whether there were any.
-pub(crate) fn erase_oldest(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<bool, Stop> {
+/// Makes [`erase_oldest`] start again at a thread's first message.
+pub(crate) fn rewind(step: &mut Step<'_>, thread: ThreadId) -> Result<(), TableError> {
+    let key = ThreadRetentionKey { thread };
+    if let Some(mut row) = step.get(&key)? {
+        row.erased_to = Seq(0);
+        step.put(&key, &row);
+    }
+    Ok(())
+}
+
+/// Erases a batch of a thread's oldest messages, whatever their age, and returns their keys.
+pub(crate) fn erase_oldest(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<Vec<MessageKey>, Stop> {
     let messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX)?;
     if !messages.is_empty() {
         crate::cold::paced(step, thread, command, |step| erase(step, &messages, None))?;
     }
-    Ok(!messages.is_empty())
+    Ok(messages.into_iter().map(|(key, _)| key).collect())
 }
 
 fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)], max_age_s: Option<u32>) -> Result<(), Stop> {

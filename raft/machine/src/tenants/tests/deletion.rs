@@ -1,11 +1,20 @@
 //! Tests of deleting, restoring and erasing threads.
 
 use super::fixtures::*;
+use crate::cluster::tests::split::divide;
+use crate::engine::tests::properties::family;
 use crate::engine::tests::*;
+use crate::first_jobs;
+use crate::messages::rows::client_seq::ClientSeqKey;
+use crate::tenants::rows::tenant_thread::TenantThreadKey;
+use crate::users::tests::deletion::settle_outbox;
 use messenger_proto::channel::{ChannelSettings, ChannelVisibility};
 use messenger_proto::event::ThreadEventBody;
-use messenger_proto::retention::SetLegalHold;
-use messenger_proto::thread_deletion::{ContinueThreadDeletion, DeleteThread, RESTORABLE_MS, RestoreThread};
+use messenger_proto::retention::{EraseOldMessages, SetLegalHold};
+use messenger_proto::slot::Slot;
+use messenger_proto::thread_deletion::{
+    ContinueThreadDeletion, DeleteThread, RESTORABLE_MS, RestoreThread, THREAD_DELETION,
+};
 
 fn delete_thread(thread: ThreadId, actor: &str) -> Op {
     DeleteThread { thread, actor: user(actor), as_server_admin: false, erases_now: false }.into()
@@ -121,4 +130,71 @@ fn a_large_channel_is_hidden_at_once_and_loses_and_regains_its_members_in_batche
     shard.run(restore(GROUP, "a:ann")).unwrap();
     run_job(&mut shard, GROUP, &[]);
     assert_eq!(shard.thread(GROUP, "a:u299").unwrap().channel.unwrap().members, 301);
+}
+
+fn erase_now(thread: ThreadId) -> Op {
+    DeleteThread { thread, actor: user(BACKEND), as_server_admin: false, erases_now: true }.into()
+}
+
+#[test]
+fn an_erasure_removes_reactions_devices_and_the_hashes_of_sends() {
+    let mut shard = with_group();
+    let Op::SendMessage(op) = text(GROUP, "a:ann", 1) else { unreachable!() };
+    shard.run(SendMessage { device: device("secret"), ..op }.into()).unwrap();
+    // A maximum age erases the first message before the deletion.
+    shard.now += 5_000;
+    shard.run(EraseOldMessages { thread: GROUP, cluster_max_age_s: Some(1), run: None }.into()).unwrap();
+    let sent = message(shard.run(text(GROUP, "a:ann", 2)));
+    shard.run(react("a:bob", sent.id, ":secret:", true)).unwrap();
+    shard.run(erase_now(GROUP)).unwrap();
+    run_job(&mut shard, GROUP, &[]);
+    assert!(!has_secret(&shard));
+    assert!(family::<ClientSeqKey>(&shard.tables).is_empty());
+}
+
+#[test]
+fn a_reused_id_accepts_old_client_seqs_and_clears_the_history_on_devices() {
+    let mut shard = shard();
+    let open = || managed(GROUP, &["a:ann", "a:bob"], &[]);
+    shard.run(open()).unwrap();
+    settle_outbox(&mut shard);
+    let old = message(shard.run(text(GROUP, "a:ann", 1)));
+    let known = shard.resume_one(GROUP, "a:bob", None, None).position;
+    shard.run(erase_now(GROUP)).unwrap();
+    run_job(&mut shard, GROUP, &[]);
+    shard.run(open()).unwrap();
+    settle_outbox(&mut shard);
+
+    let new = message(shard.run(text(GROUP, "a:ann", 1)));
+    assert!(new.seq > old.seq && new.ciphertext.is_some());
+    assert_eq!(message(shard.run(text(GROUP, "a:ann", 1))).id, new.id);
+    let cleared = shard.thread(GROUP, "a:bob").unwrap().settings.unwrap().cleared;
+    assert!(old.seq <= cleared && cleared < new.seq);
+    let missed = shard.resume_one(GROUP, "a:bob", Some(known), None).events;
+    assert!(matches!(missed[0].body, ThreadEventBody::ParticipantAdded(_)), "{missed:?}");
+    assert!(missed.iter().any(|event| event.seq == Some(new.seq)));
+}
+
+#[test]
+fn an_erasure_that_is_interrupted_after_any_batch_ends_in_the_half_that_gets_the_thread() {
+    let mut shard = with_group();
+    for client_seq in 0..150 {
+        shard.run(text(GROUP, "a:ann", client_seq)).unwrap();
+    }
+    shard.run(erase_now(GROUP)).unwrap();
+    let is_listed = |shard: &Shard| !family::<TenantThreadKey>(&shard.tables).is_empty();
+    let mut batches = 0;
+    while is_listed(&shard) {
+        let [lower, mut upper] = divide(&shard, Slot::of_thread(GROUP).get().into());
+        let jobs = |half: &Shard| first_jobs(&half.tables, &THREAD_DELETION, 9).unwrap().len();
+        assert_eq!((jobs(&lower), jobs(&upper), is_listed(&lower), is_listed(&upper)), (0, 1, false, true));
+        // A tenant's erasure that resumes after a crash can repeat the deletion.
+        upper.run(erase_now(GROUP)).unwrap();
+        run_job(&mut upper, GROUP, &[]);
+        assert!(!has_secret(&lower) && !has_secret(&upper) && !is_listed(&upper), "after {batches} batches");
+
+        shard.run(ContinueThreadDeletion { thread: GROUP, held_members: Vec::new() }.into()).unwrap();
+        batches += 1;
+    }
+    assert_eq!(batches, 4);
 }

@@ -1,4 +1,4 @@
-//! What the tests of isolation, backends and deletion share.
+//! Shared fixtures for the tests of isolation, backends and thread deletion.
 
 use crate::engine::tests::*;
 use messenger_proto::backend::ManagedThread;

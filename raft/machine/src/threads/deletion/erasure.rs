@@ -3,7 +3,7 @@
 //! Owns: what is erased, in which order, and the size of a batch.
 //! Must not know: whether the erasure is due or a legal hold applies.
 //! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
-//! the thread has only numbers, times, the emoji of reaction events, and the ids and settings of its former members and authors.
+//! the thread has only numbers, times, and the ids and settings of its former members and authors.
 
 use crate::channels::directory;
 use crate::engine::rows;
@@ -13,7 +13,9 @@ use crate::engine::rows::thread_view::ThreadViewKey;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
 use crate::files::named_assets;
+use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::messages::rows::event::EventKey;
+use crate::messages::rows::message::MessageKey;
 use crate::moderation::{retention, retention_delay};
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::threads::rows::ban::BanKey;
@@ -26,8 +28,9 @@ use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::threads::rows::thread_invites::ThreadInvitesKey;
 use crate::threads::rows::thread_policy::ThreadPolicyKey;
 use crate::users::deletion::erase;
+use messenger_proto::emoji::Emoji;
 use messenger_proto::event::ThreadEventBody;
-use messenger_proto::ids::{CommandId, Seq, ThreadId};
+use messenger_proto::ids::{ClientSeq, CommandId, DeviceId, Seq, ThreadId};
 use messenger_proto::metadata::Metadata;
 use messenger_proto::thread_policy::PolicyUpdate;
 
@@ -55,7 +58,8 @@ fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
 /// The key ranges, other than those of messages and channel names, whose older versions can contain text of an erased thread.
 #[must_use]
 pub fn places_of_thread(thread: ThreadId) -> Vec<KeyRange> {
-    let rewritten = [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread)];
+    let rewritten =
+        [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread), of::<ClientSeqKey>(thread)];
     deleted_rows(thread).into_iter().chain(rewritten).collect()
 }
 
@@ -67,11 +71,14 @@ pub(super) fn advance(
     command: CommandId,
 ) -> Result<(), Stop> {
     step.mute_webhooks();
+    if deletion.blanked_to.is_none() {
+        // The messages that a maximum age has passed still have their devices and numbers.
+        retention::rewind(step, thread)?;
+    }
     let blanked_to = deletion.blanked_to.get_or_insert(Seq(0));
-    if retention::erase_oldest(step, thread, command)?
-        || blank_events(step, thread, blanked_to)?
-        || erase(step, deleted_rows(thread), ROWS_MAX)?
-    {
+    let messages = retention::erase_oldest(step, thread, command)?;
+    messages.iter().try_for_each(|key| blank_tombstone(step, *key))?;
+    if !messages.is_empty() || blank_events(step, thread, blanked_to)? || erase(step, deleted_rows(thread), ROWS_MAX)? {
         return Ok(());
     }
     let row = rows::expect(&step.rows, &ThreadKey { thread })?;
@@ -93,7 +100,26 @@ pub(super) fn advance(
     Ok(())
 }
 
-/// Removes the titles, descriptions, pictures and metadata from a batch of events. Returns whether more may follow.
+/// Removes the device and the mentions from an erased message. It also deletes the row that deduplicates the send, which has a hash
+/// of the content, and would make a send to a new thread with this id a duplicate.
+fn blank_tombstone(step: &mut Step<'_>, key: MessageKey) -> Result<(), Stop> {
+    let mut row = rows::expect(&step.rows, &key)?;
+    let unknown = DeviceId::new("unknown").expect("the constant is a valid device id");
+    let number = ClientSeqKey {
+        thread: key.thread,
+        user: row.meta.sender.clone(),
+        device: std::mem::replace(&mut row.device, unknown),
+        client_seq: std::mem::replace(&mut row.client_seq, ClientSeq(key.seq.0)),
+    };
+    if step.get(&number)?.is_some_and(|sent| sent.seq == key.seq) {
+        step.delete(&number);
+    }
+    row.meta.notify = None;
+    step.put(&key, &row);
+    Ok(())
+}
+
+/// Removes the titles, descriptions, pictures, metadata and emoji from a batch of events. Returns whether more may follow.
 fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> Result<bool, Stop> {
     let range = of::<EventKey>(thread).after(&EventKey { thread, seq: *blanked_to });
     let events = rows::collect::<EventKey>(&step.rows, &range, Direction::Forward, ROWS_MAX)?;
@@ -113,6 +139,9 @@ fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> 
                 if let Some(PolicyUpdate::Metadata(metadata)) = &mut updated.policy {
                     *metadata = Metadata::default();
                 }
+            }
+            ThreadEventBody::Reacted(reacted) => {
+                reacted.emoji = Emoji::new("?").expect("the constant is a valid emoji");
             }
             _ => continue,
         }

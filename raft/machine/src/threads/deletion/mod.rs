@@ -16,7 +16,7 @@ pub use erasure::places_of_thread;
 
 use super::rows::deleted_thread::DeletedThreadKey;
 use super::rows::head::{Deletion, HeadKey, HeadRow};
-use super::rows::member::MemberKey;
+use super::rows::member::{MemberKey, MemberRow};
 use super::rows::thread::{ThreadKey, ThreadRow};
 use super::view::View;
 use super::{creation, membership, set_by, thread_policy};
@@ -50,6 +50,8 @@ use std::sync::Arc;
 
 /// The interval at which the job checks whether a legal hold has ended.
 const HELD_INTERVAL_MS: u64 = 60 * 60 * 1_000;
+/// The interval at which the job checks whether cold history allows its next batch.
+const PACED_INTERVAL_MS: u64 = 1_000;
 /// The number of deleted threads that one query examines in a shard.
 const EXAMINED_MAX: usize = 2_000;
 
@@ -191,8 +193,14 @@ fn erase_unless_held(
         return Ok(false);
     }
     step.delete(&DeletedThreadKey { thread });
-    erasure::advance(step, thread, &mut deletion, command)?;
-    let more = !deletion.is_erased;
+    let more = match erasure::advance(step, thread, &mut deletion, command) {
+        // Recalled blocks are being offloaded. A refusal would make the job back off for minutes after every few blocks.
+        Err(Stop::Refused(refusal)) if refusal.code == ErrorCode::RateLimited => {
+            schedule(step, thread, Millis(step.now.0.saturating_add(PACED_INTERVAL_MS)), command)?;
+            false
+        }
+        advanced => advanced.map(|()| !deletion.is_erased)?,
+    };
     set_deletion(step, thread, Some(deletion))?;
     Ok(more)
 }
@@ -206,7 +214,7 @@ pub(super) fn reuse(step: &mut Step<'_>, op: &CreateThread, command: CommandId) 
         return refuse(ErrorCode::Conflict, "the thread was deleted; restore it, or wait until it has been erased");
     }
     let members = creation::first_members(op)?;
-    let sequence = head.rev;
+    let (sequence, cleared) = (head.rev, head.end());
     crate::tenants::adopt_thread(step, (thread, &mut head), &op.creator);
     thread_policy::created(step, (thread, &mut head), &op.creator, op.metadata.as_ref())?;
     step.put(&HeadKey { thread }, &head);
@@ -226,10 +234,17 @@ pub(super) fn reuse(step: &mut Step<'_>, op: &CreateThread, command: CommandId) 
     directory::insert(step, thread, &row);
     channels::names::check_permit(step, thread, None, op.name_permit.as_deref())?;
     for (user, role) in members {
-        // The earlier stays would show the erased messages.
-        step.delete(&MemberKey { thread, user: user.clone() });
+        let key = MemberKey { thread, user: user.clone() };
+        // The earlier stays belong to the old thread.
+        if let Some(former) = step.get(&key)? {
+            step.put(&key, &MemberRow { spans: Vec::new(), ..former });
+        }
         let (actor, users, requests) = (op.creator.clone(), vec![user.clone()], op.requests.clone());
         membership::enroll(step, &AddParticipants { thread, actor, users, requests, shares_history: false }, role)?;
+        // A device keeps a deleted thread's messages for a restore. A cleared history makes it erase them.
+        let mut member = rows::expect(&step.rows, &key)?;
+        member.settings.get_or_insert_default().cleared = cleared;
+        step.put(&key, &member);
     }
     of_lifecycle(step, EventType::ThreadCreated, (thread, sequence), &op.creator, command)?;
     let view = View::open(&step.rows, thread, &op.creator)?;

@@ -7,6 +7,7 @@ mod properties;
 mod rules;
 mod salvage;
 pub(crate) mod shadow;
+mod thread_deletion;
 
 use super::codec::{self, BlockRows};
 use super::parts::{CommandSize, divide};
