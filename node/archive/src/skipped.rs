@@ -88,6 +88,7 @@ pub enum Reason {
     UserHasAccount,
     UserBanned,
     ThreadUnavailable,
+    UnknownRole,
 }
 
 impl Reason {
@@ -101,6 +102,7 @@ impl Reason {
                 | Self::AdminNotPromoted
                 | Self::MemberRemoved
                 | Self::DeactivatedHere
+                | Self::UnknownRole
                 | Self::FieldDropped
                 | Self::PropertyDropped
         )
@@ -148,6 +150,9 @@ impl Reason {
             Self::UserBanned => "These users are banned, deactivated or deleted in the export, so they were banned.",
             Self::ThreadUnavailable => {
                 "The ids of these channels belong to threads that are deleted, encrypted or of another type."
+            }
+            Self::UnknownRole => {
+                "These roles have no equivalent here, so their new users get `participant`, the most restricted role."
             }
             Self::SystemMessage => "System messages, such as joins and topic changes, are not imported.",
             Self::DeletedMessage => "These messages were deleted before the export.",

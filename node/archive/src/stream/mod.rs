@@ -36,7 +36,7 @@ const USER: Unread = Unread {
     ],
     reported: &[
         "invisible", "language", "shadow_banned", "ban_expires", "devices", "mutes", "user_mutes", "channel_mutes",
-        "blocked_user_ids", "push_notifications", "push_preferences", "privacy_settings", "teams_role",
+        "blocked_user_ids", "push_notifications", "push_preferences", "privacy_settings",
     ],
 };
 
@@ -197,17 +197,7 @@ impl Reader<'_, '_> {
         if teams.is_empty() {
             return Ok(());
         }
-        let role = match fields.text("role").as_deref() {
-            None | Some("user") => None,
-            Some("guest" | "anonymous") => Some(UserRole::Participant),
-            Some(other) => {
-                let role = UserRole::parse(other);
-                if role.is_none() {
-                    self.builder.drops.add(Reason::FieldDropped, &format!("user.role ({other})"), &fields.place());
-                }
-                role
-            }
-        };
+        let (role, mut team_roles, place) = (fields.text("role"), fields.object("teams_role"), fields.place());
         let mut own = fields.object("messenger");
         let [is_deleted, is_deactivated, is_banned] =
             ["deleted_at", "deactivated_at", "banned"].map(|key| fields.flag(key));
@@ -219,7 +209,6 @@ impl Reader<'_, '_> {
             status: own.text("status_message"),
             picture: (path.is_some() || url.is_some()).then(|| self.file(fields.file, "picture".to_owned(), path, url)),
             is_active: true,
-            role,
             locked: ProfileField::ALL
                 .iter()
                 .copied()
@@ -233,9 +222,28 @@ impl Reader<'_, '_> {
         }
         user.is_deactivated = is_deleted || is_deactivated || is_banned;
         for team in teams {
-            self.define(team, &id, user.clone())?;
+            let name = team.as_deref().and_then(|team| team_roles.text(team)).or_else(|| role.clone());
+            let role = name.filter(|_| !is_deleted).and_then(|name| self.role(&name, &place));
+            self.define(team, &id, User { role, ..user.clone() })?;
         }
         Ok(())
+    }
+
+    /// The role for one of Stream's, or `None` for the default. A file does not contain the permissions of a custom role, so such a
+    /// role becomes the most restricted one.
+    fn role(&mut self, name: &str, place: &str) -> Option<UserRole> {
+        match name {
+            "user" => None,
+            "guest" | "anonymous" => Some(UserRole::Participant),
+            "admin" => {
+                self.builder.drops.add(Reason::FieldDropped, "user.role (admin)", place);
+                None
+            }
+            _ => UserRole::parse(name).or_else(|| {
+                self.builder.drops.add(Reason::UnknownRole, name, place);
+                Some(UserRole::Participant)
+            }),
+        }
     }
 
     fn define(&mut self, team: Option<String>, id: &str, user: User) -> Result<UserIndex, Error> {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::{ConversationKind, Format, Mentioned, Reason};
+use messenger_proto::user_roles::UserRole;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
@@ -55,6 +56,24 @@ fn records_refer_to_each_other_in_any_order() {
     assert_eq!((mention.range.clone(), mention.target), (0..8, Mentioned::User(0)));
     assert_eq!(found[1].content.properties.to_metadata().unwrap().entries[0].key, "mood");
     assert!(export.dropped[0].place.starts_with("user.language"), "{:?}", export.dropped);
+}
+
+#[test]
+fn an_unknown_role_becomes_the_most_restricted_one_and_is_reported() {
+    for (mut item, role, is_reported) in [
+        (json!({"role": "user"}), None, false),
+        (json!({"role": "admin"}), None, false),
+        (json!({"role": "guest"}), Some(UserRole::Participant), false),
+        (json!({"role": "contact"}), Some(UserRole::Contact), false),
+        (json!({"role": "patient"}), Some(UserRole::Participant), true),
+        (json!({"role": "user", "teams": ["a"], "teams_role": {"a": "patient"}}), Some(UserRole::Participant), true),
+    ] {
+        item["id"] = "ann".into();
+        let export = read(record("user", &item).to_string().as_bytes());
+        let reported =
+            export.dropped.iter().any(|it| it.reason == Reason::UnknownRole && it.place.starts_with("patient"));
+        assert_eq!((export.users[0].role, reported), (role, is_reported), "{item}");
+    }
 }
 
 #[test]
