@@ -3,7 +3,7 @@
 //! Owns: what is erased, in which order, and the size of a batch.
 //! Must not know: whether the erasure is due or a legal hold applies.
 //! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
-//! the thread has only numbers, times, and the ids and settings of its former members and authors.
+//! the thread has only numbers, times, and the ids and settings of its former members, authors and mentioned users.
 
 use crate::channels::directory;
 use crate::engine::rows;
@@ -100,7 +100,7 @@ pub(super) fn advance(
     Ok(())
 }
 
-/// Removes the device and the mentions from an erased message. It also deletes the row that deduplicates the send, which has a hash
+/// Removes the device from an erased message. It also deletes the row that deduplicates the send, which has a hash
 /// of the content, and would make a send to a new thread with this id a duplicate.
 fn blank_tombstone(step: &mut Step<'_>, key: MessageKey) -> Result<(), Stop> {
     let mut row = rows::expect(&step.rows, &key)?;
@@ -114,7 +114,6 @@ fn blank_tombstone(step: &mut Step<'_>, key: MessageKey) -> Result<(), Stop> {
     if step.get(&number)?.is_some_and(|sent| sent.seq == key.seq) {
         step.delete(&number);
     }
-    row.meta.notify = None;
     step.put(&key, &row);
     Ok(())
 }
