@@ -2,6 +2,7 @@
 
 use super::backup_files::{run, stdout};
 use crate::moderation::administration::with_role;
+use crate::tenants::backend_key;
 use messenger_proto::slot::Slot;
 use messenger_tests::cluster::{Cluster, Size};
 use messenger_tests::device::{Device, ids, text};
@@ -165,6 +166,28 @@ async fn retention_and_user_deletion_erase_segments_and_a_hold_keeps_them() {
     wait::until("a pass fails", wait::PATIENCE, || cluster.log(1).contains("is not the store of").then_some(()));
     assert!(segments_with(&media, "unmounted").is_empty());
     assert!(!run(&cluster, &["cluster", "cold-history", "on", "--after", "1s"]).status.success());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenants_erasure_survives_a_crash_and_erases_only_its_cold_history() {
+    let cluster = Cluster::start(SINGLE);
+    let media = cluster.data().join("media");
+    let ann_of = |tenant: &str| {
+        let mut claims = cluster.key().claims("ann", "phone", "chat.read chat.write");
+        claims["messenger_tenant"] = json!(tenant);
+        Device::new(cluster.client_addr(1), "ann", "phone", cluster.key().sign(&claims))
+    };
+    let _erased = conversation(&ann_of("north"), "leaving").await;
+    let (kept, history) = conversation(&ann_of("south"), "staying").await;
+    offload(&cluster, 4);
+    assert!(!segments_with(&media, "leaving").is_empty());
+
+    let backend = backend_key(&cluster, "north:ops").await;
+    let _task = backend.post("/v1/backend/erasures", &[], &json!({"tenant": "north"})).await.expect(202);
+    cluster.kill(1);
+    cluster.restart(1);
+    wait_erased(&media, "leaving");
+    assert_eq!(ann_of("south").history(&kept).await, history);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
