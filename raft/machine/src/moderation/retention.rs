@@ -190,8 +190,8 @@ impl Rule for EraseOldMessages {
         if let (Some(max_age_s), false) = (max_age_s, user_holds::may_be_held(step, thread)?) {
             let head = step.head(thread)?;
             let mut messages = oldest(&step.rows, thread, &head, BATCH_MAX + 1)?;
-            // A deleted one-to-one thread has no members, so it does not receive a hold that is placed on one of them.
-            let is_paused = head.deletion.is_some() && user_holds::is_pair(&step.rows, thread)?;
+            // The erasure of a deleted thread uses the same cursor, and must visit every message itself.
+            let is_paused = head.deletion.as_ref().is_some_and(|deletion| deletion.blanked_to.is_some());
             let due = messages.iter().take_while(|(_, meta)| !is_paused && due_at(meta, max_age_s) <= now).count();
             more = due > BATCH_MAX;
             let kept = messages.split_off(due.min(BATCH_MAX));
@@ -216,13 +216,23 @@ impl Rule for EraseOldMessages {
     }
 }
 
-/// Erases a batch of a thread's oldest messages, whatever their age. Returns whether there were any.
-pub(crate) fn erase_oldest(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<bool, Stop> {
+/// Makes [`erase_oldest`] start again at a thread's first message.
+pub(crate) fn rewind(step: &mut Step<'_>, thread: ThreadId) -> Result<(), TableError> {
+    let key = ThreadRetentionKey { thread };
+    if let Some(mut row) = step.get(&key)? {
+        row.erased_to = Seq(0);
+        step.put(&key, &row);
+    }
+    Ok(())
+}
+
+/// Erases a batch of a thread's oldest messages, whatever their age, and returns their keys.
+pub(crate) fn erase_oldest(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<Vec<MessageKey>, Stop> {
     let messages = oldest(&step.rows, thread, &step.head(thread)?, BATCH_MAX)?;
     if !messages.is_empty() {
         crate::cold::paced(step, thread, command, |step| erase(step, &messages, None))?;
     }
-    Ok(!messages.is_empty())
+    Ok(messages.into_iter().map(|(key, _)| key).collect())
 }
 
 fn erase(step: &mut Step<'_>, messages: &[(MessageKey, MessageMeta)], max_age_s: Option<u32>) -> Result<(), Stop> {

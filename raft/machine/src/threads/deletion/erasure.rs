@@ -3,10 +3,9 @@
 //! Owns: what is erased, in which order, and the size of a batch.
 //! Must not know: whether the erasure is due or a legal hold applies.
 //! Invariants: messages are erased as by a maximum age, which also covers their files, search entries and offloaded blocks. Afterward
-//! the thread has only numbers, times, the emoji of reaction events, and the ids and settings of its former members and authors.
+//! the thread has only numbers, times, and the ids and settings of its former members, authors and mentioned users.
 
 use crate::channels::directory;
-use crate::channels::rows::channel_name::ChannelNameKey;
 use crate::engine::rows;
 use crate::engine::rows::incoming_webhooks::IncomingWebhooksKey;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
@@ -14,9 +13,10 @@ use crate::engine::rows::thread_view::ThreadViewKey;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
 use crate::files::named_assets;
+use crate::messages::rows::client_seq::ClientSeqKey;
 use crate::messages::rows::event::EventKey;
+use crate::messages::rows::message::MessageKey;
 use crate::moderation::{retention, retention_delay};
-use crate::tenants::rows::tenant_channel_name::TenantChannelNameKey;
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::ban_count::BanCountKey;
@@ -28,8 +28,9 @@ use crate::threads::rows::thread::{ThreadKey, ThreadRow};
 use crate::threads::rows::thread_invites::ThreadInvitesKey;
 use crate::threads::rows::thread_policy::ThreadPolicyKey;
 use crate::users::deletion::erase;
+use messenger_proto::emoji::Emoji;
 use messenger_proto::event::ThreadEventBody;
-use messenger_proto::ids::{CommandId, Seq, ThreadId};
+use messenger_proto::ids::{ClientSeq, CommandId, DeviceId, Seq, ThreadId};
 use messenger_proto::metadata::Metadata;
 use messenger_proto::thread_policy::PolicyUpdate;
 
@@ -54,12 +55,12 @@ fn deleted_rows(thread: ThreadId) -> Vec<KeyRange> {
     ]
 }
 
-/// The key ranges, other than those of messages, whose older versions can contain text of an erased thread.
+/// The key ranges, other than those of messages and channel names, whose older versions can contain text of an erased thread.
 #[must_use]
 pub fn places_of_thread(thread: ThreadId) -> Vec<KeyRange> {
-    let rewritten = [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread)];
-    let directories = [KeyWriter::of::<ChannelNameKey>().range(), KeyWriter::of::<TenantChannelNameKey>().range()];
-    deleted_rows(thread).into_iter().chain(rewritten).chain(directories).collect()
+    let rewritten =
+        [of::<ThreadKey>(thread), of::<ThreadPolicyKey>(thread), of::<EventKey>(thread), of::<ClientSeqKey>(thread)];
+    deleted_rows(thread).into_iter().chain(rewritten).collect()
 }
 
 /// Executes one batch, and records the progress in `deletion`.
@@ -70,11 +71,14 @@ pub(super) fn advance(
     command: CommandId,
 ) -> Result<(), Stop> {
     step.mute_webhooks();
+    if deletion.blanked_to.is_none() {
+        // The messages that a maximum age has passed still have their devices and numbers.
+        retention::rewind(step, thread)?;
+    }
     let blanked_to = deletion.blanked_to.get_or_insert(Seq(0));
-    if retention::erase_oldest(step, thread, command)?
-        || blank_events(step, thread, blanked_to)?
-        || erase(step, deleted_rows(thread), ROWS_MAX)?
-    {
+    let messages = retention::erase_oldest(step, thread, command)?;
+    messages.iter().try_for_each(|key| blank_tombstone(step, *key))?;
+    if !messages.is_empty() || blank_events(step, thread, blanked_to)? || erase(step, deleted_rows(thread), ROWS_MAX)? {
         return Ok(());
     }
     let row = rows::expect(&step.rows, &ThreadKey { thread })?;
@@ -96,7 +100,25 @@ pub(super) fn advance(
     Ok(())
 }
 
-/// Removes the titles, descriptions, pictures and metadata from a batch of events. Returns whether more may follow.
+/// Removes the device from an erased message. It also deletes the row that deduplicates the send, which has a hash
+/// of the content, and would make a send to a new thread with this id a duplicate.
+fn blank_tombstone(step: &mut Step<'_>, key: MessageKey) -> Result<(), Stop> {
+    let mut row = rows::expect(&step.rows, &key)?;
+    let unknown = DeviceId::new("unknown").expect("the constant is a valid device id");
+    let number = ClientSeqKey {
+        thread: key.thread,
+        user: row.meta.sender.clone(),
+        device: std::mem::replace(&mut row.device, unknown),
+        client_seq: std::mem::replace(&mut row.client_seq, ClientSeq(key.seq.0)),
+    };
+    if step.get(&number)?.is_some_and(|sent| sent.seq == key.seq) {
+        step.delete(&number);
+    }
+    step.put(&key, &row);
+    Ok(())
+}
+
+/// Removes the titles, descriptions, pictures, metadata and emoji from a batch of events. Returns whether more may follow.
 fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> Result<bool, Stop> {
     let range = of::<EventKey>(thread).after(&EventKey { thread, seq: *blanked_to });
     let events = rows::collect::<EventKey>(&step.rows, &range, Direction::Forward, ROWS_MAX)?;
@@ -116,6 +138,9 @@ fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> 
                 if let Some(PolicyUpdate::Metadata(metadata)) = &mut updated.policy {
                     *metadata = Metadata::default();
                 }
+            }
+            ThreadEventBody::Reacted(reacted) => {
+                reacted.emoji = Emoji::new("?").expect("the constant is a valid emoji");
             }
             _ => continue,
         }
