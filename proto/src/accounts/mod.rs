@@ -34,7 +34,7 @@ pub const SIGN_INS_MAX: usize = 64;
 pub const ACCOUNT_NAMES_MAX: usize = 32;
 /// Accounts that one question to a shard is answered with at most.
 pub const ACCOUNTS_PAGE_MAX: u32 = 200;
-/// A refresh token that was used already is answered as it was then for so long: its answer may have been lost.
+/// For this long after its first use, a repeated refresh token yields the same successor.
 pub const REFRESH_REPEAT_MS: u64 = 30_000;
 
 opaque_id!(

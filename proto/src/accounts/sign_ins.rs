@@ -29,8 +29,8 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// A refresh token is used: its sign-in goes on with the next one. One that was used before ends the sign-in, as somebody
-    /// else has it; but not at once, see [`REFRESH_REPEAT_MS`](super::REFRESH_REPEAT_MS).
+    /// Exchanges a refresh token for a successor. It can be repeated until a successor is used, or before version 12 for
+    /// [`REFRESH_REPEAT_MS`](super::REFRESH_REPEAT_MS). Any other reuse ends the sign-in, because the token may have been stolen.
     pub struct RefreshSignIn {
         1 => user: UserId,
         2 => device: DeviceId,

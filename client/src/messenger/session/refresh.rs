@@ -4,7 +4,7 @@
 //! Must not know: the time of day. A token is replaced when a caller reports it as stale, so a wrong clock has no effect.
 //! Invariants: one refresh runs at a time, and cancelling its caller does not cancel it. New tokens are stored before they are used.
 //!
-//! A refresh token is valid once. The server repeats its response for 30 seconds, and after that treats a reuse as theft and signs
+//! The server repeats its response to a refresh for 30 seconds. Before cluster version 12, it treats a later retry as theft and signs
 //! the device out. So a refresh is recorded before it is sent, and one with an unknown outcome is repeated as soon as possible, also
 //! after a restart.
 

@@ -3,12 +3,12 @@
 //! Owns: which devices are signed in, and which refresh token of each is good.
 //! Must not know: how tokens are made or signed.
 //! Invariants: a sign-in goes with its device, and the device with its sign-in, so that no token, socket or key outlives
-//! either; a refresh token is good once, and whoever uses it a second time ends the sign-in, but within [`REFRESH_REPEAT_MS`],
-//! when it receives the same reply. A sign-in revokes the tokens of the sign-in that it replaces, and is
+//! either. A refresh token can be repeated until one of its successors is used, and any other reuse ends the sign-in.
+//! A sign-in revokes the tokens of the sign-in that it replaces, and is
 //! rejected if the password has changed since the user was authenticated.
 
 use super::{provider_sessions, said, standing};
-use crate::accounts::rows::sign_in::{SignInKey, SignInRow};
+use crate::accounts::rows::sign_in::{SignInKey, SignInRow, TokenExchange};
 use crate::devices::keys;
 use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::apply::Outcome;
@@ -27,6 +27,7 @@ use messenger_proto::app::{AppDevicesAnswer, AppDevicesQuery};
 use messenger_proto::command::{Command, OutboxBarrier, ReplyBody};
 use messenger_proto::envelope::DeviceName;
 use messenger_proto::error::ErrorCode;
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{DeviceId, Millis, UserId};
 use messenger_proto::keys::DeleteDevice;
 
@@ -152,13 +153,51 @@ impl Rule for SignIn {
         let (device_type, platform) = (self.device_type.clone(), self.platform.clone());
         let (created_at, used_at) = (step.now, step.now);
         let (id, app, origin, expiry_job) = (self.id, self.app.clone(), self.origin, None);
-        let mut row =
-            SignInRow { id, created_at, used_at, generation: 0, device_type, platform, app, origin, expiry_job };
+        let mut row = SignInRow {
+            id,
+            created_at,
+            used_at,
+            generation: 0,
+            device_type,
+            platform,
+            app,
+            origin,
+            expiry_job,
+            exchange: None,
+        };
         provider_sessions::schedule(step, &self.user, &mut row, command.id)?;
         step.put(&key, &row);
         let expires_at = provider_sessions::of(&row).map(|session| session.expires_at);
         reply(step, (&key, &account), (Some(0), expires_at), barrier)
     }
+}
+
+/// Exchanges the refresh token of the generation `used`. Returns the generation of its successor, or `None` if the token was superseded.
+fn rotate(step: &mut Step<'_>, key: &SignInKey, mut row: SignInRow, used: u64) -> Option<u64> {
+    let (previous, first_successor) = match row.exchange {
+        Some(exchange) => (Some(exchange.used), exchange.first_successor),
+        None => (row.generation.checked_sub(1), row.generation),
+    };
+    let allows_retry = step.has(Feature::RefreshRetry);
+    // `used` exceeds the row's generation after the restore of an older backup.
+    let next = used.max(row.generation).saturating_add(1);
+    if used >= first_successor {
+        row.used_at = step.now;
+        row.exchange = allows_retry.then_some(TokenExchange { used, first_successor: next });
+    } else if previous != Some(used) {
+        return None;
+    } else if step.now.0.saturating_sub(row.used_at.0) <= REFRESH_REPEAT_MS {
+        return Some(row.generation);
+    } else if allows_retry {
+        // A late repeat gets a separate successor. With a shared one, a thief and the device could take turns without being detected.
+        // The earlier successors stay valid, because this request may be a delayed duplicate whose response is never read.
+        row.exchange = Some(TokenExchange { used, first_successor });
+    } else {
+        return None;
+    }
+    row.generation = next;
+    step.put(key, &row);
+    Some(next)
 }
 
 impl Rule for RefreshSignIn {
@@ -184,19 +223,12 @@ impl Rule for RefreshSignIn {
             let ended = provider_sessions::end(step, &key, row)?;
             return reply(step, (&key, &account), (None, expires_at), ended);
         }
-        let next = self.generation.saturating_add(1);
-        let is_repeat = next == row.generation && step.now.0.saturating_sub(row.used_at.0) <= REFRESH_REPEAT_MS;
-        let (generation, barrier) = if is_repeat {
-            (Some(next), None)
-        } else if self.generation < row.generation {
+        let generation = rotate(step, &key, row, self.generation);
+        let mut barrier = None;
+        if generation.is_none() {
             standing::session_revoked(step, (&self.user, &self.device), command.id)?;
-            let ended = end(step, &self.user, |device| *device == self.device)?;
-            (None, ended)
-        } else {
-            // A later one than the last is as good: a backup was taken in that is older.
-            step.put(&key, &SignInRow { generation: next, used_at: step.now, ..row });
-            (Some(next), None)
-        };
+            barrier = end(step, &self.user, |device| *device == self.device)?;
+        }
         reply(step, (&key, &account), (generation, generation.and(expires_at)), barrier)
     }
 }

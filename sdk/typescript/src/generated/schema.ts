@@ -1897,7 +1897,7 @@ export interface paths {
         put?: never;
         /**
          * Refresh an access token
-         * @description A refresh token can be used once. Reusing it within 30 seconds returns the same response, in case the first response was lost. Reusing it later signs the device out, because the token may have been stolen.
+         * @description A refresh token stays valid until a token that was issued for it is used, so a request whose response was lost can be repeated. Any later reuse signs the device out, because the token may have been stolen.
          */
         post: operations["refreshToken"];
         delete?: never;

@@ -95,8 +95,9 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         limit: Class::Writes,
         id: "refreshToken",
         summary: "Refresh an access token",
-        about: "A refresh token can be used once. Reusing it within 30 seconds returns the same response, in case the \
-            first response was lost. Reusing it later signs the device out, because the token may have been stolen.",
+        about: "A refresh token stays valid until a token that was issued for it is used, so a request \
+            whose response was lost can be repeated. Any later reuse signs the device out, because the token \
+            may have been stolen.",
         body: body::<Refreshing>(|| json!({ "refresh_token": "mrt_CAESIQ" })),
         successes: &[success::<SignedInView>(200, "The new tokens.")],
         errors: &[E::InvalidRefreshToken, E::Suspended],

@@ -21,9 +21,9 @@ messenger_proto::wire_struct! {
     pub struct SignInRow {
         1 => id: SignInId,
         2 => created_at: Millis,
-        /// When its refresh token was last used; also from when on the one before is only taken for a repeat.
+        /// When a refresh token was last used for the first time.
         3 => used_at: Millis,
-        /// How many refresh tokens were used.
+        /// The generation of the newest refresh token.
         4 => generation: u64,
         5 => device_type: Option<String>,
         6 => platform: Option<String>,
@@ -33,6 +33,19 @@ messenger_proto::wire_struct! {
         2350 [ProviderSessions] => origin: Option<SessionOrigin>,
         /// The job that ends a provider's session when it expires.
         2351 [ProviderSessions] => expiry_job: Option<JobId>,
+        /// `None` until the first refresh in version 12.
+        2720 [RefreshRetry] => exchange: Option<TokenExchange>,
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// The latest exchange of a refresh token.
+    #[derive(Copy)]
+    pub struct TokenExchange {
+        /// The generation of the token that was exchanged.
+        1 => used: u64,
+        /// The tokens from this generation to the newest were all issued for `used`. Using one invalidates the others.
+        2 => first_successor: u64,
     }
 }
 
@@ -51,7 +64,8 @@ mod tests {
             let (created_at, used_at) = (Millis(at), Millis(at / 2));
             let app = Some(AppGrant { app: AppId(id), scopes: KeyScope::ALL.to_vec() });
             let id = SignInId(id);
-            row_round_trips(&SignInRow { id, created_at, used_at, generation, device_type: None, platform, app, origin: None, expiry_job: None });
+            let exchange = Some(TokenExchange { used: generation / 2, first_successor: generation });
+            row_round_trips(&SignInRow { id, created_at, used_at, generation, device_type: None, platform, app, origin: None, expiry_job: None, exchange });
         }
     }
 

@@ -11,6 +11,7 @@ use messenger_proto::accounts::{
 
 use messenger_proto::api_key::KeyScope;
 use messenger_proto::app::{AppGrant, AppId};
+use messenger_proto::feature::Feature;
 use messenger_proto::keys::{DeleteDevice, DeviceStatusQuery};
 use messenger_proto::request::CommandHeader;
 
@@ -184,6 +185,49 @@ fn a_refresh_token_is_good_once_and_a_repeat_is_told_the_same_for_a_while() {
     assert_eq!(revoked_at(&shard, "phone"), Some(Millis(shard.now)));
     assert_eq!(shard.refused(refresh("phone", 1, 2)), ErrorCode::InvalidRefreshToken, "nor does the thief go on");
     assert!(family::<SignInKey>(&shard.tables).is_empty());
+}
+
+/// Refreshes with each generation in turn, an hour apart, and returns the successors.
+fn refresh_hourly<const N: usize>(shard: &mut Shard, generations: [u64; N]) -> [Option<u64>; N] {
+    generations.map(|generation| {
+        shard.now += 3_600_000;
+        signed_in(shard.run(refresh("phone", 1, generation))).generation
+    })
+}
+
+fn with_refresh_retry() -> Shard {
+    let mut shard = with_ann();
+    shard.version = Feature::RefreshRetry.version();
+    sign_in(&mut shard, "phone", 1);
+    shard
+}
+
+#[test]
+fn a_refresh_can_be_repeated_late_and_continues_with_any_of_its_successors() {
+    for successor in 1..=3 {
+        let mut shard = with_refresh_retry();
+        assert_eq!(refresh_hourly(&mut shard, [0, 0, 0, successor, successor, 5]), [1, 2, 3, 4, 5, 6].map(Some));
+        assert_eq!(revoked_at(&shard, "phone"), None);
+    }
+}
+
+#[test]
+fn two_holders_of_a_refresh_token_are_detected_once_one_uses_a_successor() {
+    for (first, second) in [(1, 2), (2, 1), (1, 0), (2, 0)] {
+        let mut shard = with_refresh_retry();
+        assert_eq!(refresh_hourly(&mut shard, [0, 0, first, second]), [Some(1), Some(2), Some(3), None]);
+        assert_eq!(revoked_at(&shard, "phone"), Some(Millis(shard.now)));
+        assert_eq!(shard.refused(refresh("phone", 1, 3)), ErrorCode::InvalidRefreshToken);
+    }
+}
+
+#[test]
+fn a_refresh_from_before_the_upgrade_can_be_repeated_late() {
+    let mut shard = with_ann();
+    sign_in(&mut shard, "phone", 1);
+    assert_eq!(refresh_hourly(&mut shard, [0]), [Some(1)]);
+    shard.version = Feature::RefreshRetry.version();
+    assert_eq!(refresh_hourly(&mut shard, [0, 2, 1]), [Some(2), Some(3), None]);
 }
 
 #[test]
