@@ -5,12 +5,14 @@
 //! Invariants: every loop is bounded; a message whose envelopes did not fit is sealed anew and sent under another key,
 //! since the cluster says that the first try had no effect.
 
+pub(super) mod edits;
+
 use super::directory::{Directory, Roster};
 use super::inbox::Arrival;
 use super::key_store::{KeyStore, News, Notice};
-use super::membership::{FORBIDDEN, closed};
+use super::membership::FORBIDDEN;
 use super::outbox::{self, SealError, Target};
-use super::rows::{OutgoingRow, RECIPIENTS, RecipientsRow, message_key};
+use super::rows::OutgoingRow;
 use super::trust::KEYS_CHANGED;
 use crate::call::{Caller, Sender};
 use crate::devices::Mismatch;
@@ -21,7 +23,7 @@ use crate::model::Message;
 use crate::rest::Rest;
 use crate::store::StoreError;
 use crate::{endpoints, group_endpoints};
-use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{ClientSeq, ThreadId, UserId};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// A direct thread uses a group key if the copies of a message's text would total more bytes than this.
@@ -357,76 +359,6 @@ impl<C: Caller> E2e<C> {
             }
         }
         Ok(())
-    }
-
-    /// Replaces the text of one of the user's encrypted messages. `members` is the same as for [`E2e::deliver`].
-    ///
-    /// # Errors
-    /// Returns [`E2eError`] if a request or the store fails.
-    pub async fn edit(
-        &self,
-        thread: ThreadId,
-        message: MessageId,
-        text: &str,
-        members: Vec<UserId>,
-    ) -> Result<(), E2eError> {
-        self.edit_with_reason(thread, message, text, members, None).await
-    }
-
-    /// Like [`E2e::edit`], with a reason for the edit history. The reason is not encrypted.
-    ///
-    /// # Errors
-    /// Returns [`E2eError`] if a request or the store fails.
-    pub async fn edit_with_reason(
-        &self,
-        thread: ThreadId,
-        message: MessageId,
-        text: &str,
-        mut members: Vec<UserId>,
-        reason: Option<&str>,
-    ) -> Result<(), E2eError> {
-        let mut is_stale = false;
-        for _ in 0..SEALS_MAX {
-            let roster = self.recipients(thread, &members, is_stale).await;
-            if self.key_store.continued_in(thread)?.is_some() {
-                return Err(closed());
-            }
-            let roster = roster?;
-            members.clone_from(&roster.members);
-            match self.send_edit(thread, message, text, &roster, reason).await {
-                Ok(edited) => {
-                    let edited_at = edited.edited_at.as_deref().unwrap_or_default();
-                    return Ok(self.key_store.edited_here(thread, message, text, edited_at).map(drop)?);
-                }
-                Err(error) => drop(self.mismatch_of(error)?),
-            }
-            is_stale = true;
-        }
-        Err(E2eError::Changing)
-    }
-
-    async fn send_edit(
-        &self,
-        thread: ThreadId,
-        id: MessageId,
-        text: &str,
-        roster: &Roster,
-        reason: Option<&str>,
-    ) -> Result<Message, E2eError> {
-        // An edit contains the whole message, so members who joined after the original must not be able to read it. Only the
-        // device that sent the original knows its recipients.
-        let original: Option<RecipientsRow> =
-            self.key_store.store.read(|view| view.get(RECIPIENTS, &message_key(thread, id)))?;
-        let is_reader = |user: &UserId| original.as_ref().is_none_or(|original| original.users.contains(user));
-        let is_restricted = !roster.members.iter().all(is_reader);
-        if !is_restricted && !uses_list(roster, text.len()) {
-            let content = self.key_store.seal_edit(thread, id, text, &roster.devices)?;
-            return Ok(endpoints::edit(&self.caller, id, &content, reason).await?);
-        }
-        let roster = roster.restricted(&|user| is_reader(user) && !roster.blockers.contains(user));
-        self.share_key(thread, &roster).await?;
-        let content = self.key_store.seal_group_edit(thread, id, text, &roster)?;
-        Ok(group_endpoints::edit(&self.caller, id, &content, reason).await?)
     }
 
     fn keep(&self, message: Message) -> Result<Message, E2eError> {

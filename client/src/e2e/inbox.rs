@@ -6,11 +6,13 @@
 //! unencrypted edit changes only a message that was sent unencrypted.
 
 use super::backup::{look_up_later, put_record};
+use super::client::edits::take_unconfirmed;
 use super::decrypt::Place;
 use super::group_outbox::discard_if_carried;
 use super::history::keep_beside;
 use super::key_store::{KeyStore, News, now};
 use super::missing::await_edit;
+use super::outbox::take_discarded;
 use super::payload::{Control, is_encrypted};
 use super::reading::Read;
 use super::recovery::ControlReceived;
@@ -174,6 +176,7 @@ impl KeyStore {
         };
         if own {
             tx.delete(OUTBOX, &outgoing_key(number))?;
+            take_discarded(tx, number)?;
         }
         // The server exempts control messages from a group's rule on posting, so their text is never shown.
         if is_control(message) && read.kind != RecordKind::Unreadable {
@@ -244,7 +247,10 @@ impl KeyStore {
         let is_current = record.edited_at == edited_at;
         let keeps_text = record.kind == RecordKind::Encrypted
             && (is_current || tx.get::<NumberRow>(NUMBERS, &record.number_key())?.is_none_or(|row| row.is_copy));
+        let unconfirmed = if is_current || ciphertext.is_some() { None } else { take_unconfirmed(tx, &key)? };
         let read = match ciphertext {
+            // This device made the edit, and has not received the response.
+            None if unconfirmed.is_some() => Read::of(RecordKind::Encrypted, unconfirmed.unwrap_or_default()),
             // This device made the edit. If it has lost the text since, the backup device has it.
             None if own && record.has_text() && look_up_later(tx, &key, edited_at)? => {
                 return Ok(Received { record, is_new: false, news: Vec::new() });
@@ -297,6 +303,7 @@ impl KeyStore {
     ) -> Result<Option<Record>, StoreError> {
         self.store.write(|tx| {
             let key = message_key(thread, id);
+            take_unconfirmed(tx, &key)?;
             let Some(mut record) = tx.get::<Record>(HISTORY, &key)? else { return Ok(None) };
             // The answer may come after news of what happened since; times are written alike, and so compare as text.
             if record.is_gone() || record.edited_at.as_str() > edited_at {
@@ -334,6 +341,7 @@ impl KeyStore {
         let record = Record { kind, text: String::new(), reactions: Vec::new(), hash: Bytes::new(), ..record };
         self.note_missing(tx, &record)?;
         trim_versions(tx, &record, 0)?;
+        take_unconfirmed(tx, &message_key(record.thread, record.id))?;
         // With the keys in it, which opened what the cluster may still have.
         tx.delete(FILES, &message_key(record.thread, record.id))?;
         put(tx, record, Vec::new())
@@ -372,10 +380,12 @@ pub(crate) fn reactions_of(message: &Message) -> Vec<RecordReaction> {
     reactions.take(REACTIONS_MAX).collect()
 }
 
-/// Returns a message of this device from its outbox, and records whom it was for; `None` if it is not there.
+/// Returns a message of this device that is queued or was discarded, and records whom it was for; `None` if there is none.
 fn sent_here(tx: &mut Tx<'_>, place: &Place<'_>) -> Result<Option<Read>, StoreError> {
     let waiting: Option<OutgoingRow> = tx.get(OUTBOX, &outgoing_key(place.number))?;
-    let Some(row) = waiting.filter(|row| row.thread == place.thread) else { return Ok(None) };
+    let Some(row) = waiting.or(take_discarded(tx, place.number)?).filter(|row| row.thread == place.thread) else {
+        return Ok(None);
+    };
     let control = (!row.control.is_empty()).then(Control::default);
     // One that an older program has sealed names nobody.
     if control.is_none() && !row.members.is_empty() {

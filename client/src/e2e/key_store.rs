@@ -6,6 +6,7 @@
 //! in memory.
 
 use super::group_inbox::forget_old_keyless;
+use super::outbox::forget_old_discarded;
 use super::rows::{ACCOUNT, ALL, AccountRow, KeyRow, ONLY, PEERS, PeerRow, THREADS, ThreadRow};
 use super::sessions;
 pub(super) use crate::clock::now;
@@ -166,6 +167,7 @@ impl KeyStore {
                     tx.put(PEERS, &key, &peer)?;
                 }
             }
+            forget_old_discarded(tx)?;
             forget_old_keyless(tx)
         })
     }

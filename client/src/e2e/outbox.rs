@@ -18,10 +18,21 @@ use crate::devices::{Device, Envelope};
 use crate::files::{Files, MessageFile, length};
 use crate::group_endpoints::Shared;
 use crate::model::{Content, Draft, Readers};
-use crate::store::{StoreError, Tx};
+use crate::store::{StoreError, Table, Tx};
 use bytes::Bytes;
-use messenger_proto::ids::{ClientSeq, MessageId, ThreadId, UserId};
+use messenger_proto::ids::{ClientSeq, MessageId, Millis, ThreadId, UserId};
 use std::collections::BTreeSet;
+
+/// By number: messages that were discarded after they were encrypted. The server may have accepted one, and this device receives no
+/// envelope for it.
+const DISCARDED: Table = Table::new("discarded");
+/// A discarded message is deleted by the first replay that ends more than this long after the discard.
+const DISCARDED_KEPT_MS: u64 = 60 * 60 * 1_000;
+
+messenger_proto::wire_struct! {
+    /// See [`DISCARDED`].
+    struct DiscardedRow { 1 => at: Millis, 2 => message: OutgoingRow }
+}
 
 /// A message in the outbox.
 #[derive(Debug, Clone)]
@@ -155,6 +166,34 @@ pub(super) fn unseal_all(tx: &mut Tx<'_>) -> Result<(), StoreError> {
     Ok(())
 }
 
+/// Removes a message from the outbox, and keeps it in [`DISCARDED`] if it may have been sent.
+pub(super) fn discard(tx: &mut Tx<'_>, number: ClientSeq) -> Result<(), StoreError> {
+    let key = outgoing_key(number);
+    // Unlike the ciphertext, `members` is still set after a change of history.
+    let may_be_sent = |row: &OutgoingRow| row.control.is_empty() && !(row.key.is_empty() && row.members.is_empty());
+    if let Some(message) = tx.get::<OutgoingRow>(OUTBOX, &key)?.filter(may_be_sent) {
+        tx.put(DISCARDED, &key, &DiscardedRow { at: now(), message })?;
+    }
+    tx.delete(OUTBOX, &key)
+}
+
+/// Removes and returns a discarded message.
+pub(super) fn take_discarded(tx: &mut Tx<'_>, number: ClientSeq) -> Result<Option<OutgoingRow>, StoreError> {
+    let key = outgoing_key(number);
+    let Some(row) = tx.get::<DiscardedRow>(DISCARDED, &key)? else { return Ok(None) };
+    tx.delete(DISCARDED, &key).map(|()| Some(row.message))
+}
+
+/// Deletes the discarded messages that the server has not accepted. Call it at the end of a replay.
+pub(super) fn forget_old_discarded(tx: &mut Tx<'_>) -> Result<(), StoreError> {
+    for (key, row) in tx.with_prefix::<DiscardedRow>(DISCARDED, b"")? {
+        if now().0.saturating_sub(row.at.0) > DISCARDED_KEPT_MS {
+            tx.delete(DISCARDED, &key)?;
+        }
+    }
+    Ok(())
+}
+
 impl KeyStore {
     /// Adds a message to the outbox and returns its number. Send it with [`E2e::deliver`](super::E2e::deliver).
     ///
@@ -243,12 +282,13 @@ impl KeyStore {
         })
     }
 
-    /// Removes a message from the outbox. If a send was already attempted, the message may still be delivered.
+    /// Removes a message from the outbox. If a send was already attempted, the message may still be delivered, and
+    /// is then stored with its text.
     ///
     /// # Errors
     /// Returns [`StoreError`] if the store fails.
     pub fn give_up(&self, number: ClientSeq) -> Result<(), StoreError> {
-        self.store.write(|tx| tx.delete(OUTBOX, &outgoing_key(number)))
+        self.store.write(|tx| discard(tx, number))
     }
 
     /// Encrypts a queued message with an envelope for each of `devices` except this one. `allow_mismatch` sets

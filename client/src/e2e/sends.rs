@@ -165,8 +165,10 @@ impl KeyStore {
 
     /// Deletes a queued message. Its deduplication key stays.
     pub(crate) fn delete_send(&self, number: ClientSeq) -> Result<(), StoreError> {
-        let tables = [OUTBOX, READABLE_OUTBOX, SENDS];
-        self.store.write(|tx| tables.into_iter().try_for_each(|table| tx.delete(table, &outgoing_key(number))))
+        self.store.write(|tx| {
+            outbox::discard(tx, number)?;
+            [READABLE_OUTBOX, SENDS].into_iter().try_for_each(|table| tx.delete(table, &outgoing_key(number)))
+        })
     }
 
     /// Deletes the details of messages that are no longer queued.
