@@ -26,8 +26,8 @@ for (const entry of await readdir(dist, { recursive: true, withFileTypes: true }
     [constants.BROTLI_PARAM_LGBLOCK]: 16,
     [constants.BROTLI_PARAM_SIZE_HINT]: content.length,
   };
-  // The parameters for fonts also suit WebAssembly, and produce a smaller file than the generic ones.
-  if (entry.name.endsWith(".wasm")) params[constants.BROTLI_PARAM_MODE] = constants.BROTLI_MODE_FONT;
+  // WebAssembly has many matches at short distances, so direct distance codes make it smaller.
+  if (entry.name.endsWith(".wasm")) params[constants.BROTLI_PARAM_NDIRECT] = 15;
   const compressed = content.length < SMALLEST ? content : brotliCompressSync(content, { params });
   if (compressed !== content) await writeFile(`${path}.br`, compressed);
   if (isLoadedFirst(relative(dist, path).replaceAll(sep, "/"))) loadedFirst += compressed.length;

@@ -3,25 +3,25 @@
 import type { Provider } from "messenger-sdk";
 import { CallError, failureOf } from "messenger-sdk/chat";
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { t } from "../../i18n";
 import { openAccount } from "../../state/accounts";
 import { invite } from "../../state/invite";
 import { preference } from "../../state/preferences";
 import { go, route } from "../../state/route";
-import { askWays, credentialSteps, providerSteps, returned, sendsMail, ways, type Ways } from "../../state/sign-in";
+import { askWays, credentialSteps, providerSteps, returned, ways, type Ways } from "../../state/sign-in";
 import { explain, signedOut } from "../../state/store";
 import { PasswordField, typed, useForm, Wrong, type Form } from "../shared/form";
 import { useLoaded } from "../shared/loaded";
 import { Logo } from "../shared/logo";
 
-type Page = "in" | "up" | "forgot" | "mailed" | "code" | "token";
+export type Page = "in" | "up" | "forgot" | "mailed" | "code" | "token";
 
 /** For so long the page waits to hear which form fits; it is the server that sent the page, so mostly it knows sooner. */
 const PATIENCE_MS = 1_000;
 
 /** False if only emergency admins can use a password of this server. */
-const hasPasswords = (): boolean => ways.value?.password_sign_in !== false;
+export const hasPasswords = (): boolean => ways.value?.password_sign_in !== false;
 
 function firstPage({ registration, ldap_sign_in }: Ways): Page {
   // All accounts are elsewhere.
@@ -46,9 +46,9 @@ function refusal(): string | null {
 }
 
 /** A SAML sign-in cannot use an invitation. */
-const providersFor = (invitation: string): Provider[] => ways.value?.providers.filter(({ is_managed }) => !is_managed || invitation === "") ?? [];
+export const providersFor = (invitation: string): Provider[] => ways.value?.providers.filter(({ is_managed }) => !is_managed || invitation === "") ?? [];
 
-function Providers({ form, invitation, isAlone }: { form: Form; invitation(): string; isAlone?: boolean }): JSX.Element | null {
+export function Providers({ form, invitation, isAlone }: { form: Form; invitation(): string; isAlone?: boolean }): JSX.Element | null {
   const providers = providersFor(invitation());
   if (providers.length === 0) return null;
   const areMany = providers.length > 3;
@@ -135,77 +135,6 @@ function SignIn({ login, onLogin, show }: PageProps): JSX.Element {
   );
 }
 
-function Register({ invitation, show }: { invitation: string; show(page: Page): void }): JSX.Element {
-  const registration = ways.value?.registration;
-  const [code, setCode] = useState(invitation || (returned.value?.attempt?.invitation ?? ""));
-  const more = useLoaded(() => import("./more"));
-  const [isImported, setImported] = useState(false);
-  const noteImported = (error: unknown): void => {
-    const failure = failureOf(error);
-    if (!failure.code.endsWith("_taken") || failure.field !== "invitation") throw error;
-    setImported(true);
-  };
-  const form = useForm(async (data) => {
-    setImported(false);
-    const text = (name: string): string => typed(data, name).trim();
-    await (await credentialSteps()).register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() }).catch(noteImported);
-  });
-  // A cluster that does not say what it allows says so by its refusal.
-  const isAsked = useRef(invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"));
-  isAsked.current ||= form.wrong?.field === "invitation";
-  const signInInstead = (
-    <p class="quiet small">
-      {t().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
-    </p>
-  );
-  // An admin's invite is valid even if registration is closed.
-  if ((registration === "closed" && !invitation.startsWith("join_")) || (!hasPasswords() && providersFor(invitation).length === 0)) {
-    return (
-      <div class="form">
-        <p>{t().registrationClosed}</p>
-        <button type="button" class="button" onClick={() => show("code")}>{t().haveCode}</button>
-        {signInInstead}
-      </div>
-    );
-  }
-  return (
-    <form onSubmit={form.submit} autocomplete="on">
-      {more !== null && <more.PreviousWorkspaceNote />}
-      {isAsked.current && (
-        <label class="field">
-          <span>{t().invitation}</span>
-          <input class="input" value={code} onInput={(event) => setCode(event.currentTarget.value)} required={registration === "invitation"} autocomplete="off" autocapitalize="none" spellcheck={false} {...form.mark("invitation")} />
-          <span class="hint">{t().invitationHint}</span>
-        </label>
-      )}
-      <Providers form={form} invitation={() => code.trim()} isAlone={!hasPasswords()} />
-      {hasPasswords() && (
-        <>
-          <label class="field">
-            <span>{t().displayName}</span>
-            <input class="input" name="name" autocomplete="name" maxLength={100} {...form.mark("display_name")} />
-            <span class="hint">{t().displayNameHint}</span>
-          </label>
-          <label class="field">
-            <span>{t().username}</span>
-            <input class="input" name="username" required minLength={2} maxLength={32} autocomplete="username" autocapitalize="none" spellcheck={false} {...form.mark("username")} />
-          </label>
-          <PasswordField label={t().password} isNew hint={t().passwordHint} form={form} />
-          <label class="field">
-            <span>{t().emailOptional}</span>
-            <input class="input" type="email" name="email" autocomplete="email" maxLength={254} {...form.mark("email")} />
-            {sendsMail() && <span class="hint">{t().emailHint}</span>}
-          </label>
-        </>
-      )}
-      <Wrong form={form} />
-      {isImported && more !== null && <more.ImportedNote onForgot={() => show("forgot")} />}
-      {hasPasswords() && <button class="button main" disabled={form.busy}>{t().signUp}</button>}
-      {signInInstead}
-    </form>
-  );
-}
-
 function Frame({ title, children }: { title: string; children: ComponentChildren }): JSX.Element {
   return (
     <main class="door">
@@ -224,6 +153,7 @@ export function Door(): JSX.Element {
   const [login, setLogin] = useState(at.page === "code" ? at.login : "");
   const [isPatient, setPatient] = useState(true);
   const more = useLoaded(() => import("./more"));
+  const registration = useLoaded(() => import("./register"));
   useEffect(askWays, []);
   // A link that is pasted into this tab does not reload the page.
   useEffect(() => {
@@ -262,7 +192,7 @@ export function Door(): JSX.Element {
       {!isSecureContext && <p class="wrong" role="note">{t().durability.insecure}</p>}
       {reason !== null && <p class="wrong" role="alert">{reason}</p>}
       {page === "in" && <SignIn login={login} onLogin={setLogin} show={show} />}
-      {page === "up" && <Register invitation={at.page === "invite" ? at.code : ""} show={show} />}
+      {page === "up" && registration !== null && <registration.Register invitation={at.page === "invite" ? at.code : ""} show={show} />}
       {page === "forgot" && more !== null && <more.ForgotPassword login={login} onLogin={setLogin} onSent={() => show("mailed")} onCode={() => show("code")} onBack={() => show("in")} />}
       {(page === "code" || page === "mailed") && more !== null && (
         <more.NewPassword login={login} onLogin={setLogin} code={at.page === "code" ? at.code : ""} isMailed={page === "mailed"} isClaim={chosen === null && "isClaim" in at} onAgain={() => show("forgot")} onBack={() => show("in")} />
