@@ -34,9 +34,9 @@ const COHORTS: usize = 4;
 const REFRESHES: u64 = 3;
 /// How often an operation with nothing new is repeated after the first.
 const REPEATS: usize = 5;
-/// The nodes have finished their background work when their rate is more than this share of the previous one.
+/// The nodes have finished their background work when their processor use exceeds this share of the previous period's.
 const STEADY: f64 = 0.9;
-/// The most periods that the benchmark waits for that.
+/// The maximum number of periods that the benchmark waits for a steady rate.
 const SETTLING_MAX: usize = 12;
 
 /// What to run.

@@ -22,7 +22,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 /// How often each shard receives a message.
 const PERIOD: Duration = Duration::from_secs(4);
-/// The most threads that are created for each shard. On average, 11 cover 108 shards.
+/// The most threads that are created for each shard. With 108 shards, about 11 per shard are needed on average.
 const THREADS_PER_SHARD_MAX: u32 = 32;
 
 pub(super) struct Pulse {

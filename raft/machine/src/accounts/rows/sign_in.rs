@@ -21,7 +21,7 @@ messenger_proto::wire_struct! {
     pub struct SignInRow {
         1 => id: SignInId,
         2 => created_at: Millis,
-        /// When a refresh token was last used for the first time.
+        /// When the latest exchange began. A retry does not change it.
         3 => used_at: Millis,
         /// The generation of the newest refresh token.
         4 => generation: u64,

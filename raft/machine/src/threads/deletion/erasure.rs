@@ -72,7 +72,7 @@ pub(super) fn advance(
 ) -> Result<(), Stop> {
     step.mute_webhooks();
     if deletion.blanked_to.is_none() {
-        // The messages that a maximum age has passed still have their devices and numbers.
+        // Messages that a maximum age has erased still have their device and `client_seq`.
         retention::rewind(step, thread)?;
     }
     let blanked_to = deletion.blanked_to.get_or_insert(Seq(0));
