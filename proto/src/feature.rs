@@ -78,6 +78,7 @@ features! {
         ThreadDeletion: "A thread can be deleted, and is erased a day later unless it is restored or under a legal hold.",
         SharedHistory: "A new member of a server-readable group can be given its earlier messages.",
         RefreshRetry: "A refresh token stays valid until a token that was issued for it is used, so a lost response does not sign the device out.",
+        ArchivedTyping: "Typing indicators are not delivered in an archived channel.",
     }
 }
 

@@ -184,7 +184,7 @@ crate::wire_struct! {
     pub struct DefaultChannels {
         1 => threads: Vec<ThreadId>,
         /// The workspace names that those channels have in their metadata.
-        2 [Compatible] => workspace_names: Vec<crate::workspace::ChannelWorkspaceName>,
+        2 [WorkspaceName] => workspace_names: Vec<crate::workspace::ChannelWorkspaceName>,
     }
 }
 

@@ -25,6 +25,6 @@ crate::wire_struct! {
         /// The user's current read marker, if there is one.
         1 => read: Option<ChannelRead>,
         /// Whether the channel is archived now.
-        2 [Compatible] => archived: bool,
+        2 [ArchivedTyping] => archived: bool,
     }
 }
