@@ -87,7 +87,7 @@ messenger_proto::wire_struct! {
         2340 [ImportMatches] => confirmation: Option<ImportConfirmation>,
         /// The only Stream team to import.
         2700 [Tenants] => team: Option<String>,
-        /// The backend key with which the import ends.
+        /// The backend key that started the import. The import fails if this key is revoked or expires.
         2701 [Tenants] => key: Option<ImportKey>,
     }
 }

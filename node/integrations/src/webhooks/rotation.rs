@@ -32,8 +32,7 @@ pub async fn move_to_successor(
     let mut webhooks = router.ask(WebhooksQuery {}, deadline).await?.webhooks;
     webhooks.retain(|webhook| webhook.key_owner.as_ref() == Some(backend) && webhook.key.as_ref() == Some(old));
     if !webhooks.is_empty() && !api_keys::is_valid(router, (backend, old), now, deadline).await? {
-        let detail =
-            "The key has already ended, and so have its webhooks. Review each one, and enable it with the new key.";
+        let detail = "The key was revoked or has expired. Review each of its webhooks, and enable it with the new key.";
         return Err(Refusal::new(ErrorCode::Conflict, detail));
     }
     let mut moved = 0;
