@@ -34,10 +34,10 @@ const COHORTS: usize = 4;
 const REFRESHES: u64 = 3;
 /// How often an operation with nothing new is repeated after the first.
 const REPEATS: usize = 5;
-/// The nodes have finished their background work when their processor use exceeds this share of the previous period's.
-const STEADY: f64 = 0.9;
-/// The maximum number of periods that the benchmark waits for a steady rate.
-const SETTLING_MAX: usize = 12;
+/// The nodes have finished their background work when they use less than this multiple of their idle rate before the run.
+const SETTLED: f64 = 1.5;
+/// The most periods that the benchmark waits for that.
+const SETTLING_MAX: usize = 60;
 
 /// What to run.
 #[derive(Debug, Clone)]
@@ -99,7 +99,7 @@ pub struct DayCost {
 pub struct UnchangedCost {
     /// `reconnect`, `list` or `unread`.
     pub kind: &'static str,
-    /// A user's first operation of this kind after all threads have changed.
+    /// A user's first operation of this kind since the wake that found the threads unchanged.
     pub first_ms: f64,
     /// A later one at the same node.
     pub repeated_ms: f64,
@@ -148,30 +148,35 @@ struct DayUsage {
 }
 
 async fn run(load: &DayLoad, progress: &impl Fn(String)) -> Result<DayReport, FleetError> {
-    let mut bench = Bench { load, meter: Meter::start(&load.pids)?, concurrency: load.concurrency };
-    progress("creating the threads".into());
-    let (pulse, mut devices) = (Pulse::create(load).await?, setup::create(load).await?);
-    if bench.meter.is_unused() {
+    let meter = Meter::start(&load.pids)?;
+    let pulse = Pulse::create(load).await?;
+    if meter.is_unused() {
         return Err(FleetError::Invalid("the processes in --pids did no work; pass the ids of the nodes".into()));
     }
+    tokio::select! {
+        error = pulse.run() => Err(error),
+        report = measure(load, meter, progress) => report,
+    }
+}
+
+async fn measure<'a>(load: &'a DayLoad, meter: Meter<'a>, progress: &impl Fn(String)) -> Result<DayReport, FleetError> {
+    let mut bench = Bench { load, meter, concurrency: load.concurrency, unloaded: Usage::default() };
+    bench.announce("measuring the empty cluster".into(), progress).await?;
+    bench.unloaded = bench.meter.lap(0, load.settle / 3).await?;
+    progress("creating the threads".into());
+    let mut devices = setup::create(load).await?;
     progress("connecting for the first time".into());
-    // The second connection receives the receipts of the other members, after which nothing is new.
     bench.phase(&mut devices, &[Step::Reconnect, Step::ReadAll], load.settle / 3).await?;
+    // The second connection receives the receipts of the other members. The third finds nothing new, so its threads become dormant.
+    bench.phase(&mut devices, &[Step::Reconnect], load.settle / 3).await?;
     bench.phase(&mut devices, &[Step::Reconnect], load.settle).await?;
 
+    let (nothing_new, mut idle) = bench.nothing_new(&mut devices, progress).await?;
     let (mut usage, mut unbatched) = (DayUsage::default(), DayUsage::default());
-    let measure = async {
-        let (nothing_new, mut idle) = bench.nothing_new(&mut devices, progress).await?;
-        if load.rounds > 0 || load.unbatched {
-            idle = bench.rounds(&mut devices, &mut usage, &mut unbatched, progress).await?;
-            bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
-        }
-        Ok::<_, FleetError>((nothing_new, idle))
-    };
-    let (nothing_new, idle) = tokio::select! {
-        error = pulse.run() => return Err(error),
-        measured = measure => measured?,
-    };
+    if load.rounds > 0 || load.unbatched {
+        idle = bench.rounds(&mut devices, &mut usage, &mut unbatched, progress).await?;
+        bench.phase(&mut devices, &[Step::Reconnect], Duration::ZERO).await?;
+    }
     Ok(DayReport {
         web: load.web,
         users: devices.len(),
@@ -199,6 +204,8 @@ struct Bench<'a> {
     load: &'a DayLoad,
     meter: Meter<'a>,
     concurrency: usize,
+    /// The idle rate before the users existed.
+    unloaded: Usage,
 }
 
 impl Bench<'_> {
@@ -211,11 +218,8 @@ impl Bench<'_> {
 
     /// Waits for the background work of earlier phases, announces the next phase, and returns the idle rate.
     async fn settle(&mut self, next: &str, progress: &impl Fn(String)) -> Result<Usage, FleetError> {
-        let period = self.load.settle / 3;
-        let mut earlier = self.meter.lap(0, period).await?;
         for _ in 0..SETTLING_MAX {
-            let later = self.meter.lap(0, period).await?;
-            if later.cores() > STEADY * std::mem::replace(&mut earlier, later).cores() {
+            if self.meter.lap(0, self.load.settle / 3).await?.cores() < SETTLED * self.unloaded.cores() {
                 break;
             }
         }
