@@ -35,6 +35,6 @@ for (const entry of await readdir(dist, { recursive: true, withFileTypes: true }
 console.log(`a first visit loads ${String(loadedFirst)} bytes`);
 if (loadedFirst > LOADED_FIRST_MAX) {
   throw new Error(
-    `the first visit exceeds the limit of ${String(LOADED_FIRST_MAX)} bytes; if the WebAssembly module is outdated, rebuild it with "make wasm"`,
+    `the first visit loads ${String(loadedFirst)} bytes, which exceeds the limit of ${String(LOADED_FIRST_MAX)} bytes; if the WebAssembly module is outdated, rebuild it with "make wasm"`,
   );
 }
