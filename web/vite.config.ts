@@ -45,6 +45,8 @@ function chunkStyles(): Plugin {
   return {
     name: "chunk-styles",
     transform(code, id) {
+      const isOverlay = /\/sdk\/react\/src\/(?:shared\/dialog|shared\/menu|files\/viewer)\.tsx$/.test(id);
+      if (isOverlay) return { code: `import "#react/styles/overlays.css";${code}`, map: null };
       const name =
         /\/sdk\/react\/src\/(?:text\/(?=highlight))?(attention|cards|embeds|extras|files|highlight|workspace)(?:\/index)?\.ts$/.exec(
           id,

@@ -15,7 +15,7 @@ import { QUEUE } from "#sdk/messages/cleartext";
 import { deposit, escrowOf, fetchSecret } from "./escrow";
 import { UNKNOWN } from "#sdk/chat/messages/holes";
 import { rowsIn, type RowChange, type Tables } from "#sdk/storage/tables";
-import { withTables } from "./databases";
+import { withTables } from "./tables";
 
 export { withdraw } from "./escrow";
 

@@ -1,7 +1,7 @@
 // Accounts of this browser that the cluster wakes, for the service worker, which sees nothing else that says who is signed in.
 
 import { rowsIn } from "#sdk/storage/tables";
-import { withTables } from "../account/databases";
+import { withTables } from "../account/tables";
 
 export interface WokenAccount {
   /** The name of its local store. */

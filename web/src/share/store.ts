@@ -5,7 +5,7 @@
 // Invariant: a share is stored completely or not at all. Any website can submit one, so its content is not trusted.
 
 import { rowsIn, type Tables } from "#sdk/storage/tables";
-import { withTables } from "../account/databases";
+import { withTables } from "../account/tables";
 
 export const SHARES_MAX = 5;
 /** The most that one message can have. */

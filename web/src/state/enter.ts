@@ -4,7 +4,8 @@ import { Api, tokensOf, type Session, type SessionOptions } from "messenger-sdk"
 import { SERVERS } from "../account";
 import { failureOf } from "messenger-sdk/chat";
 import { storageOf, TOKEN } from "../account/identity";
-import { databases, hasIndexedDb, isInMemory, keepInMemory } from "../account/databases";
+import { databases, isInMemory, keepInMemory } from "../account/databases";
+import { hasIndexedDb } from "../account/tables";
 import { retainedDevices } from "../account/retained";
 import { openAccount } from "./accounts";
 import { parse } from "./address";

@@ -10,7 +10,7 @@ import { useEffect, useState, type ReactElement } from "react";
 import { focusWriting, paneOf } from "../conversation/pane.js";
 import { useStore } from "../hooks/store.js";
 import { useUi, type Ui } from "../shared/context.js";
-import { hasMouse } from "../shared/dom.js";
+import { hasMouse } from "../shared/viewport.js";
 import { Icon } from "../shared/icons.js";
 import { moreIcons } from "../shared/more-icons.js";
 import { perUser } from "../shared/local.js";

@@ -10,6 +10,7 @@ import { useState, type ReactElement } from "react";
 import { useUi } from "../shared/context.js";
 import { Dialog } from "../shared/dialog.js";
 import { Icon } from "../shared/icons.js";
+import { listIcons } from "../shared/list-icons.js";
 import { moreIcons } from "../shared/more-icons.js";
 import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";
@@ -139,7 +140,7 @@ function ValueButton(props: ControlProps<Valued>): ReactElement {
     void (clicks.pending ?? openDialog(<ValueDialog title={name} element={element} chosen={chosen} onApply={choose} />));
   return (
     <button type="button" className="button" aria-haspopup="dialog" {...stateOf(props)} onClick={open}>
-      <Icon name={source === "users" ? moreIcons.person : source ? "hash" : "clock"} size={16} />
+      <Icon name={source === "users" ? listIcons.person : source ? "hash" : "clock"} size={16} />
       {labels && <span className="sr">{name}: </span>}
       <bdi>{labels || name}</bdi>
     </button>

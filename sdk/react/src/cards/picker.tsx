@@ -6,7 +6,8 @@ import { useEffect, useId, useRef, useState, type InputHTMLAttributes, type Reac
 import { useListbox } from "../composer/listbox.js";
 import { Avatar } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
-import { focus, reveal } from "../shared/dom.js";
+import { focus } from "../shared/dom.js";
+import { reveal } from "../shared/viewport.js";
 import { Icon } from "../shared/icons.js";
 import cards from "../strings/generated/cards.js";
 import { stringsOf } from "../strings/index.js";

@@ -7,7 +7,7 @@ import { MessageText } from "../message/rich-text.js";
 import { AuthorName } from "../people/name.js";
 import { Avatar, hueOf } from "../shared/avatar.js";
 import { useUi } from "../shared/context.js";
-import { hasMouse } from "../shared/dom.js";
+import { hasMouse } from "../shared/viewport.js";
 import { Icon } from "../shared/icons.js";
 import { replaceable, type ThreadProps } from "../shared/parts.js";
 import bots from "../strings/generated/bots.js";

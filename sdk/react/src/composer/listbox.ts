@@ -1,7 +1,7 @@
 // Keyboard control of a list of suggestions. The focus stays in the field, which points to the selected option with `aria-activedescendant`.
 
 import { useEffect, useLayoutEffect, useState } from "react";
-import { reveal } from "../shared/dom.js";
+import { reveal } from "../shared/viewport.js";
 import { isComposing } from "../shared/keys.js";
 
 interface Listbox {

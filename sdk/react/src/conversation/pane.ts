@@ -8,7 +8,8 @@ import type { Press, Recording } from "../files/recorder.js";
 import { useChat } from "../hooks/provider.js";
 import { useStore } from "../hooks/store.js";
 import { useMe } from "../hooks/stores.js";
-import { focus, reveal } from "../shared/dom.js";
+import { focus } from "../shared/dom.js";
+import { reveal } from "../shared/viewport.js";
 import { perUser } from "../shared/local.js";
 
 export interface ComposerMode {

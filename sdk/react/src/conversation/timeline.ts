@@ -8,7 +8,7 @@ import { useUi } from "../shared/context.js";
 import { useHandlers } from "../shared/stable.js";
 import bots from "../strings/generated/bots.js";
 import { stringsOf } from "../strings/index.js";
-import { spoken } from "../text/preview.js";
+import { spoken } from "../text/spoken.js";
 import { stepFocus, type Pane } from "./pane.js";
 import type { VirtualHandle } from "./virtual.js";
 

@@ -30,12 +30,6 @@ export function stringsOf<T extends object>(t: Strings, catalogue: Catalogue<T>)
   return (cache[catalogue.name] ??= withOverrides(catalogue.en, features?.[catalogue.name])) as T;
 }
 
-/** Returns a function that reads a catalogue whose translations and overrides are at the top level of `t`. */
-export function topLevel<T extends object>(english: T): (t: Strings) => T {
-  const cache = new WeakMap<Strings, T>();
-  return (t) => cache.get(t) ?? (cache.set(t, withOverrides(english, t)).get(t) as T);
-}
-
 /** Returns the key of `available` for a language tag: the tag itself, or else its language without the region. */
 export function matchLanguage(tag: string, available: object): string | undefined {
   return [tag, tag.replace(/-.*/, "").toLowerCase()].find((key) => Object.hasOwn(available, key));

@@ -1,15 +1,8 @@
 // What lists, quotes and notifications say of a message, in one line.
 
-import { isSaid, type Message } from "messenger-sdk/chat";
+import type { Message } from "messenger-sdk/chat";
 import type { Ui } from "../shared/context.js";
-import { named, said } from "./brief.js";
-
-/** The same with its files by kind, for those who don't see them. */
-export function spoken(ui: Ui, message: Message): string {
-  const { t } = ui;
-  const files = isSaid(message) && message.text !== "" ? named(message.files, t) : "";
-  return files === "" ? preview(ui, message) : `${files}, ${preview(ui, message)}`;
-}
+import { said } from "./brief.js";
 
 export function preview(ui: Ui, message: Message): string {
   const { t } = ui;

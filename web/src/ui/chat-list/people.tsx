@@ -8,6 +8,7 @@ import { statusOf, type Person } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { call, people } from "../../state/store";
 import { Dialog } from "../shared/dialog";
@@ -68,7 +69,7 @@ export function People(): JSX.Element {
             <Row key={person.id} person={person} />
           ))}
         </ul>
-        <ListEnd list={list} empty={text === "" ? td().noPeople : t().nothingFound(text)} />
+        <ListEnd list={list} empty={text === "" ? td().noPeople : tlabel().nothingFound(text)} />
       </div>
     </Dialog>
   );

@@ -1,6 +1,5 @@
 // The list of conversations, with search and filters.
 
-import { ConversationItem } from "#react/list/item";
 import { StatusEmoji } from "#react/people/status";
 import { ConnectionNotice } from "#react/shared/notice";
 import { Sidebar, useStatus, useStatusDialog, type Components, type MenuItem } from "messenger-react";
@@ -12,9 +11,8 @@ import { isUnread, type Thread } from "messenger-sdk/chat";
 import { preference } from "../../state/preferences";
 import { overlays } from "../../state/overlays";
 import { go, route } from "../../state/route";
-import { chat, isGuest, me, nameOf, sorted, titleOf } from "../../state/store";
+import { chat, isGuest, me, sorted } from "../../state/store";
 import { workspaceName } from "../../state/workspace";
-import { fit } from "messenger-sdk/text";
 import { Avatar } from "#react/shared/avatar";
 import { Icon, IconButton, type IconName } from "#react/shared/icons";
 import { Attention } from "../attention/load";
@@ -24,7 +22,6 @@ import { EmailReminder } from "./email-reminder";
 import { openPage, withPages } from "../open-page";
 import { isComposing } from "#react/shared/keys";
 import { useLoaded } from "../shared/loaded";
-import { moreIcons } from "#react/shared/more-icons";
 import { listIcons } from "#react/shared/list-icons";
 
 type Filter = "all" | "unread" | "archived" | "requests";
@@ -45,12 +42,6 @@ function searchMessages(): void {
 }
 
 const shown = computed<readonly Thread[]>(() => {
-  const wanted = query.value.trim();
-  if (wanted !== "") {
-    const hasMember = (thread: Thread): boolean =>
-      thread.group && !thread.channel && thread.members.slice(0, 30).some((member) => fit(nameOf(member.id), wanted) === 2);
-    return accepted.value.filter((thread) => fit(titleOf(thread), wanted) > 0 || hasMember(thread));
-  }
   const open = route.value.page === "thread" ? route.value.thread : "";
   switch (filter.value) {
     case "unread":
@@ -63,9 +54,6 @@ const shown = computed<readonly Thread[]>(() => {
       return accepted.value.filter((thread) => !thread.archived);
   }
 });
-
-/** Conversations that a search shows; more letters find the others. */
-const FOUND_THREADS = 30;
 
 const LINKS = { onSelect: (thread: string): void => go({ page: "thread", thread }), hrefOf: (thread: string): string => `#/t/${thread}` };
 const hasNoChats = computed(() => accepted.value.length === 0 && requested.value.length === 0);
@@ -111,32 +99,18 @@ function Empty({
   );
 }
 
-/** Conversations are matched locally. The search for people and channels is loaded on demand. */
-function Found({ text }: { text: string }): JSX.Element {
-  const pages = useLoaded(() => import("../pages"));
-  const rows = shown.value.slice(0, FOUND_THREADS).map((thread) => (
-    <li key={thread.id}>
-      <ConversationItem thread={thread} href={LINKS.hrefOf(thread.id)} onSelect={LINKS.onSelect} />
-    </li>
-  ));
-  if (pages === null)
-    return (
-      <div class="scroller found">
-        <ul>{rows}</ul>
-      </div>
-    );
-  return (
-    <pages.Found text={text} threads={shown.value} onSearch={searchMessages} onOpened={() => (query.value = "")}>
-      {rows}
-    </pages.Found>
-  );
+const loadMatches = (): Promise<typeof import("./matches")> => import("./matches");
+
+function Found({ text }: { text: string }): JSX.Element | null {
+  const loaded = useLoaded(loadMatches);
+  return loaded && <loaded.Matches text={text} threads={accepted.value} {...LINKS} onSearch={searchMessages} onOpened={() => (query.value = "")} />;
 }
 
 function Requests(): JSX.Element | null {
   if (requested.value.length === 0 || filter.value === "requests") return null;
   return (
     <button type="button" class="requests" onClick={() => (filter.value = "requests")}>
-      <Icon name={moreIcons.person} />
+      <Icon name={listIcons.person} />
       <span class="grow">{t().requestsHint(requested.value.length)}</span>
       <Icon name="forward" size={18} />
     </button>
@@ -193,7 +167,7 @@ export function ThreadList(): JSX.Element {
               </h1>
               {own !== null && <OwnStatus user={own.id} />}
             </div>
-            {hasDirectory && <IconButton icon={moreIcons.person} label={t().people} onClick={() => openPage(({ People }) => <People />)} />}
+            {hasDirectory && <IconButton icon={listIcons.person} label={t().people} onClick={() => openPage(({ People }) => <People />)} />}
             {!isGuest.value && <IconButton icon="hash" label={t().browseChannels} onClick={browse} />}
             <IconButton
               icon={listIcons.compose}
@@ -213,6 +187,7 @@ export function ThreadList(): JSX.Element {
               placeholder={t().search}
               aria-label={t().searchHint}
               value={query.value}
+              onFocus={() => void loadMatches().catch(() => undefined)}
               onInput={(event) => (query.value = event.currentTarget.value)}
               onKeyDown={(event) => {
                 if (event.key === "Enter") searchMessages();

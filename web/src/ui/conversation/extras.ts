@@ -12,10 +12,6 @@ export function withExtras(use: (extras: Extras) => void): void {
   loadExtras().then(use, (error: unknown) => say(explain(error)));
 }
 
-export function openGallery(thread: string): void {
-  import("./gallery").then((gallery) => gallery.openGallery(thread), (error: unknown) => say(explain(error)));
-}
-
 export type Shortcut = "switcher" | "help" | "search" | "unread" | "previous" | "next" | "previousUnread" | "nextUnread";
 
 function shortcutOf(event: KeyboardEvent): Shortcut | undefined {

@@ -5,6 +5,7 @@ import "../../styles/messaging.css";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { t, when } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { clock } from "#react/files/format";
 import { tm } from "../../i18n/messaging";
 import { mediaStore, type Attachment, type Message } from "messenger-sdk/chat";
@@ -65,7 +66,7 @@ function Gallery({ thread }: { thread: string }): JSX.Element {
     </button>
   );
   return (
-    <Dialog title={t().media}>
+    <Dialog title={tlabel().media}>
       <div class="gallery">
         <div class="row">
           {tab(tm().pictures, true)}

@@ -10,13 +10,15 @@ import type { Message } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { back, go, route } from "../../state/route";
 import { chat, connection, say, startFailure, threads, ui } from "../../state/store";
 import { openPage } from "../open-page";
 import { openMenu, type MenuItem } from "../shared/dialog";
 import { useLoaded } from "../shared/loaded";
 import { OnDemand } from "../shared/on-demand";
-import { loadExtras, openGallery, withExtras } from "./extras";
+import { loadExtras, withExtras } from "./extras";
+import { openGallery } from "./open-gallery";
 import { useModeration } from "./moderation";
 import type { SelectionProps } from "./selection";
 import { listIcons } from "#react/shared/list-icons";
@@ -31,7 +33,7 @@ narrow.addEventListener("change", () => (hasList.value = !narrow.matches));
 
 // Without a service worker, the dialogs, forwarding and videos could not be loaded once the connection is lost.
 effect(() => {
-  if (connection.value === "online") void Promise.allSettled([loadExtras(), import("./film"), import("../pages")]);
+  if (connection.value === "online") void Promise.allSettled([loadExtras(), import("./film"), import("../pages"), import("../chat-list/matches")]);
 });
 
 /** The page and the list already display these warnings and the offline notice. */
@@ -53,11 +55,11 @@ function Selection(props: SelectionProps): JSX.Element | null {
 function chatActions(id: string, select: () => void): MenuItem[] {
   const thread = threads.peek().get(id);
   const items: (MenuItem | false)[] = [
-    { icon: "photo", label: t().media, run: () => openGallery(id) },
+    { icon: "photo", label: tlabel().media, run: () => openGallery(id) },
     ...((thread && extensionsOf(chat.peek()).peek().threadItems?.(ui.peek(), thread)) ?? []),
-    { icon: moreIcons.select, label: t().selectMessages, run: select },
+    { icon: moreIcons.select, label: tlabel().selectMessages, run: select },
     !thread?.left && { icon: moreIcons.unread, label: t().markUnread, run: () => withExtras(({ markUnread }) => markUnread(id)) },
-    { icon: moreIcons.keyboard, label: t().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
+    { icon: moreIcons.keyboard, label: tlabel().shortcuts, run: () => withExtras(({ runShortcut }) => runShortcut("help")) },
   ];
   return items.filter((item) => item !== false);
 }
@@ -79,7 +81,7 @@ function Joined({ id }: { id: string }): JSX.Element {
   const select = (message: Message): void => {
     const next = new Set(selection);
     if (!next.delete(message.id)) next.add(message.id);
-    if (next.size > SELECTED_MAX) say(t().selectLimit(SELECTED_MAX));
+    if (next.size > SELECTED_MAX) say(tlabel().selectLimit(SELECTED_MAX));
     else setSelection(next);
   };
   const moderate = useModeration();
@@ -105,14 +107,14 @@ function Joined({ id }: { id: string }): JSX.Element {
         <>
           <IconButton
             icon={listIcons.search}
-            label={t().searchChat}
+            label={tlabel().searchChat}
             className="search-chat"
             onClick={() => openPage(({ ChatSearch }) => <ChatSearch id={id} last={lastSearch} />)}
           />
           <IconButton icon={moreIcons.info} label={t().details} onClick={showDetails} />
           <IconButton
             icon="more"
-            label={t().chatActions}
+            label={tlabel().chatActions}
             onClick={(event) =>
               openMenu(
                 event,

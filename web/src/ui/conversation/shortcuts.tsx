@@ -3,6 +3,7 @@
 import { isApple } from "#react/shared/keys";
 import type { JSX } from "preact";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { tm } from "../../i18n/messaging";
 import type { Thread } from "messenger-sdk/chat";
 import { dialogs, go, route } from "../../state/route";
@@ -27,8 +28,8 @@ function Help(): JSX.Element {
     [words.formatting, [[words.bold, `**${words.text}**`], [words.italic, `_${words.text}_`], [words.struck, `~~${words.text}~~`], [words.code, `\`${words.text}\``], [words.quote, `> ${words.text}`], [words.bullets, `- ${words.text}`], [words.numbers, `1. ${words.text}`], [words.mention, `@${words.name}`]]],
   ];
   return (
-    <Dialog title={t().shortcuts}>
-      <div class="shortcuts" tabIndex={0} role="group" aria-label={t().shortcuts}>
+    <Dialog title={tlabel().shortcuts}>
+      <div class="shortcuts" tabIndex={0} role="group" aria-label={tlabel().shortcuts}>
         {sections.map(([title, rows]) => (
           <section key={title}>
             <h3 class="part">{title}</h3>

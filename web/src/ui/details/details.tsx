@@ -3,12 +3,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { duration, t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import { failureOf, may, statusOf, type Thread } from "messenger-sdk/chat";
 import { go } from "../../state/route";
 import { attempt, call, chat, explain, isBlocked, isGuest, isMuted, me, partner, people, say, threads, titleOf, ui } from "../../state/store";
-import { openGallery } from "../conversation/extras";
+import { openGallery } from "../conversation/open-gallery";
 import { wordsOf } from "#react/strings/words";
 import { initials, ThreadAvatar } from "#react/shared/avatar";
 import { ask, closeDialog, closeDialogs, Dialog, openDialog, openMenu } from "../shared/dialog";
@@ -78,7 +79,7 @@ function Rename({ thread }: { thread: Thread }): JSX.Element {
 }
 
 function Disappearing({ thread }: { thread: Thread }): JSX.Element {
-  const options = TTLS.map((seconds) => [String(seconds), seconds === 0 ? t().off : duration(seconds)] as const);
+  const options = TTLS.map((seconds) => [String(seconds), seconds === 0 ? tlabel().off : duration(seconds)] as const);
   return (
     <Dialog title={td().disappearing}>
       <p class="quiet small">{td().disappearingHint}</p>
@@ -124,12 +125,12 @@ export function Details({ id }: { id: string }): JSX.Element | null {
       </p>
       <ul class="entries">
         {thread.group && !thread.left && !isGuest.value && may(thread, me.value?.id, "edit_details") && <Action icon="edit" label={t().edit} run={() => openDialog(<Rename thread={thread} />)} />}
-        <Action icon="photo" label={t().media} run={() => openGallery(id)} />
+        <Action icon="photo" label={tlabel().media} run={() => openGallery(id)} />
         {!thread.left && <Action icon={isMuted(thread) ? "muted" : moreIcons.bell} label={isMuted(thread) ? t().muted : t().mute} run={(event) => openMenu(event, muteItems(ui.value, thread))} />}
         <Action icon="star" label={thread.favourite ? wordsOf(t()).unfavourite : t().favourite} run={change({ favourite: !thread.favourite })} />
         {chat.value.sections.value && <Action icon={moreIcons.apps} label={stringsOf(t(), sections).moveTo} run={(event) => openMenu(event, sectionChoices(ui.value, thread))} />}
         <Action icon={listIcons.archive} label={thread.archived ? wordsOf(t()).unarchive : t().archive} run={change({ archived: !thread.archived })} />
-        {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? t().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}
+        {!thread.left && <Action icon="timer" label={td().disappearing} value={thread.ttl === 0 ? tlabel().off : duration(thread.ttl)} run={() => openDialog(<Disappearing thread={thread} />)} />}
         {!thread.left && thread.state === "accepted" && <RetentionEntry thread={thread} />}
         {other !== null && !thread.readable && <Action icon={moreIcons.shield} label={td().verify} run={() => openDialog(<Verify user={other} />)} />}
         {thread.readable && thread.state === "accepted" && !thread.left && !isGuest.value && <Action icon={moreIcons.install} label={td().exportChat} run={() => openDialog(<ExportChat thread={thread} />)} />}

@@ -5,7 +5,8 @@ import { useEffect, useState } from "preact/hooks";
 import type { IncomingWebhook } from "messenger-sdk";
 import { failureOf } from "messenger-sdk/chat";
 import { api } from "../../state/api";
-import { t, when } from "../../i18n";
+import { when } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { call, explain, nameOf, say, ui } from "../../state/store";
 import { copy } from "#react/shared/copy";
@@ -62,7 +63,7 @@ export function Webhooks({ thread }: { thread: string }): JSX.Element {
               </span>
               <span id="webhook-hint" class="hint">{td().webhookUrlHint}</span>
             </div>
-            <button key="done" type="button" class="button" onClick={() => setCreated(null)}>{t().done}</button>
+            <button key="done" type="button" class="button" onClick={() => setCreated(null)}>{tlabel().done}</button>
           </>
         )}
         <Wrong form={form} />

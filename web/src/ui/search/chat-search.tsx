@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { threads } from "../../state/store";
 import { Dialog } from "../shared/dialog";
@@ -26,11 +27,11 @@ export function ChatSearch({ id, last }: { id: string; last: { query?: string; c
     setChoices((last.choices = next.choices));
   };
   return (
-    <Dialog title={t().searchChat}>
+    <Dialog title={tlabel().searchChat}>
       <div class="picker chat-search">
         <label class="search">
           <Icon name={listIcons.search} size={18} />
-          <input ref={input} type="search" placeholder={t().search} aria-label={t().searchChat} aria-describedby="search-scope" value={query} onInput={(event) => setQuery((last.query = event.currentTarget.value))} />
+          <input ref={input} type="search" placeholder={t().search} aria-label={tlabel().searchChat} aria-describedby="search-scope" value={query} onInput={(event) => setQuery((last.query = event.currentTarget.value))} />
         </label>
         <p id="search-scope" class="quiet small">{threads.value.get(id)?.readable ? td().searchesServer : td().searchesDevice}</p>
         <SearchFilters choices={choices} within={id} onChange={(next) => setChoices((last.choices = next))} />

@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { parseQuery } from "messenger-sdk/text";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import type { Thread } from "messenger-sdk/chat";
 import { partner } from "../../state/store";
@@ -41,7 +42,7 @@ export function Found({ text, threads, children, onSearch, onOpened }: Props): J
         <Icon name="forward" size={18} />
       </button>
       <ul>{children}</ul>
-      {channels.found.length > 0 && <h2>{t().channels}</h2>}
+      {channels.found.length > 0 && <h2>{tlabel().channels}</h2>}
       <ul>{channels.found.map((channel) => <ChannelRow key={channel.id} channel={channel} isInList onOpened={onOpened} />)}</ul>
       {people.length > 0 && <h2>{t().people}</h2>}
       <ul>

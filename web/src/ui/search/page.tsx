@@ -2,7 +2,7 @@
 //
 // Invariant: the query is not part of the address, because the browser's history would keep words of encrypted messages.
 
-import { hasMouse } from "#react/shared/dom";
+import { hasMouse } from "#react/shared/viewport";
 import { Icon, IconButton } from "#react/shared/icons";
 import { signal } from "@preact/signals";
 import type { JSX } from "preact";

@@ -8,6 +8,7 @@ import { parseQuery } from "messenger-sdk/text";
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { isGuest, me, nameOf, partner, people, sorted, threads, titleOf } from "../../state/store";
 import { useValue } from "../team/loading";
 import { countOf, filterOf, type Choices } from "./choices";
@@ -61,7 +62,7 @@ function Matches({
     <>
       <Hits search={search} text={text} isInChat={isInChat} />
       <p class="quiet none" role="status" hidden={!isEmpty}>
-        {isEmpty && (isFiltered ? ts().noMatches : t().nothingFound(text))}
+        {isEmpty && (isFiltered ? ts().noMatches : tlabel().nothingFound(text))}
       </p>
     </>
   );

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import { MessengerError, type App } from "messenger-sdk";
 import { api } from "../../state/api";
 import { t, when } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { t2 } from "../../i18n/two-factor";
 import { call, explain, say } from "../../state/store";
@@ -65,13 +66,13 @@ export function AccountPage(): JSX.Element {
         <>
           {!info.isOwn && <p class="quiet small">{td().signsInElsewhere}</p>}
           {info.providers.length > 0 && <p class="quiet small">{td().signsInBy(info.providers.join(", "))}</p>}
-          {info.isProvisioned && <p class="quiet small">{t().email}: <bdi>{info.email}</bdi> · {td().managedField}</p>}
+          {info.isProvisioned && <p class="quiet small">{tlabel().email}: <bdi>{info.email}</bdi> · {td().managedField}</p>}
           <ul class="entries">
             {info.isOwn && (
               <>
                 {!info.isPasswordManaged && <Entry icon="lock" label={td().changePassword} open={page(<Password isSure={isSure} />)} />}
                 <Entry icon={moreIcons.key} label={t2().title} open={openTwoFactor} />
-                {(!info.isProvisioned || info.unconfirmed !== null) && <Entry icon={moreIcons.mail} label={t().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />}
+                {(!info.isProvisioned || info.unconfirmed !== null) && <Entry icon={moreIcons.mail} label={tlabel().email} value={info.unconfirmed === null ? (info.email ?? "") : td().unconfirmed} open={page(<Email info={info} isSure={isSure} />)} />}
                 <Entry icon={moreIcons.link} label={words().title} open={page(<OwnLinks />)} />
                 <Entry icon={moreIcons.apps} label={td().apps} open={page(<Apps />)} />
               </>
@@ -96,7 +97,7 @@ function Password({ isSure }: { isSure: boolean }): JSX.Element {
     <Dialog title={td().changePassword}>
       <form class="stack" onSubmit={form.submit}>
         <PasswordField name="current_password" label={td().currentPassword} {...(isSure ? {} : { hint: td().noPasswordYet })} form={form} />
-        <PasswordField name="new_password" label={td().newPassword} isNew hint={t().passwordHint} form={form} />
+        <PasswordField name="new_password" label={td().newPassword} isNew hint={tlabel().passwordHint} form={form} />
         <OwnIntegrations />
         <Wrong form={form} />
         <button class="button main" disabled={form.busy}>{t().save}</button>
@@ -124,14 +125,14 @@ export function Email({ info, isSure }: { info: AccountInfo; isSure: boolean }):
   }, { wrong_credentials: td().wrongPassword });
   if (info.lacksMail && info.isConfirmed) {
     return (
-      <Dialog title={t().email}>
+      <Dialog title={tlabel().email}>
         <p><bdi>{info.email}</bdi></p>
         <p class="quiet small">{td().emailFixed}</p>
       </Dialog>
     );
   }
   return (
-    <Dialog title={t().email}>
+    <Dialog title={tlabel().email}>
       <form class="stack" onSubmit={form.submit}>
         {info.email !== null && info.email !== sentTo && <p><bdi>{info.email}</bdi></p>}
         {sentTo !== null ? (

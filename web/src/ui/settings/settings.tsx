@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Sessions as SessionList } from "messenger-sdk";
 import { api } from "../../state/api";
 import { t, when } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import { LanguageChoice } from "./language";
@@ -61,7 +62,7 @@ export function Settings(): JSX.Element {
       )}
       {durability.value !== "durable" && <p class="quiet small">{durability.value === "evictable" && !isWebKit() ? td().evictable : t().durability[durability.value]}</p>}
       <ul class="entries">
-        <Entry icon={moreIcons.person} label={td().account} open={page(<AccountPage />)} />
+        <Entry icon={listIcons.person} label={td().account} open={page(<AccountPage />)} />
         <Entry icon="eye" label={td().appearance} open={page(<Appearance />)} />
         <Entry icon={moreIcons.bell} label={td().notifications} open={page(<Notifications />)} />
         <Entry icon="lock" label={td().privacy} open={page(<PrivacyPage />)} />
@@ -132,7 +133,7 @@ function Profile(): JSX.Element {
       <div class="stack">
         {own !== null && <PictureField id={own.id} letters={initials(name || own.name)} picture={own.picture} choice={picture} onChoose={setPicture} onBusy={setCutting} />}
         <label class="field">
-          <span>{t().displayName}</span>
+          <span>{tlabel().displayName}</span>
           <input class="input" value={isNameManaged ? own?.name : name} readOnly={isNameManaged} maxLength={100} onInput={(event) => setName(event.currentTarget.value)} />
           {isNameManaged && <span class="hint">{td().managedField}</span>}
         </label>

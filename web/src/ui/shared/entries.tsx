@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { Icon, type IconName } from "#react/shared/icons";
+import "../../styles/switch.css";
 
 export function Entry({ icon, label, value = "", open, danger = false }: { icon: IconName; label: string; value?: string; open(): void; danger?: boolean }): JSX.Element {
   return (

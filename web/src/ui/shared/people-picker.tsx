@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import type { FoundPerson, Person } from "messenger-sdk/chat";
 import { call, explain, me, nameOf, partner, people, sorted } from "../../state/store";
@@ -58,7 +58,7 @@ export function PeoplePicker({ chosen, without = [], onPick }: Props): JSX.Eleme
           {chosen.map((id) => (
             <button key={id} type="button" class="chip" onClick={() => onPick(people.value.get(id) ?? { id, name: id, username: null, about: null, picture: null })}>
               <bdi>{nameOf(id)}</bdi>
-              <Icon name="close" size={14} label={t().remove} />
+              <Icon name="close" size={14} label={tlabel().remove} />
             </button>
           ))}
         </p>
@@ -82,7 +82,7 @@ export function PeoplePicker({ chosen, without = [], onPick }: Props): JSX.Eleme
           );
         })}
       </ul>
-      {list.length === 0 && wrong === "" && <p class="quiet none">{found === null ? td().findPeopleHint : t().nothingFound(text.trim())}</p>}
+      {list.length === 0 && wrong === "" && <p class="quiet none">{found === null ? td().findPeopleHint : tlabel().nothingFound(text.trim())}</p>}
     </div>
   );
 }

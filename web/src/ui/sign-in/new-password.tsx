@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { credentialSteps, sendsMail } from "../../state/sign-in";
 import { say } from "../../state/store";
@@ -78,7 +79,7 @@ export function NewPassword({ code, isMailed, isClaim, onAgain, onBack, ...props
           {!isMailed && <span class="hint">{sendsMail() ? td().codeHint : td().adminCodeHint}</span>}
         </label>
       )}
-      <PasswordField name="new_password" label={td().newPassword} isNew hint={t().passwordHint} form={form} />
+      <PasswordField name="new_password" label={td().newPassword} isNew hint={tlabel().passwordHint} form={form} />
       <Wrong form={form} />
       <button class="button main" disabled={form.busy}>{td().saveAndSignIn}</button>
       <p class="choices-beside">

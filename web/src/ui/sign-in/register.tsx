@@ -4,6 +4,7 @@ import { failureOf } from "messenger-sdk/chat";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { credentialSteps, returned, sendsMail, ways } from "../../state/sign-in";
 import { PasswordField, typed, useForm, Wrong } from "../shared/form";
 import { useLoaded } from "../shared/loaded";
@@ -29,7 +30,7 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
   isAsked.current ||= form.wrong?.field === "invitation";
   const signInInstead = (
     <p class="quiet small">
-      {t().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
+      {tlabel().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
     </p>
   );
   // An admin's invite is valid even if registration is closed.
@@ -47,28 +48,28 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
       {more !== null && <more.PreviousWorkspaceNote />}
       {isAsked.current && (
         <label class="field">
-          <span>{t().invitation}</span>
+          <span>{tlabel().invitation}</span>
           <input class="input" value={code} onInput={(event) => setCode(event.currentTarget.value)} required={registration === "invitation"} autocomplete="off" autocapitalize="none" spellcheck={false} {...form.mark("invitation")} />
-          <span class="hint">{t().invitationHint}</span>
+          <span class="hint">{tlabel().invitationHint}</span>
         </label>
       )}
       <Providers form={form} invitation={() => code.trim()} isAlone={!hasPasswords()} />
       {hasPasswords() && (
         <>
           <label class="field">
-            <span>{t().displayName}</span>
+            <span>{tlabel().displayName}</span>
             <input class="input" name="name" autocomplete="name" maxLength={100} {...form.mark("display_name")} />
-            <span class="hint">{t().displayNameHint}</span>
+            <span class="hint">{tlabel().displayNameHint}</span>
           </label>
           <label class="field">
             <span>{t().username}</span>
             <input class="input" name="username" required minLength={2} maxLength={32} autocomplete="username" autocapitalize="none" spellcheck={false} {...form.mark("username")} />
           </label>
-          <PasswordField label={t().password} isNew hint={t().passwordHint} form={form} />
+          <PasswordField label={t().password} isNew hint={tlabel().passwordHint} form={form} />
           <label class="field">
-            <span>{t().emailOptional}</span>
+            <span>{tlabel().emailOptional}</span>
             <input class="input" type="email" name="email" autocomplete="email" maxLength={254} {...form.mark("email")} />
-            {sendsMail() && <span class="hint">{t().emailHint}</span>}
+            {sendsMail() && <span class="hint">{tlabel().emailHint}</span>}
           </label>
         </>
       )}

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { t } from "../../i18n";
+import { td } from "../../i18n/dialogs";
 import { typed, useForm, Wrong } from "../shared/form";
 
 async function signInByToken(token: string): Promise<void> {
@@ -13,9 +14,9 @@ export function Token(): JSX.Element {
   return (
     <form onSubmit={form.submit}>
       <label class="field">
-        <span>{t().token}</span>
+        <span>{td().token}</span>
         <textarea class="input token" name="token" rows={5} required spellcheck={false} autocomplete="off" />
-        <span class="hint">{t().tokenHint} {t().tokenEnds}</span>
+        <span class="hint">{td().tokenHint} {td().tokenEnds}</span>
       </label>
       <Wrong form={form} />
       <button class="button main" disabled={form.busy}>{t().signIn}</button>

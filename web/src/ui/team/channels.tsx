@@ -8,6 +8,7 @@ import { freshKey, type Message } from "messenger-sdk";
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { moment, t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { tt } from "../../i18n/team";
 import { go } from "../../state/route";
 import { authorOf, isGuest, threads } from "../../state/store";
@@ -154,8 +155,8 @@ export function BrowseChannels(): JSX.Element {
           <Icon name={listIcons.search} size={18} />
           <input ref={input} type="search" maxLength={100} placeholder={tt().findChannels} aria-label={tt().findChannels} value={query} onInput={(event) => setQuery(event.currentTarget.value)} />
         </label>
-        <ul class="people" aria-label={t().channels}>{list.items.map((channel) => <ChannelRow key={channel.id} channel={channel} />)}</ul>
-        <ListEnd list={list} empty={text === "" ? tt().noChannels : t().nothingFound(text)} />
+        <ul class="people" aria-label={tlabel().channels}>{list.items.map((channel) => <ChannelRow key={channel.id} channel={channel} />)}</ul>
+        <ListEnd list={list} empty={text === "" ? tt().noChannels : tlabel().nothingFound(text)} />
       </div>
     </Dialog>
   );

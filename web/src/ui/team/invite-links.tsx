@@ -6,7 +6,8 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { duration, t } from "../../i18n";
+import { duration } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { dateTime, tt } from "../../i18n/team";
 import type { Thread } from "messenger-sdk/chat";
@@ -79,7 +80,7 @@ function CreatedLink({ code, onDone }: { code: string; onDone(): void }): JSX.El
         </span>
         <span id="invite-link-hint" class="hint">{tt().linkOnce} {hasSecret && tt().keepLinkSecret}</span>
       </div>
-      <button type="button" class="button" onClick={onDone}>{t().done}</button>
+      <button type="button" class="button" onClick={onDone}>{tlabel().done}</button>
     </div>
   );
 }

@@ -5,6 +5,7 @@ import type { Limits } from "messenger-sdk";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { duration, t, translated } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import catalogue from "../../i18n/generated/limits";
 import { api } from "../../state/api";
@@ -29,7 +30,7 @@ const CHOICES: Record<Name, number[]> = {
 };
 
 function describe(name: Name, value: number): string {
-  if (value === 0) return name === "slow_mode_seconds" ? t().off : tl().never;
+  if (value === 0) return name === "slow_mode_seconds" ? tlabel().off : tl().never;
   if (name === "max_pins") return String(value);
   return value === UNLIMITED_SECONDS ? tl().unlimited : duration(value);
 }

@@ -95,7 +95,7 @@ export function JoinRequestsBar({ id }: { id: string }): JSX.Element | null {
   if (length === 0) return null;
   return (
     <button type="button" class="pins waiting" onClick={() => openDialog(<JoinRequests id={id} />)}>
-      <Icon name={moreIcons.person} size={18} />
+      <Icon name={listIcons.person} size={18} />
       <span class="grow small name">{tt().waiting(length)}</span>
       <Icon name="forward" size={16} />
     </button>
@@ -128,10 +128,10 @@ export function Manage({ thread }: { thread: Thread }): JSX.Element {
       <ul class="entries">
         {!channel?.archived && <Entry icon={moreIcons.settings} label={tt().permissions} open={() => openDialog(<Permissions id={id} />)} />}
         {!channel?.archived && <LimitsEntry thread={thread} />}
-        <Entry icon={moreIcons.person} label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
+        <Entry icon={listIcons.person} label={tt().joinRequests} open={() => openDialog(<JoinRequests id={id} />)} />
         <Entry icon="block" label={tt().bans} open={() => openDialog(<Bans id={id} />)} />
         {channel && <Entry icon="eye" label={channel.public ? tt().makePrivate : tt().makePublic} open={channel.public ? toPrivate : toPublic} />}
-        {channel && <Entry icon={moreIcons.person} label={channel.hidesMembers ? tt().showMembers : tt().hideMembers} open={update({ hide_members: !channel.hidesMembers })} />}
+        {channel && <Entry icon={listIcons.person} label={channel.hidesMembers ? tt().showMembers : tt().hideMembers} open={update({ hide_members: !channel.hidesMembers })} />}
         {channel && <Entry icon={listIcons.archive} label={channel.archived ? tt().reopen : tt().archive} open={channel.archived ? update({ archived: false }) : archive} />}
       </ul>
     </section>

@@ -7,6 +7,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { td } from "../../i18n/dialogs";
 import { tt } from "../../i18n/team";
 import { may, statusOf, type Member, type Thread } from "messenger-sdk/chat";
@@ -53,7 +54,7 @@ function menuOf(thread: Thread, { id: user, admin }: Member, onChange: () => voi
     ...items,
     { icon: admin ? moreIcons.minus : "star", label: admin ? tt().dismissAdmin : tt().makeAdmin, run: setAdmin(!admin) },
     null,
-    { icon: "leave", label: t().remove, danger: true, run: () => ask(question, thread.channel?.public ? tt().removePublicHint : "", t().remove, remove) },
+    { icon: "leave", label: tlabel().remove, danger: true, run: () => ask(question, thread.channel?.public ? tt().removePublicHint : "", tlabel().remove, remove) },
     { icon: "block", label: tt().ban, danger: true, run: () => ask(tt().banAsk(name), tt().banHint, tt().ban, () => perform(bans.add(thread.id, user), onChange)) },
   ];
 }
@@ -71,7 +72,7 @@ function MemberRow({ thread, member, isUnverified, onChange }: { thread: Thread;
       </span>
       {isUnverified && <UnverifiedLabel />}
       {member.admin && <span class="badge">{td().admin}</span>}
-      {(!isOwn || isAdminOf(thread)) && <IconButton icon="more" label={`${t().more}: ${name}`} onClick={(event) => openMenu(event, menuOf(thread, member, onChange))} />}
+      {(!isOwn || isAdminOf(thread)) && <IconButton icon="more" label={`${tlabel().more}: ${name}`} onClick={(event) => openMenu(event, menuOf(thread, member, onChange))} />}
     </li>
   );
 }
@@ -106,7 +107,7 @@ function ChannelMembers({ thread, query }: { thread: Thread; query: string }): J
   return (
     <>
       <ul class="people">{unique.map((member) => <MemberRow key={member.id} thread={thread} member={member} onChange={list.reload} />)}</ul>
-      <ListEnd list={list} empty={t().nothingFound(text)} />
+      <ListEnd list={list} empty={tlabel().nothingFound(text)} />
     </>
   );
 }
@@ -127,7 +128,7 @@ function AddPeople({ thread }: { thread: Thread }): JSX.Element {
     else closeDialog();
   };
   return (
-    <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || isChecking || chosen.length === 0} onClick={() => form.run(add)}>{continues ? stringsOf(t(), membershipStrings).continueAndAdd : t().add}</button>}>
+    <Dialog title={td().addPeople} footer={<button type="button" class="button main" disabled={form.busy || isChecking || chosen.length === 0} onClick={() => form.run(add)}>{continues ? stringsOf(t(), membershipStrings).continueAndAdd : tlabel().add}</button>}>
       <div class="stack">
         {membership && <CannotSign thread={thread} membership={membership} hasAction={!continues} />}
         <Wrong form={form} />

@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { CallError, failureOf } from "messenger-sdk/chat";
 import { t } from "../../i18n";
+import { tlabel } from "../../i18n/labels";
 import { t2 } from "../../i18n/two-factor";
 import { device } from "../../state/credentials";
 import { explain, say } from "../../state/store";
@@ -138,7 +139,7 @@ export function RecoveryCodes({ codes, onDone }: { codes: readonly string[]; onD
         <input type="checkbox" checked={isSaved} onChange={(event) => setSaved(event.currentTarget.checked)} />
         <span>{t2().savedCodes}</span>
       </label>
-      <button type="button" class="button main" disabled={!isSaved} onClick={onDone}>{t().done}</button>
+      <button type="button" class="button main" disabled={!isSaved} onClick={onDone}>{tlabel().done}</button>
     </div>
   );
 }

@@ -11,7 +11,7 @@ import { Entry } from "../../shared/entries";
 import { useForm, Wrong } from "../../shared/form";
 import { accountName, act, admin, dateOf } from "../parts";
 import { expiryOf, LastDay } from "./parts";
-import { moreIcons } from "#react/shared/more-icons";
+import { listIcons } from "#react/shared/list-icons";
 
 interface Props {
   account: ManagedAccount;
@@ -91,7 +91,7 @@ function GuestDialog({ account, reactivation, onChange }: Props & { reactivation
 
 export function GuestAccess({ account, onChange }: Props): JSX.Element {
   const open = (): void => openDialog(<GuestDialog account={account} onChange={onChange} />);
-  if (!account.is_guest) return <Entry icon={moreIcons.person} label={to().makeGuest} open={open} />;
+  if (!account.is_guest) return <Entry icon={listIcons.person} label={to().makeGuest} open={open} />;
   const promote = (): void =>
     act(
       admin.makeMember(account.user_id).then(() => say(ta().roleSaved)),

@@ -5,6 +5,7 @@ import { Icon } from "#react/shared/icons";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { t } from "../../../i18n";
+import { tlabel } from "../../../i18n/labels";
 import { ta } from "../../../i18n/admin";
 import { td } from "../../../i18n/dialogs";
 import { to } from "../../../i18n/organization";
@@ -85,7 +86,7 @@ function Chooser({ title, source, most, without, onAdd }: ChooserProps): JSX.Ele
         {chosen.length < most ? to().chosen(chosen.length) : to().chosenAll(most)}
       </span>
       <button type="button" class="button main" disabled={chosen.length === 0} onClick={add}>
-        {t().add}
+        {tlabel().add}
       </button>
     </>
   );
@@ -168,7 +169,7 @@ export function ChosenField({
         {chosen.map((item) => (
           <button key={item.id} type="button" class="chip" onClick={() => onChange(chosen.filter((other) => other !== item))}>
             <bdi class="clip">{item.name}</bdi>
-            <Icon name="close" size={14} label={t().remove} />
+            <Icon name="close" size={14} label={tlabel().remove} />
           </button>
         ))}
         <button type="button" class="button" disabled={chosen.length >= most} onClick={open}>
@@ -185,6 +186,6 @@ export function AccountsField(props: FieldProps): JSX.Element {
 
 export function ChannelsField({ withArchived = false, ...props }: FieldProps & { withArchived?: boolean }): JSX.Element {
   return (
-    <ChosenField label={t().channels} action={to().addChannels} choose={(choice) => chooseChannels(choice, withArchived)} {...props} />
+    <ChosenField label={tlabel().channels} action={to().addChannels} choose={(choice) => chooseChannels(choice, withArchived)} {...props} />
   );
 }

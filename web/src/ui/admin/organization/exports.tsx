@@ -6,6 +6,7 @@ import type { ComplianceExportInfo, ComplianceTask } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { locale, t } from "../../../i18n";
+import { tlabel } from "../../../i18n/labels";
 import { ta } from "../../../i18n/admin";
 import { td } from "../../../i18n/dialogs";
 import { to } from "../../../i18n/organization";
@@ -127,7 +128,7 @@ function Export({ task, request, onChange }: ComplianceExportInfo & { onChange()
         of={[
           Boolean(reason) && [ta().created, dateOf(task.created_at)],
           users.length > 0 && [t().people, users.map(nameOf).join(", ")],
-          channels.length > 0 && [t().channels, titles.length === channels.length ? titles.join(", ") : to().channelCount(channels.length)],
+          channels.length > 0 && [tlabel().channels, titles.length === channels.length ? titles.join(", ") : to().channelCount(channels.length)],
           typeof from === "string" && [words.firstDay, day(Date.parse(from))],
           typeof until === "string" && [words.lastDay, day(Date.parse(until) - 1)],
         ]}

@@ -10,6 +10,7 @@ import type { UserGroup } from "messenger-sdk";
 import type { ServerRole } from "messenger-sdk/team";
 import type { JSX } from "preact";
 import { t } from "../../../i18n";
+import { tlabel } from "../../../i18n/labels";
 import { ta } from "../../../i18n/admin";
 import { td } from "../../../i18n/dialogs";
 import { to } from "../../../i18n/organization";
@@ -130,9 +131,9 @@ function Channels({ group, onChange }: Props): JSX.Element {
   const choose = (): void => chooseChannels({ most: CHANNELS_AT_ONCE, without, onAdd: (chosen) => act(attach(chosen), onChange) });
   return (
     <section>
-      <h3 class="part">{t().channels}</h3>
+      <h3 class="part">{tlabel().channels}</h3>
       <p class="quiet small">{to().groupChannelsHint}</p>
-      <ul class="people" aria-label={t().channels}>
+      <ul class="people" aria-label={tlabel().channels}>
         <AddRow label={to().addChannels} onClick={choose} />
         {channels.map(({ thread_id: channel, title, skipped_full: skipped }) => {
           const name = title ?? channel;
@@ -153,8 +154,8 @@ function Channels({ group, onChange }: Props): JSX.Element {
               </span>
               <IconButton
                 icon="close"
-                label={`${t().remove}: ${name}`}
-                onClick={() => ask(to().removeAsk(name), to().detachHint, t().remove, set(false))}
+                label={`${tlabel().remove}: ${name}`}
+                onClick={() => ask(to().removeAsk(name), to().detachHint, tlabel().remove, set(false))}
               />
             </li>
           );
@@ -177,7 +178,7 @@ function Members({ group, onChange }: Props): JSX.Element {
     });
   const choose = (): void =>
     chooseAccounts({ most: MEMBERS_AT_ONCE, without: list.items, onAdd: (chosen) => change({ add: chosen.map(({ id }) => id) }) });
-  const remove = (user: string): void => ask(to().removeAsk(nameOf(user)), to().leaveHint, t().remove, () => change({ remove: [user] }));
+  const remove = (user: string): void => ask(to().removeAsk(nameOf(user)), to().leaveHint, tlabel().remove, () => change({ remove: [user] }));
   return (
     <section>
       <h3 class="part">{ta().members(group.member_count)}</h3>
@@ -190,7 +191,7 @@ function Members({ group, onChange }: Props): JSX.Element {
               <bdi class="clip name">{nameOf(user)}</bdi>
               <NameMarks user={user} />
             </span>
-            {!isManaged(group) && <IconButton icon="close" label={`${t().remove}: ${nameOf(user)}`} onClick={() => remove(user)} />}
+            {!isManaged(group) && <IconButton icon="close" label={`${tlabel().remove}: ${nameOf(user)}`} onClick={() => remove(user)} />}
           </li>
         ))}
       </ul>
