@@ -22,6 +22,7 @@ use crate::control::{file_claim, gauges, led};
 use crate::jobs::imports::AuditSlot;
 use crate::jobs::ldap::LdapParts;
 use crate::jobs::scrub::{self, ScrubberSlot};
+use crate::jobs::tasks::{RevocationsSlot, register_erasure};
 use messenger_backup::timelines::Location;
 use messenger_base::config::Config;
 use messenger_base::readiness::Readiness;
@@ -266,6 +267,7 @@ pub struct Node {
     cross: Arc<RouterCross>,
     pub(super) send_parts: crate::jobs::later::SendParts,
     pub(super) ldap_parts: LdapParts,
+    pub(super) revocations: RevocationsSlot,
     pub(super) audit: AuditSlot,
     pub(super) scrubber: ScrubberSlot,
     /// How much it takes on.
@@ -332,6 +334,8 @@ fn assemble(
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
     let jobs = with_senders(jobs, config, &sessions, (mails, &pusher, &webhooks), media.clone(), &audit);
     let jobs = scrub::register(crate::jobs::ldap::register(jobs, &cross, &ldap_parts), &scrubber);
+    let revocations = RevocationsSlot::default();
+    let jobs = register_erasure(jobs, &cross, &revocations);
     let host = Host::new(HostParts {
         node: identity.node,
         store,
@@ -374,6 +378,7 @@ fn assemble(
         cross,
         send_parts,
         ldap_parts,
+        revocations,
         audit,
         scrubber,
         replace_after: config.cluster.replace_after(),

@@ -254,7 +254,10 @@ impl Shared {
             send_hook: SendHook::new(hook, node.webhooks.sender().clone(), Arc::clone(&clock)),
             bearers: Bearers::new(believed, rates.clone(), router, Arc::clone(&clock)),
             authenticator,
-            revocations: Revocations::new(node.router.clone()).with_peers(Arc::new(others)),
+            revocations: node
+                .revocations
+                .get_or_init(|| Revocations::new(node.router.clone()).with_peers(Arc::new(others)))
+                .clone(),
             origins: Origins::new(&config.origins()),
             rates,
             accounts,

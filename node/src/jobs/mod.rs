@@ -19,7 +19,7 @@ mod messages;
 mod retention;
 pub(crate) mod scrub;
 mod streams;
-mod tasks;
+pub(crate) mod tasks;
 mod user_groups;
 
 use messenger_admin::jobs::{CHECK, check};

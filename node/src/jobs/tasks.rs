@@ -22,12 +22,13 @@ use messenger_proto::wire::Wire;
 use messenger_raft::background::WorkKind;
 use messenger_raft::group::jobs::kinds::{Failure, Kinds, Policy, Task};
 use messenger_router::Router;
+use messenger_service::access::revocations::Revocations;
 use messenger_service::cluster::bulk::BulkWork;
 use messenger_service::moderation::compliance::plan;
 use messenger_service::tasks::{self, Halt, Run};
 use messenger_service::tenants::erasure;
 use messenger_service::threads::thread_exports;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 const STARTING: &str = "the node is starting";
@@ -46,7 +47,6 @@ pub(crate) const POLICY: Policy = Policy {
 /// Adds the kinds that all tasks share, and those of thread exports, user batches and compliance exports.
 pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Kinds {
     let [export, import] = [WorkKind::Export, WorkKind::Import].map(|kind| BulkWork::new(kinds.background(), kind));
-    let erasing = BulkWork::new(kinds.background(), WorkKind::Erasure);
     kinds
         .with(
             THREAD_EXPORT,
@@ -80,17 +80,27 @@ pub(crate) fn register(kinds: Kinds, mails: &Mails, sender: WebhookSender) -> Ki
             let mails = mails.clone();
             move |job| send_callback(mails.clone(), sender.clone(), job)
         })
-        .with(
-            TENANT_ERASURE,
-            POLICY,
-            super::bulk(&mails.cross, &erasing, |cross, work, job| {
-                run(cross, job, |run| Box::pin(erasure::run_task(run, work)))
-            }),
-        )
         .with(EXPIRE_TASK, POLICY, {
             let cross = Arc::clone(&mails.cross);
             move |job| expire(Arc::clone(&cross), job)
         })
+}
+
+/// It is set when the node starts to serve, which is after its groups have started.
+pub(crate) type RevocationsSlot = Arc<OnceLock<Revocations>>;
+
+/// Adds the kind that erases a tenant.
+pub(crate) fn register_erasure(kinds: Kinds, cross: &Arc<RouterCross>, slot: &RevocationsSlot) -> Kinds {
+    let work = BulkWork::new(kinds.background(), WorkKind::Erasure);
+    // The slot leads back to the host that owns the kinds. A strong reference would keep a stopped node's store open.
+    let (cross, slot) = (Arc::clone(cross), Arc::downgrade(slot));
+    kinds.with(TENANT_ERASURE, POLICY, move |job| {
+        let (revocations, work) = (slot.upgrade().and_then(|slot| slot.get().cloned()), work.clone());
+        run(Arc::clone(&cross), job, |run| async move {
+            let revocations = revocations.ok_or_else(|| Halt::Retry(STARTING.to_owned()))?;
+            Box::pin(erasure::run_task(run, work, revocations)).await
+        })
+    })
 }
 
 /// The account service for a job. It has no providers and default settings, which creating an account does not use.

@@ -2,7 +2,8 @@
 //!
 //! The task works in rounds. Each round deletes the tenant's webhooks, and visits the users and threads that the shards still list.
 //! It deletes those that are not deleted yet, and the ordinary jobs of users, threads and files then erase them. The task ends after
-//! a round that finds only what a legal hold keeps.
+//! two consecutive rounds that find only what a legal hold keeps. It waits between them until no node accepts a credential of the
+//! tenant from its cache, so the second round finds whatever such a credential has written.
 //!
 //! Owns: the order of those steps, the pauses between rounds, and the task's result.
 //! Must not know: what the erasure of a user or a thread removes.
@@ -10,12 +11,15 @@
 //! never deleted, and its commands carry no credential.
 
 use super::usage::tenant_of;
+use crate::access::api_keys;
+use crate::access::revocations::{BELIEVED, Revocations};
 use crate::actor::Actor;
 use crate::actor::idempotency::IdempotencyKey;
 use crate::cluster::bulk::BulkWork;
 use crate::tasks::{self, Checkpoint, Halt, NewTask, Run};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
+use messenger_proto::api_key::DeleteApiKey;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::{ShardId, TenantId, ThreadId, UserId};
 use messenger_proto::leaving::{DeleteUser, LeftMessages};
@@ -130,6 +134,7 @@ async fn delete_thread(
 struct Erasure {
     run: Run,
     work: BulkWork,
+    revocations: Revocations,
     tenant: TenantId,
     counts: TenantErasureCounts,
 }
@@ -145,7 +150,23 @@ impl Erasure {
         Ok(())
     }
 
+    /// Revokes a backend's keys on all nodes, and returns whether it had any. This precedes the backend's removal from the tenant's
+    /// list, so that a run after a crash still finds the backend and notifies the nodes.
+    async fn revoke_keys(&self, backend: &UserId) -> Result<bool, Refusal> {
+        let router = &self.run.router;
+        let keys = self.work.step(|deadline| api_keys::of_user(router, backend, deadline)).await?;
+        let had_keys = !keys.is_empty();
+        for key in keys {
+            self.work.execute(router, DeleteApiKey { user: key.user, device: key.device }).await?;
+        }
+        self.revocations.forget_user_everywhere(backend).await;
+        Ok(had_keys)
+    }
+
     async fn advance_page(&mut self, page: &TenantRemains, round: &mut Round) -> Result<(), Halt> {
+        for remaining in page.users.iter().filter(|remaining| remaining.user.is_backend()) {
+            round.pending += u64::from(self.revoke_keys(&remaining.user).await?);
+        }
         let (router, work, before) = (&self.run.router, &self.work, self.counts);
         for users in page.users.chunks(AT_ONCE) {
             let steps: Vec<_> = users.iter().map(|user| advance_user(router, work, user)).collect();
@@ -190,9 +211,11 @@ impl Erasure {
         Ok(())
     }
 
-    /// Repeats rounds until nothing is awaited, and returns the last one.
+    /// Repeats rounds until two in a row await nothing, and returns the last one.
     async fn repeat_rounds(&mut self) -> Result<Round, Halt> {
         let (mut pause, mut last_awaited, mut changed_at) = (PAUSE_MIN, 0, Instant::now());
+        // This is not in the checkpoint, so a run after a crash waits again.
+        let mut caches_expired = false;
         loop {
             let mut round = Round::default();
             // Webhooks go first, so that they receive no event for each deletion. Users precede threads, so that they create no more.
@@ -201,8 +224,15 @@ impl Erasure {
             self.sweep(true, &mut round).await?;
             let awaited = round.awaited();
             if awaited == 0 {
-                return Ok(round);
+                if caches_expired {
+                    return Ok(round);
+                }
+                // One wait covers all deleted users. Notifying the nodes of each would take this long per user while a node is down.
+                sleep(BELIEVED).await;
+                caches_expired = true;
+                continue;
             }
+            caches_expired = false;
             if awaited != last_awaited {
                 (last_awaited, changed_at) = (awaited, Instant::now());
             } else if changed_at.elapsed() > STALLED {
@@ -218,14 +248,14 @@ impl Erasure {
 ///
 /// # Errors
 /// Why the run has ended early.
-pub async fn run_task(run: Run, work: BulkWork) -> Result<String, Halt> {
+pub async fn run_task(run: Run, work: BulkWork, revocations: Revocations) -> Result<String, Halt> {
     let Some(tenant) = run.user.tenant().filter(|_| run.user.is_backend()) else {
         return Err(Halt::failed(ErrorCode::Forbidden, "Only a tenant's backend can erase it."));
     };
     let counts = tasks::decode(&run.task.checkpoint)?;
-    let mut erasure = Erasure { run, work, tenant, counts };
+    let mut erasure = Erasure { run, work, revocations, tenant, counts };
     let Round { held, held_ids, .. } = erasure.repeat_rounds().await?;
-    let Erasure { run, work, tenant, counts } = erasure;
+    let Erasure { run, work, tenant, counts, .. } = erasure;
     super::settings_erasure::erase_settings(&run.router, &work, &tenant).await?;
     work.execute(&run.router, SetTenantQuota { tenant, quota: TenantQuota::default() }).await?;
     let held_ids: Vec<String> = held_ids.iter().map(ToString::to_string).collect();

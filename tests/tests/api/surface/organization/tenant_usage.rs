@@ -71,8 +71,13 @@ pub async fn all(scene: &Scene) {
     let other = json!({ "tenant": backend.tenant, "callback_url": "https://callback.invalid/" });
     backend.key.post(ERASURES, &keyed, &other).await.expect_problem(422, "idempotency_key_reused");
     let path = format!("/v1/tasks/{}", text(&task, "id"));
-    let ended = async || Some(backend.get(&path).await).filter(|task| task["state"] != "running");
+    let ended = async || {
+        // This keeps the key's status in its node's cache.
+        let _limits = own.get(LIMITS).await;
+        Some(backend.get(&path).await).filter(|task| task["state"] != "running")
+    };
     let task = eventually("the tenant is erased", ended).await;
+    own.patch("/v1/backend/users/late", &json!({ "display_name": "Late" })).await.expect_problem(401, "device_revoked");
     assert_eq!(task["result"], json!({ "users": 2, "threads": 1, "held_threads": 0, "held_thread_ids": [] }), "{task}");
     assert_eq!(backend.get(USAGE).await, json!({ "users": 0, "threads": 0, "events": 0, "file_bytes": 0 }));
     assert_eq!(backend.get(LIMITS).await, json!({ "storage_bytes": null }));
