@@ -82,7 +82,7 @@ enum KeyCommand {
 struct CreateArgs {
     /// Owner of the key: a username, email address or user id; in a cluster without accounts, the user need not exist
     /// yet
-    #[arg(long, required_unless_present = "id")]
+    #[arg(long)]
     user: Option<String>,
     /// Specify the owner by user id, or as `TENANT:ID`, without a name lookup; the user need not exist yet
     #[arg(long, value_name = "USER_ID", conflicts_with = "user", value_parser = UserId::from_internal)]
@@ -149,12 +149,21 @@ pub async fn run(args: KeyArgs) -> Result<(), CliError> {
     }
 }
 
+fn missing_owner(scopes: &[KeyScope]) -> CliError {
+    let why = if scopes.iter().any(|scope| scope.as_str() == "backend") {
+        "a backend key needs --id: `--id NAME` for all tenants, or `--id TENANT:NAME` for one tenant"
+    } else {
+        "specify the key's owner with --user or --id"
+    };
+    CliError::Usage(why.into())
+}
+
 async fn create(args: CreateArgs) -> Result<(), CliError> {
     let CreateArgs { user, id, scopes, cidr, expires, name, display_name, admin } = args;
     let (whose, id) = if let Some(id) = id {
         (id.to_string(), id)
     } else {
-        let person = somebody(&admin, &user.unwrap_or_default()).await?;
+        let person = somebody(&admin, &user.ok_or_else(|| missing_owner(&scopes))?).await?;
         (person.to_string(), person.id)
     };
     let scopes = scopes.into_iter().map(|scope| scope.as_str().to_owned()).collect();
@@ -267,6 +276,13 @@ async fn revoke(RevokeArgs { key, successor, admin, .. }: &RevokeArgs) -> Result
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_backend_key_without_an_owner_requires_an_id() {
+        let message = |name: &str| missing_owner(&[scope(name).unwrap()]).to_string();
+        assert!(message("backend").contains("--id") && !message("backend").contains("--user"));
+        assert!(message("chat.read").contains("--user or --id"));
+    }
 
     #[test]
     fn keys_are_shown_with_their_use() {
