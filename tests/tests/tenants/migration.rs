@@ -167,3 +167,36 @@ async fn a_tenant_is_imported_from_stream_copied_by_its_export_and_erased() {
     Box::pin(check_copy(&copy, &exported, &checks)).await;
     checks.finish();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_command_imports_a_stream_file_with_a_backend_key() {
+    let (cluster, checks) = (Cluster::start(SIZE), Checks::default());
+    std::fs::write(cluster.directory().join("stream.jsonl"), STREAM_FILE).expect("it is writable");
+    let server = format!("http://{}", cluster.client_addr(1));
+    let run = |caller: &Caller, arguments: &[&str]| {
+        let common = ["import", "stream.jsonl", "--token", caller.device.token.as_str(), "--server", server.as_str()];
+        let done = cluster.messenger(&[&common[..], arguments].concat());
+        (done.status.success(), String::from_utf8([done.stdout, done.stderr].concat()).expect("it is UTF-8"))
+    };
+    let backend = Caller::of(backend_key(&cluster, "ops").await);
+    for (option, expected) in [("--tenant", "--id east:import"), ("--as", "omit either the key or --as")] {
+        let (succeeded, printed) = run(&backend, &[option, "east"]);
+        assert!(!succeeded && printed.contains(expected), "{printed}");
+    }
+
+    let (succeeded, printed) = run(&backend, &[]);
+    assert!(succeeded && printed.contains("Messages:  3 imported") && !printed.contains("--mail-links"), "{printed}");
+    let [north, south] = ["north", "south"].map(|name| Tenant {
+        cluster: &cluster,
+        name: name.to_owned(),
+        backend: backend.with("messenger-tenant", name),
+    });
+    Box::pin(check_teams(&north, &south, &checks)).await;
+
+    let east = Caller::of(backend_key(&cluster, "east:ops").await);
+    let (succeeded, printed) = run(&east, &["--team", "north"]);
+    assert!(succeeded && printed.contains("Messages:  2 imported"), "{printed}");
+    checks.status(&east.call(VISIT).await, 200);
+    checks.problem(&east.call(INTAKE).await, "not_found");
+    checks.finish();
+}

@@ -11,12 +11,14 @@ mod user_map;
 use super::identity::{Bearer, Whose};
 use super::{CliError, DataArgs, Output, ServerArgs, terminal};
 use clap::Args;
+use http::{HeaderName, HeaderValue, Method};
 use indicatif::ProgressBar;
+use messenger_client::accounts::Session;
 use messenger_client::files::TransferError;
-use messenger_client::integrations::{ImportOptions, Task, TaskState};
-use messenger_client::{Rest, RestConfig};
+use messenger_client::integrations::{Task, TaskState};
+use messenger_client::{Call, Rest, RestConfig, TokenSource};
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::DeviceId;
+use messenger_proto::ids::{DeviceId, UserId};
 use proposals::ConfirmArgs;
 use serde_json::json;
 use std::fs::File;
@@ -35,13 +37,14 @@ const EXAMPLES: &str = "Examples:
   messenger import slack-export.zip --as ann --download-files
   messenger import mattermost.zip --as ann --source chat.example.com --user-map users.txt
   messenger import stream.jsonl --token BACKEND_KEY --download-files
+  messenger import north.zip --token BACKEND_KEY --team north
   messenger import --as ann --confirm TASK_ID --reject U024BE7LH
   messenger import --as ann --follow TASK_ID
   messenger import --as ann --mail-links --origin https://chat.example.com
   messenger import --as ann --save-links links.csv --origin https://chat.example.com
   messenger import --as ann --people
 
-The user must be an admin. Conversations become server-readable threads. If existing accounts have the addresses of
+It needs an admin or a backend key. Conversations become server-readable threads. If existing accounts have the addresses of
 the export's users, the command shows these matches for you to confirm before it imports anything. The other users get
 new accounts. Importing the same archive again creates nothing twice. The import continues if this command is
 interrupted.";
@@ -59,6 +62,13 @@ pub struct ImportArgs {
     /// Name of the installation that wrote the export; required to keep several Mattermost servers apart
     #[arg(long, value_name = "NAME")]
     source: Option<String>,
+    /// Import only this team of a Stream file or a tenant export [default with a key of one tenant: the tenant's name]
+    #[arg(long, value_name = "NAME", requires = "archive")]
+    #[arg(conflicts_with_all = ["follow", "cancel", "confirm", "people", "links"])]
+    team: Option<String>,
+    /// Rejected with an explanation, because the client's uploads cannot send `Messenger-Tenant`
+    #[arg(long, hide = true)]
+    tenant: Option<String>,
     /// Text or CSV file that assigns up to 100,000 users, one per line: a Slack id, username or email address, then a user id of the cluster (not a username)
     #[arg(long, value_name = "FILE")]
     user_map: Option<PathBuf>,
@@ -93,28 +103,46 @@ pub struct ImportArgs {
     data: DataArgs,
 }
 
+impl ImportArgs {
+    fn api_key(&self) -> Option<&str> {
+        self.token.as_deref().filter(|token| token.starts_with("mk_"))
+    }
+
+    /// Returns the client, and the session that keeps an account's tokens valid.
+    async fn connect(&self) -> Result<(Rest, Option<Session>), CliError> {
+        let servers = self.server.servers(&self.data)?;
+        if let Some(key) = self.api_key() {
+            if self.user.is_some() {
+                let why = "--token or MESSENGER_TOKEN contains an API key: omit either the key or --as";
+                return Err(CliError::Usage(why.into()));
+            }
+            return Ok((Rest::new(RestConfig::new(servers, TokenSource::fixed(key))), None));
+        }
+        let device = DeviceId::new("import").map_err(|error| CliError::Failed(error.to_string()))?;
+        let who = Whose { name: self.user.as_deref(), device: &device, token: self.token.as_deref(), data: &self.data };
+        let Bearer { token, session, .. } = who.find(&servers).await?;
+        Ok((Rest::new(RestConfig::new(servers, token)), session))
+    }
+}
+
 /// Runs the command.
 ///
 /// # Errors
 /// [`CliError`]: the archive cannot be read, the cluster rejected the request, or the import did not succeed.
 pub async fn run(args: ImportArgs) -> Result<(), CliError> {
-    let mut options = ImportOptions::default();
+    if let Some(tenant) = &args.tenant {
+        return Err(CliError::Usage(format!(
+            "--tenant is not supported: importing into one tenant needs a key of that tenant; create one with \
+             `messenger key create --id {tenant}:import --scopes backend`"
+        )));
+    }
     let entries = args.user_map.as_deref().map(user_map::read).transpose()?.flatten();
-    let large_map = args.user_map.as_deref().filter(|_| entries.is_none());
-    options.users = entries.unwrap_or_default();
-    options.source.clone_from(&args.source);
-    (options.match_usernames, options.download_files) = (args.match_usernames, args.download_files);
-    options.profile_properties = args.profile_properties;
-    let servers = args.server.servers(&args.data)?;
-    let device = DeviceId::new("import").map_err(|error| CliError::Failed(error.to_string()))?;
-    let who = Whose { name: args.user.as_deref(), device: &device, token: args.token.as_deref(), data: &args.data };
-    let Bearer { token, session: _session, .. } = who.find(&servers).await?;
-    let rest = Rest::new(RestConfig::new(servers, token));
+    let (rest, _session) = args.connect().await?;
     if args.invitations.is_requested() {
         return people::run(&rest, &args.invitations, args.output).await;
     }
     let mut task = match (&args.archive, &args.follow, &args.decision.confirm, &args.cancel) {
-        (Some(archive), ..) => start(&rest, archive, large_map, options).await?,
+        (Some(archive), ..) => start(&rest, archive, &args, entries.as_deref()).await?,
         (_, Some(id), ..) => rest.task(id).await?,
         (.., Some(id), _) => args.decision.send(&rest, id).await?,
         (.., Some(id)) => rest.cancel_task(id).await?,
@@ -130,7 +158,13 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
         match (args.output, &proposals) {
             (Output::Text, Some(proposals)) => out!("{}", proposals::text(proposals)),
             (Output::Text, None) => {
-                out!("{}", task.result.as_ref().map(|result| report::text(result, &task)).unwrap_or_default());
+                if let Some(result) = &task.result {
+                    out!("{}", report::text(result, &task));
+                    // A backend's import creates no accounts, so there are no people to invite.
+                    if args.api_key().is_none() && result["users_created"].as_u64().is_some_and(|count| count > 0) {
+                        outln!("\nInvite the imported people with the option --mail-links or --save-links.");
+                    }
+                }
             }
             (Output::Json, _) => {
                 let error = task.error.as_ref().map(|error| json!({"code": error.code, "detail": error.detail}));
@@ -162,13 +196,36 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     }
 }
 
-/// Uploads the archive and a large user map, and starts the import.
-async fn start(rest: &Rest, archive: &Path, map: Option<&Path>, mut options: ImportOptions) -> Result<Task, CliError> {
+/// Uploads the archive, and starts the import. A user map without `entries` is too large for the request, and is uploaded too.
+async fn start(
+    rest: &Rest,
+    archive: &Path,
+    args: &ImportArgs,
+    entries: Option<&[(String, UserId)]>,
+) -> Result<Task, CliError> {
     let archive = upload(rest, archive).await?;
-    if let Some(map) = map {
-        options.user_map = Some(upload(rest, map).await?);
-    }
-    let task = rest.import(archive, &options, &messenger_client::fresh_key()).await?;
+    let large_map = match (&args.user_map, entries) {
+        (Some(map), None) => Some(upload(rest, map).await?.to_string()),
+        _ => None,
+    };
+    let users = entries.unwrap_or_default().iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()}));
+    // `Rest::import` cannot send `team`.
+    let body = json!({
+        "asset_id": archive.to_string(),
+        "source": args.source,
+        "team": args.team,
+        "users": users.collect::<Vec<_>>(),
+        "user_map_asset_id": large_map,
+        "match_usernames": args.match_usernames,
+        "download_files": args.download_files,
+        "profile_properties": args.profile_properties,
+    });
+    let key =
+        HeaderValue::from_str(&messenger_client::fresh_key()).map_err(|error| CliError::Failed(error.to_string()))?;
+    let call = Call::new(Method::POST, "/v1/imports").header(HeaderName::from_static("idempotency-key"), key);
+    let response = rest.call(call.body(body.to_string())).await?;
+    let task: Task = serde_json::from_slice(&response.body)
+        .map_err(|error| CliError::Failed(format!("the cluster's response is not a task: {error}")))?;
     eprintln!("Started import {}.", task.id);
     Ok(task)
 }

@@ -41,8 +41,5 @@ pub(super) fn text(result: &Value, task: &Task) -> String {
             printable(url)
         ));
     }
-    if count("users_created") > 0 {
-        lines.push("\nInvite the imported people with the option --mail-links or --save-links.".to_owned());
-    }
     lines.join("\n") + "\n"
 }
