@@ -18,6 +18,8 @@ use serde_json::json;
 pub struct ImportOptions {
     /// A name for the installation that wrote the export. Imports with different sources share no threads.
     pub source: Option<String>,
+    /// The only team to import from a Stream file or a tenant's export.
+    pub team: Option<String>,
     /// Assigns the export's users, by Slack id, username or email address, to users of the cluster.
     pub users: Vec<(String, UserId)>,
     /// An uploaded file with up to 100,000 more assignments, for a map that does not fit into a request.
@@ -45,6 +47,7 @@ impl Rest {
         let body = json!({
             "asset_id": archive.to_string(),
             "source": options.source,
+            "team": options.team,
             "users": users,
             "match_usernames": options.match_usernames,
             "download_files": options.download_files,

@@ -179,10 +179,8 @@ async fn the_command_imports_a_stream_file_with_a_backend_key() {
         (done.status.success(), String::from_utf8([done.stdout, done.stderr].concat()).expect("it is UTF-8"))
     };
     let backend = Caller::of(backend_key(&cluster, "ops").await);
-    for (option, expected) in [("--tenant", "--id east:import"), ("--as", "omit either the key or --as")] {
-        let (succeeded, printed) = run(&backend, &[option, "east"]);
-        assert!(!succeeded && printed.contains(expected), "{printed}");
-    }
+    let (succeeded, printed) = run(&backend, &["--as", "east"]);
+    assert!(!succeeded && printed.contains("omit either the key or --as"), "{printed}");
 
     let (succeeded, printed) = run(&backend, &[]);
     assert!(succeeded && printed.contains("Messages:  3 imported") && !printed.contains("--mail-links"), "{printed}");

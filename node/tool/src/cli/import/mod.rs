@@ -11,14 +11,13 @@ mod user_map;
 use super::identity::{Bearer, Whose};
 use super::{CliError, DataArgs, Output, ServerArgs, terminal};
 use clap::Args;
-use http::{HeaderName, HeaderValue, Method};
 use indicatif::ProgressBar;
 use messenger_client::accounts::Session;
 use messenger_client::files::TransferError;
-use messenger_client::integrations::{Task, TaskState};
-use messenger_client::{Call, Rest, RestConfig, TokenSource};
+use messenger_client::integrations::{ImportOptions, Task, TaskState};
+use messenger_client::{Rest, RestConfig, TokenSource};
 use messenger_proto::asset::AssetId;
-use messenger_proto::ids::{DeviceId, UserId};
+use messenger_proto::ids::DeviceId;
 use proposals::ConfirmArgs;
 use serde_json::json;
 use std::fs::File;
@@ -66,9 +65,6 @@ pub struct ImportArgs {
     #[arg(long, value_name = "NAME", requires = "archive")]
     #[arg(conflicts_with_all = ["follow", "cancel", "confirm", "people", "links"])]
     team: Option<String>,
-    /// Rejected with an explanation, because the client's uploads cannot send `Messenger-Tenant`
-    #[arg(long, hide = true)]
-    tenant: Option<String>,
     /// Text or CSV file that assigns up to 100,000 users, one per line: a Slack id, username or email address, then a user id of the cluster (not a username)
     #[arg(long, value_name = "FILE")]
     user_map: Option<PathBuf>,
@@ -130,19 +126,20 @@ impl ImportArgs {
 /// # Errors
 /// [`CliError`]: the archive cannot be read, the cluster rejected the request, or the import did not succeed.
 pub async fn run(args: ImportArgs) -> Result<(), CliError> {
-    if let Some(tenant) = &args.tenant {
-        return Err(CliError::Usage(format!(
-            "--tenant is not supported: importing into one tenant needs a key of that tenant; create one with \
-             `messenger key create --id {tenant}:import --scopes backend`"
-        )));
-    }
+    let mut options = ImportOptions::default();
     let entries = args.user_map.as_deref().map(user_map::read).transpose()?.flatten();
+    let large_map = args.user_map.as_deref().filter(|_| entries.is_none());
+    options.users = entries.unwrap_or_default();
+    options.source.clone_from(&args.source);
+    options.team.clone_from(&args.team);
+    (options.match_usernames, options.download_files) = (args.match_usernames, args.download_files);
+    options.profile_properties = args.profile_properties;
     let (rest, _session) = args.connect().await?;
     if args.invitations.is_requested() {
         return people::run(&rest, &args.invitations, args.output).await;
     }
     let mut task = match (&args.archive, &args.follow, &args.decision.confirm, &args.cancel) {
-        (Some(archive), ..) => start(&rest, archive, &args, entries.as_deref()).await?,
+        (Some(archive), ..) => start(&rest, archive, large_map, options).await?,
         (_, Some(id), ..) => rest.task(id).await?,
         (.., Some(id), _) => args.decision.send(&rest, id).await?,
         (.., Some(id)) => rest.cancel_task(id).await?,
@@ -196,36 +193,13 @@ pub async fn run(args: ImportArgs) -> Result<(), CliError> {
     }
 }
 
-/// Uploads the archive, and starts the import. A user map without `entries` is too large for the request, and is uploaded too.
-async fn start(
-    rest: &Rest,
-    archive: &Path,
-    args: &ImportArgs,
-    entries: Option<&[(String, UserId)]>,
-) -> Result<Task, CliError> {
+/// Uploads the archive and a large user map, and starts the import.
+async fn start(rest: &Rest, archive: &Path, map: Option<&Path>, mut options: ImportOptions) -> Result<Task, CliError> {
     let archive = upload(rest, archive).await?;
-    let large_map = match (&args.user_map, entries) {
-        (Some(map), None) => Some(upload(rest, map).await?.to_string()),
-        _ => None,
-    };
-    let users = entries.unwrap_or_default().iter().map(|(name, user)| json!({"name": name, "user_id": user.as_str()}));
-    // `Rest::import` cannot send `team`.
-    let body = json!({
-        "asset_id": archive.to_string(),
-        "source": args.source,
-        "team": args.team,
-        "users": users.collect::<Vec<_>>(),
-        "user_map_asset_id": large_map,
-        "match_usernames": args.match_usernames,
-        "download_files": args.download_files,
-        "profile_properties": args.profile_properties,
-    });
-    let key =
-        HeaderValue::from_str(&messenger_client::fresh_key()).map_err(|error| CliError::Failed(error.to_string()))?;
-    let call = Call::new(Method::POST, "/v1/imports").header(HeaderName::from_static("idempotency-key"), key);
-    let response = rest.call(call.body(body.to_string())).await?;
-    let task: Task = serde_json::from_slice(&response.body)
-        .map_err(|error| CliError::Failed(format!("the cluster's response is not a task: {error}")))?;
+    if let Some(map) = map {
+        options.user_map = Some(upload(rest, map).await?);
+    }
+    let task = rest.import(archive, &options, &messenger_client::fresh_key()).await?;
     eprintln!("Started import {}.", task.id);
     Ok(task)
 }
