@@ -228,6 +228,10 @@ class Backend:
         """Restore a deleted thread with its members, their roles and its history."""
         self.request("POST", _path("/v1/threads/{}/restore", thread_id))
 
+    def restore_thread_by_external_id(self, external_id: str) -> None:
+        """Restore a deleted thread by your own id."""
+        self.request("POST", _path("/v1/backend/threads/{}/restore", external_id))
+
     def deleted_threads(self) -> Iterator[Json]:
         """Iterate over the threads that can be restored."""
         return self._items("/v1/deleted-threads", "threads", {})

@@ -63,6 +63,10 @@ def test_a_backend_manages_a_visit_in_one_tenant(backend, unique):
     assert [thread["id"] for thread in north.deleted_threads()] == [visit]
     north.restore_thread(visit)
     eventually(lambda: len(list(north.members(visit))) == 2)
+    external_id = next(thread["external_id"] for thread in north.threads() if thread["id"] == visit)
+    north.delete_thread(visit)
+    north.restore_thread_by_external_id(external_id)
+    assert north.thread_by_external_id(external_id)["id"] == visit
     north.ban_user("sam")
     assert north.user("sam")["banned"]
 

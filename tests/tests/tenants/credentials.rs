@@ -118,7 +118,7 @@ async fn malformed_claims_headers_and_internal_ids_are_rejected() {
     let all = Caller::of(backend_key(&cluster, &unique("ops")).await);
     checks.status(&all.with(TENANT, name).call(&read).await, 200);
     for value in ["", "me", "a:b", "a b", "a!", &long] {
-        checks.problem(&all.with(TENANT, value).call(&read).await, "unauthenticated");
+        checks.problem(&all.with(TENANT, value).call(&read).await, "invalid_request");
     }
     for value in [internal.as_str(), "ops!"] {
         checks.problem(&all.with(USER, value).call(&read).await, "unauthenticated");

@@ -356,8 +356,8 @@ pub enum AuthError {
     /// It is not said for whom an API key acts.
     #[error("Messenger-User must be a single user id")]
     NoSuchUser,
-    /// The tenant that a backend key acts in is malformed, or is not the key's.
-    #[error("Messenger-Tenant must be a single tenant id, and a key of one tenant can name only that tenant")]
+    /// The tenant that a backend key acts in is not the key's.
+    #[error("a credential of one tenant can name only that tenant in Messenger-Tenant")]
     NoSuchTenant,
     /// It names a tenant or a role, which the active version does not support.
     #[error("tenants and user roles are unavailable until the cluster's upgrade has been finalized")]

@@ -116,6 +116,12 @@ impl Authenticator {
         self.ring.rcu(|ring| Keyring::new(Arc::clone(&ring.keys), own.clone()));
     }
 
+    /// Whether `auth.require_tenant` is set.
+    #[must_use]
+    pub fn requires_tenant(&self) -> bool {
+        self.ring.load().keys.requires_tenant
+    }
+
     /// Whether tokens that a key signed are still believed.
     #[must_use]
     pub fn believes(&self, mark: KeyMark) -> bool {

@@ -19,7 +19,7 @@ pub struct AuthConfig {
     /// Origins that browsers may come from, exactly; none by default.
     #[serde(default)]
     pub allowed_origins: Vec<String>,
-    /// Whether a token that is signed with one of `keys` must name a tenant.
+    /// Whether a token that is signed with one of `keys`, and a request of a backend key, must name a tenant.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub require_tenant: bool,
 }

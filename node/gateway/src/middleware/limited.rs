@@ -13,9 +13,9 @@ use super::history;
 use super::in_flight::BodyRoom;
 use super::programs::{self, ChatScope};
 use crate::GatewayState;
-use crate::parse::extract::bearer_of;
+use crate::parse::extract::{Params, bearer_of};
 use crate::routes::guest_access::GuestAccess;
-use crate::routes::operation::{Access, Operation};
+use crate::routes::operation::{Access, Operation, Programs};
 use crate::routes::respond::REPLAYED;
 use crate::routes::tenants::access as tenant_access;
 use axum::extract::Request;
@@ -179,6 +179,9 @@ pub(super) async fn limit(state: GatewayState, endpoint: Arc<Endpoint>, mut requ
     if rejection.is_none() && endpoint.refuses_guests {
         rejection = state.actor(&identity).refuse_guest().await.err().map(|refusal| Box::new(refusal.into()));
     }
+    if rejection.is_none() && operation.programs == Programs::BackendKeys {
+        rejection = Params::reject_unknown(request.uri(), operation.query).err().map(Box::new);
+    }
     let mut token = None;
     if let Some(position) = request.headers().get(history::HEADER).filter(|_| rejection.is_none()).cloned() {
         let current = HistoryToken::current(state.router());
@@ -271,7 +274,7 @@ async fn admit(
         Ok(identity) => identity,
         Err(Unknown { error, standing: refused }) => return (refused.map(|it| *it).or(standing), Err(error)),
     };
-    let identity = match programs::acting(state, identity, headers).await {
+    let identity = match programs::acting(state, identity, headers, Some(endpoint.operation)).await {
         Ok(identity) => identity,
         Err(error) => return (standing, Err(error)),
     };

@@ -4,7 +4,8 @@
 //! Must not know: how a credential is verified, or any route.
 
 use crate::GatewayState;
-use crate::routes::operation::Programs;
+use crate::parse::values::ID_FORM;
+use crate::routes::operation::{Operation, Programs};
 use axum::http::{HeaderMap, HeaderName};
 use messenger_admission::budgets::Claimant;
 use messenger_base::api::error::ApiError;
@@ -83,25 +84,43 @@ pub(super) fn names_other_caller(headers: &HeaderMap) -> bool {
     headers.contains_key(&ACTS_FOR_NAME) || headers.contains_key(&TENANT_NAME)
 }
 
-/// Who is acted for, if the request says so, and its credential lets it.
+/// Who is acted for, if the request says so, and its credential lets it. `operation` is that of a REST route.
 pub(crate) async fn acting(
     state: &GatewayState,
     identity: Arc<Identity>,
     headers: &HeaderMap,
+    operation: Option<&Operation>,
 ) -> Result<Arc<Identity>, ApiError> {
     if !identity.scopes.contains(Scope::Backend) && !names_other_caller(headers) {
         return Ok(identity);
     }
     // Boxed, so that the future of every other request does not grow.
-    Box::pin(act_for_named_user(state, identity, headers)).await.inspect(|acting| Claimant::identify(&acting.user))
+    let acting = Box::pin(act_for_named_user(state, identity, headers)).await?;
+    Claimant::identify(&acting.user);
+    if !(acting.user.is_backend() && operation.is_some_and(Operation::spans_tenants)) {
+        check_tenant_named(state, &acting)?;
+    }
+    Ok(acting)
+}
+
+/// Rejects a backend key that acts outside tenants, if `auth.require_tenant` is set.
+pub(crate) fn check_tenant_named(state: &GatewayState, who: &Identity) -> Result<(), ApiError> {
+    if who.scopes.contains(Scope::Backend) && who.user.tenant_name().is_none() && state.bearers().requires_tenant() {
+        return Err(ApiError::field(ACTS_IN, "is missing, and this cluster requires it (auth.require_tenant)"));
+    }
+    Ok(())
 }
 
 /// Reads a header that may be absent, but must not be malformed or repeated.
-fn single_header<T: FromStr>(headers: &HeaderMap, name: &HeaderName, error: AuthError) -> Result<Option<T>, AuthError> {
+fn single_header<T: FromStr>(
+    headers: &HeaderMap,
+    name: &HeaderName,
+    error: impl FnOnce() -> ApiError,
+) -> Result<Option<T>, ApiError> {
     let mut values = headers.get_all(name).iter();
     let Some(value) = values.next() else { return Ok(None) };
     let parsed = value.to_str().ok().and_then(|text| text.parse().ok());
-    parsed.filter(|_| values.next().is_none()).map(Some).ok_or(error)
+    parsed.filter(|_| values.next().is_none()).map(Some).ok_or_else(error)
 }
 
 async fn act_for_named_user(
@@ -110,7 +129,8 @@ async fn act_for_named_user(
     headers: &HeaderMap,
 ) -> Result<Arc<Identity>, ApiError> {
     let is_backend = identity.scopes.contains(Scope::Backend);
-    let tenant = match single_header::<TenantId>(headers, &TENANT_NAME, AuthError::NoSuchTenant)? {
+    let malformed = || ApiError::field(ACTS_IN, format!("must be given once, and {ID_FORM}"));
+    let tenant = match single_header::<TenantId>(headers, &TENANT_NAME, malformed)? {
         None => identity.user.tenant(),
         Some(named) if identity.user.is_in(Some(&named)) => Some(named),
         Some(_) if identity.user.tenant_name().is_some() => return Err(AuthError::NoSuchTenant.into()),
@@ -120,7 +140,7 @@ async fn act_for_named_user(
     if headers.contains_key(&ACTS_FOR_NAME) && identity.holder != (Holder::Key { acts: true }) {
         return Err(ApiError::missing_scope(KeyScope::Act.as_str()));
     }
-    let named = single_header::<LocalUserId>(headers, &ACTS_FOR_NAME, AuthError::NoSuchUser)?;
+    let named = single_header::<LocalUserId>(headers, &ACTS_FOR_NAME, || AuthError::NoSuchUser.into())?;
     let (user, holder): (UserId, _) = match named.map(|named| named.within(tenant.as_ref())) {
         Some(user) if user != identity.user => (user, Holder::ActsBy(identity.user.clone())),
         None if is_backend => {

@@ -77,7 +77,8 @@ impl Operation {
         }
         let has_parameters = self.path.contains('{') || !self.query.is_empty() || !self.headers.is_empty();
         let takes = has_parameters || self.key != Key::Unused || self.body.is_some();
-        if takes {
+        // Any request with a token can have a malformed `Messenger-Tenant` header.
+        if takes || matches!(self.access, Access::Read | Access::Write) {
             codes.push(E::InvalidRequest);
         }
         if self.access == Access::Write {

@@ -18,6 +18,7 @@ use crate::middleware::authority::CheckAfterBody;
 use crate::middleware::edge::{DISCARD_MAX, body_too_large, discard};
 use crate::middleware::in_flight::BodyRoom;
 use crate::middleware::limited::Authorized;
+use crate::routes::operation::Parameter;
 use axum::body::{Body, HttpBody};
 use axum::extract::{FromRequestParts, Query, Request};
 use axum::http::request::Parts;
@@ -80,6 +81,15 @@ impl Params {
         let invalid = |_| ApiError::new(ErrorCode::InvalidRequest, "The query string is malformed.");
         let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(uri).map_err(invalid)?;
         Ok(Self { pairs, errors: Vec::new() })
+    }
+
+    /// Rejects a query that has a parameter other than the `known` ones. The error names the first.
+    pub(crate) fn reject_unknown(uri: &Uri, known: &[Parameter]) -> Result<(), ApiError> {
+        let mut names = Self::of(uri)?.pairs.into_iter().map(|(name, _)| name);
+        let Some(unknown) = names.find(|name| known.iter().all(|it| it.name != name)) else { return Ok(()) };
+        let known: Vec<_> = known.iter().map(|it| it.name).collect();
+        let accepted = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+        Err(ApiError::field(unknown, format!("is not a query parameter of this operation, which accepts {accepted}")))
     }
 
     /// Takes a parameter that may be absent. `None` also when it is bad, which is noted.

@@ -31,7 +31,7 @@ use serde_json::value::RawValue;
 
 /// Types that are read of their text.
 macro_rules! of_text {
-    ($($type:ty: $complaint:literal),* $(,)?) => {
+    ($($type:ty: $complaint:expr),* $(,)?) => {
         $(impl FromJson for $type {
             fn from_json(value: &RawValue) -> Result<Self, Wrong> {
                 text(value)?.parse().map_err(|_| $complaint.into())
@@ -40,8 +40,11 @@ macro_rules! of_text {
     };
 }
 
+/// The error message for a malformed user id or tenant id.
+pub(crate) const ID_FORM: &str = "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"";
+
 of_text!(
-    LocalUserId: "must be 1-64 characters from A-Z a-z 0-9 _ . ~ - and not \".\", \"..\" or \"me\"",
+    LocalUserId: ID_FORM,
     DeviceId: "must be a device id",
     ThreadId: "must be a thread id",
     MessageId: "must be a message id",

@@ -188,7 +188,7 @@ pub async fn read(
     let gathered = request.extensions().get::<Gathered>().cloned();
     let headers = request.headers();
     let identity = state.bearers().identify(bearer_of(headers), address).await?;
-    let identity = programs::acting(state, identity, headers).await?;
+    let identity = programs::acting(state, identity, headers, None).await?;
     if let Some(gathered) = gathered {
         gathered.identified(&identity);
     }

@@ -1,6 +1,6 @@
-//! Tests of what ends a backend key, and of what ends with it.
+//! Tests of a backend key's requests, of what ends the key, and of what ends with it.
 
-use super::harness::{Client, World, in_flight, world, world_with};
+use super::harness::{Answer, Client, World, in_flight, world, world_with};
 use super::webhooks::{deadline, key, person};
 use crate::GatewayState;
 use crate::routes::graphql;
@@ -16,7 +16,7 @@ use messenger_proto::error::ErrorCode;
 use messenger_proto::webhook::WebhooksQuery;
 use messenger_service::access::api_keys;
 use messenger_service::tasks::{Halt, while_key_is_valid};
-use serde_json::json;
+use serde_json::{Value, json};
 
 const THREADS: &str = "/v1/backend/threads";
 
@@ -111,4 +111,98 @@ async fn graphql_rejects_a_key_that_is_revoked_before_the_body_arrives() {
         }));
         ops.request(Method::POST, "/probe", &headers, late).await.problem(401, "device_revoked");
     }
+}
+
+const VISIT: &str = "/v1/backend/threads/visit-42";
+const NORTH: &[(&str, &str)] = &[("messenger-tenant", "north")];
+const SOUTH: &[(&str, &str)] = &[("messenger-tenant", "south")];
+
+async fn call(client: &Client<'_>, method: Method, path: &str, headers: &[(&str, &str)]) -> Answer {
+    client.request(method, path, headers, Body::empty()).await
+}
+
+async fn create_visit(client: &Client<'_>, headers: &[(&str, &str)]) -> Answer {
+    let headers = [headers, &[("content-type", "application/json")]].concat();
+    let body = json!({"type": "GROUP", "participants": ["ann"]}).to_string();
+    client.request(Method::PUT, VISIT, &headers, Body::from(body)).await
+}
+
+fn path_of(thread: &Value) -> String {
+    format!("/v1/threads/{}", thread["id"].as_str().unwrap())
+}
+
+#[tokio::test]
+async fn require_tenant_rejects_a_backend_without_a_tenant_unless_the_operation_spans_tenants() {
+    let world = world();
+    let (ops, _) = backend(&world, "ops").await;
+    ops.get(THREADS).await.expect(200);
+    world.require_tenant();
+    let mut webhook = json!({"url": "https://crm.example.com/hooks", "events": ["*"]});
+    for answer in [
+        create_visit(&ops, &[]).await,
+        ops.get(THREADS).await,
+        ops.post("/v1/webhooks", &webhook).await,
+        call(&ops, Method::GET, "/v1/users/me", &[("messenger-user", "ann")]).await,
+        call(&ops, Method::GET, "/v1/capabilities", &[("messenger-user", "ann")]).await,
+    ] {
+        assert_eq!(answer.bad_fields(), ["Messenger-Tenant"]);
+    }
+    create_visit(&ops, NORTH).await.expect(201);
+    webhook["all_tenants"] = json!(true);
+    ops.post("/v1/webhooks", &webhook).await.expect(201);
+    for path in ["/v1/backend/tenants", "/v1/webhooks"] {
+        ops.get(path).await.expect(200);
+    }
+}
+
+#[tokio::test]
+async fn only_the_backend_routes_reject_unknown_query_parameters() {
+    let world = world();
+    let (ops, _) = backend(&world, "ops").await;
+    for path in [THREADS, VISIT, "/v1/backend/usage"] {
+        assert_eq!(call(&ops, Method::GET, &format!("{path}?members=ann"), NORTH).await.bad_fields(), ["members"]);
+    }
+    ops.get(&format!("{THREADS}?member=ann&page_size=1")).await.expect(200);
+    ops.get("/v1/deleted-threads?members=ann").await.expect(200);
+    world.client("ann").get("/v1/threads?members=ann").await.expect(200);
+}
+
+#[tokio::test]
+async fn a_send_without_a_sender_names_both_remedies_whatever_the_thread() {
+    let world = world();
+    let (ops, _) = backend(&world, "ops").await;
+    let own = path_of(&create_visit(&ops, NORTH).await.expect(201));
+    let foreign = path_of(&create_visit(&ops, SOUTH).await.expect(201));
+    let headers = [NORTH[0], ("idempotency-key", "k")];
+    for thread in [own.as_str(), foreign.as_str(), "/v1/threads/0b9c6a52-1f0e-4c55-9d3a-7e2f8b1c4d60"] {
+        let answer = ops.post_text(&format!("{thread}/messages"), &headers, r#"{"content": "x"}"#).await;
+        let detail = answer.problem(403, "not_a_member")["detail"].to_string();
+        assert!(detail.contains("Messenger-User") && detail.contains("content_type"), "{detail}");
+    }
+}
+
+#[tokio::test]
+async fn the_error_for_a_malformed_tenant_or_user_names_the_allowed_characters() {
+    let world = world();
+    let (ops, _) = backend(&world, "ops").await;
+    for (field, answer) in [
+        ("Messenger-Tenant", call(&ops, Method::GET, THREADS, &[("messenger-tenant", "St Mary")]).await),
+        ("user_id", ops.patch("/v1/backend/users/a@b.c", &json!({})).await),
+    ] {
+        let error = answer.problem(400, "invalid_request")["errors"][0].clone();
+        assert_eq!(error["field"], field);
+        assert!(error.to_string().contains("A-Z a-z 0-9 _ . ~ -"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_backend_restores_a_thread_of_its_tenant_by_its_external_id() {
+    let world = world();
+    let (ops, _) = backend(&world, "ops").await;
+    let (thread, restore) = (create_visit(&ops, NORTH).await.expect(201), format!("{VISIT}/restore"));
+    call(&ops, Method::DELETE, &path_of(&thread), NORTH).await.expect_empty(204);
+    call(&ops, Method::POST, &restore, SOUTH).await.problem(404, "not_found");
+    call(&ops, Method::GET, VISIT, NORTH).await.problem(404, "not_found");
+    call(&ops, Method::POST, &restore, NORTH).await.expect_empty(204);
+    assert_eq!(call(&ops, Method::GET, VISIT, NORTH).await.expect(200)["id"], thread["id"]);
 }

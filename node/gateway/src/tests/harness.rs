@@ -119,6 +119,7 @@ pub(super) struct World {
     pub(super) media: Option<Media>,
     clock: Arc<AtomicU64>,
     key: SigningKey,
+    authenticator: Arc<Authenticator>,
     cluster: watch::Sender<Arc<ClusterState>>,
 }
 
@@ -265,7 +266,7 @@ fn made(
     let parts = GatewayParts {
         tell: Arc::new(|_| {}),
         revocations: Revocations::new(router.clone()).with_uptime(super::messages::senders::skewed_uptime),
-        bearers: Bearers::new(authenticator, rates.clone(), router.clone(), Arc::clone(&now)),
+        bearers: Bearers::new(Arc::clone(&authenticator), rates.clone(), router.clone(), Arc::clone(&now)),
         router: router.clone(),
         cluster: cluster_watch,
         rates: rates.clone(),
@@ -285,7 +286,19 @@ fn made(
         pusher: Pusher::new(Services::configured(None).unwrap()),
     };
     let state = GatewayState::new(parts);
-    World { app: router_with(state.clone(), more), state, memory, phase, rates, router, media, clock, key, cluster }
+    World {
+        app: router_with(state.clone(), more),
+        state,
+        memory,
+        phase,
+        rates,
+        router,
+        media,
+        clock,
+        key,
+        authenticator,
+        cluster,
+    }
 }
 
 impl World {
@@ -324,6 +337,11 @@ impl World {
     /// Changes the cluster version that the node sees. The shards still apply the newest rules.
     pub(super) fn set_version(&self, version: Version) {
         self.cluster.send_modify(|state| Arc::make_mut(state).version = version);
+    }
+
+    /// Sets `auth.require_tenant`.
+    pub(super) fn require_tenant(&self) {
+        self.authenticator.replace(keys().1.requiring_tenant(true));
     }
 
     pub(super) fn advance(&self, ms: u64) {

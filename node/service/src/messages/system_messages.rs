@@ -31,6 +31,12 @@ pub(crate) fn check_send(actor: Actor<'_>, content_type: ContentType) -> Result<
     match content_type {
         ContentType::System if actor.identity.is_system_key() => Ok(()),
         ContentType::System => Err(missing(Scope::System)),
+        // This precedes the lookup, so the response does not depend on the thread.
+        _ if actor.identity.user.is_backend() => {
+            let detail = "A backend is not a participant of any thread. Name the sender in the Messenger-User header, or \
+                set content_type to system.";
+            Err(Refusal::new(ErrorCode::NotAMember, detail))
+        }
         _ => check_ordinary(actor),
     }
 }

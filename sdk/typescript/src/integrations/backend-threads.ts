@@ -45,6 +45,11 @@ export class BackendThreads {
     return this.#api.post("/v1/threads/{thread_id}/restore", { ...options, path: { thread_id: threadId } });
   }
 
+  /** Restores a deleted thread by your own id. */
+  restoreByExternalId(externalId: string, options: CallOptions = {}): Promise<void> {
+    return this.#api.post("/v1/backend/threads/{external_id}/restore", { ...options, path: { external_id: externalId } });
+  }
+
   /** Iterates over the threads that can be restored. */
   deleted(options: CallOptions = {}): Items<DeletedThread> {
     return itemsOf("threads", (query) => this.#api.get("/v1/deleted-threads", { ...options, query }));

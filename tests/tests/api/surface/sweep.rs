@@ -116,6 +116,11 @@ pub async fn every_route(scene: &Scene) {
         heads_are_bounded_and_traces_followed(&hers, &path).await;
         for operation in operations.iter().filter(|operation| operation.scope.is_some()) {
             tokens(scene, &hers.user, operation, &path).await;
+            // A handshake and GraphQL authenticate separately.
+            if !matches!(*template, "/v1/realtime" | "/v1/graphql") {
+                let malformed = [("messenger-tenant", "a b")];
+                ask(&hers, &operation.method, &path, &malformed, "").await.expect_problem(400, "invalid_request");
+            }
             // The administration routes check the role before the input.
             let caller = if template.starts_with("/v1/admin") {
                 ask_for(&hers, operation, &path, named.body(operation)).await.expect_problem(403, "forbidden");

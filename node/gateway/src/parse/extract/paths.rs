@@ -21,6 +21,8 @@ use messenger_proto::ids::{DeviceId, InvalidId, LocalUserId, MessageId, ThreadId
 use messenger_proto::later::LaterId;
 use std::str::FromStr;
 
+const USER_ID_FORM: &str = "must be a user id of 1-64 characters from A-Z a-z 0-9 _ . ~ -";
+
 /// The path's `thread_id`; a bad one is named together with whatever else is bad.
 pub(crate) struct ThreadPath(Result<ThreadId, FieldError>);
 
@@ -58,7 +60,7 @@ impl FromRequestParts<GatewayState> for MemberPath {
     async fn from_request_parts(parts: &mut Parts, state: &GatewayState) -> Result<Self, ApiError> {
         let mut ids = PathIds::of(parts, state).await?;
         let thread = ids.take("thread_id", "must be a UUID");
-        let user = ids.take("user_id", "must be a user id");
+        let user = ids.take("user_id", USER_ID_FORM);
         let (thread, user) = ids.finish(thread.zip(user))?;
         let caller =
             parts.extensions.get::<Authorized>().ok_or_else(|| ApiError::internal("the path needs a caller"))?;
@@ -173,8 +175,8 @@ impl UserPath {
 impl FromRequestParts<GatewayState> for UserPath {
     type Rejection = ApiError;
     async fn from_request_parts(parts: &mut Parts, state: &GatewayState) -> Result<Self, ApiError> {
-        let user = PathIds::of(parts, state).await?.take("user_id", "must be a user id");
-        Ok(Self(user.ok_or_else(|| FieldError::new("user_id", "must be a user id"))))
+        let user = PathIds::of(parts, state).await?.take("user_id", USER_ID_FORM);
+        Ok(Self(user.ok_or_else(|| FieldError::new("user_id", USER_ID_FORM))))
     }
 }
 

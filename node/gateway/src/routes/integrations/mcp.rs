@@ -107,7 +107,7 @@ pub async fn admit(
     let origin = headers.get(header::ORIGIN).filter(|origin| !state.origins().allow(origin));
     check_source(&state.mcp(), &base_url(&request), origin)?;
     let identity = state.bearers().identify_for_mcp(bearer_of(&headers), address).await?;
-    let identity = programs::acting(state, identity, &headers).await?;
+    let identity = programs::acting(state, identity, &headers, None).await?;
     if !identity.user.is_plain() {
         return Err(crate::routes::tenants::access::unavailable(&identity));
     }

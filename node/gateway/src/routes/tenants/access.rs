@@ -112,6 +112,19 @@ const REFUSED: &[&str] = &[
     "confirmImport",
 ];
 
+/// The operations that a key for all tenants may call without naming one, even with `auth.require_tenant`.
+#[rustfmt::skip]
+const ACROSS_TENANTS: &[&str] = &[
+    "getCapabilities", "listTenants",
+    // An import of several tenants, with its archive and its task.
+    "beginImport", "uploadAsset", "createUpload", "getUpload", "continueUpload", "endUpload", "deleteAsset",
+    "getTask", "cancelTask", "downloadTaskOutput",
+    // The handler of `createWebhook` requires `all_tenants`.
+    "createWebhook", "listWebhooks", "getWebhook", "updateWebhook", "deleteWebhook", "rotateWebhookSecret", "testWebhook",
+    "listWebhookDeliveries", "getWebhookDelivery", "resendWebhookDelivery", "listWebhookDeadLetters",
+    "replayWebhookDeadLetters", "replayWebhookEvents", "pollWebhookRequests", "reportWebhookResults",
+];
+
 static FOR_USERS: LazyLock<HashSet<&str>> = LazyLock::new(|| USERS.iter().copied().collect());
 static FOR_BACKEND: LazyLock<HashSet<&str>> = LazyLock::new(|| SHARED.iter().chain(STAFF).copied().collect());
 
@@ -119,6 +132,11 @@ impl Operation {
     /// Whether a backend key may call it without acting for a user.
     pub(crate) fn admits_backend(&self) -> bool {
         self.programs == Programs::BackendKeys || FOR_BACKEND.contains(self.id)
+    }
+
+    /// Whether a backend may call it without a tenant when `auth.require_tenant` is set.
+    pub(crate) fn spans_tenants(&self) -> bool {
+        ACROSS_TENANTS.contains(&self.id)
     }
 
     /// What it does in a tenant.
@@ -182,6 +200,7 @@ mod tests {
         assert_eq!(ids.len(), ids.iter().collect::<HashSet<_>>().len());
         let unknown: Vec<_> = ids.into_iter().filter(|id| all().all(|operation| operation.id != *id)).collect();
         assert!(unknown.is_empty(), "{unknown:?}");
+        assert_eq!(all().filter(|it| it.spans_tenants() && it.admits_backend()).count(), ACROSS_TENANTS.len());
     }
 
     #[test]

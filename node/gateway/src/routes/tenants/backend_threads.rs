@@ -11,9 +11,9 @@ use crate::parse::extract::{Caller, Params};
 use crate::parse::input::{Complaint, Object};
 use crate::parse::metadata::MetadataInput;
 use crate::parse::read::{Members, request};
-use crate::parse::values::{Bounded, List};
-use crate::routes::operation::{CURSOR, Operation, PAGE_SIZE, Parameter, Shape, Verb, body, parameter, success};
-use crate::routes::respond::json;
+use crate::parse::values::{Bounded, ID_FORM, List};
+use crate::routes::operation::{CURSOR, DONE, Operation, PAGE_SIZE, Parameter, Shape, Verb, body, parameter, success};
+use crate::routes::respond::{json, no_content};
 use crate::routes::threads::thread_list::filter;
 use crate::routes::threads::{check_channel, size_hint, take_channel, without_repeats};
 use crate::routing::on;
@@ -34,7 +34,7 @@ use messenger_proto::model::{Encryption, Thread, ThreadKind};
 use messenger_proto::wire::Wire;
 use messenger_service::actor::idempotency::BodyHash;
 use messenger_service::tenants::backend_threads;
-use messenger_service::threads::{self, NewThread};
+use messenger_service::threads::{self, NewThread, deletion};
 use schemars::{JsonSchema, json_schema};
 use serde::Serialize;
 use serde_json::json;
@@ -88,6 +88,17 @@ pub(crate) const OPERATIONS: &[Operation] = &[
         successes: &[success::<BackendThreadView>(200, "The thread.")],
         errors: &[E::NotFound],
         ..BACKEND_READ
+    },
+    Operation {
+        verb: Verb::Post,
+        path: "/v1/backend/threads/{external_id}/restore",
+        handler: |method| on(method, restore),
+        id: "restoreBackendThread",
+        summary: "Restore a deleted thread by your own id",
+        about: "The participants return with their roles and history. A thread can be restored until its erasure starts.",
+        successes: DONE,
+        errors: &[E::NotFound, E::Conflict],
+        ..BACKEND_WRITE
     },
 ];
 
@@ -213,6 +224,18 @@ async fn one(
     respond(&state, StatusCode::OK, &threads::one(state.actor(&who), thread).await?, &id)
 }
 
+/// `POST /v1/backend/threads/{external_id}/restore`
+async fn restore(
+    State(state): State<GatewayState>,
+    Caller(who): Caller,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<Response, ApiError> {
+    let ExternalId(id) = ExternalId::of(path)?;
+    let thread = state.secret()?.external(who.user.tenant().as_ref(), &id);
+    deletion::restore(state.actor(&who), thread, false).await?;
+    Ok(no_content())
+}
+
 fn parse_time(text: &str) -> Result<Millis, Complaint> {
     time::parse(text).ok_or_else(|| "must be a timestamp, such as 2030-01-01T00:00:00Z".into())
 }
@@ -220,7 +243,7 @@ fn parse_time(text: &str) -> Result<Millis, Complaint> {
 /// `GET /v1/backend/threads`
 async fn list(State(state): State<GatewayState>, Caller(who): Caller, uri: Uri) -> Result<Response, ApiError> {
     let mut params = Params::of(&uri)?;
-    let member = params.take("member", |text| who.user.parse_peer(text).map_err(|_| "must be a user id".into()));
+    let member = params.take("member", |text| who.user.parse_peer(text).map_err(|_| ID_FORM.into()));
     let order =
         params.take(ORDER.name, |text| if text == "activity" { Ok(()) } else { Err("must be activity".into()) });
     let mut query = BackendThreadsQuery {

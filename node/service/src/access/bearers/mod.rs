@@ -127,6 +127,12 @@ impl Bearers {
         self.0.authenticator.recall(token)
     }
 
+    /// Whether `auth.require_tenant` is set.
+    #[must_use]
+    pub fn requires_tenant(&self) -> bool {
+        self.0.authenticator.requires_tenant()
+    }
+
     fn keys(&self) -> MutexGuard<'_, LruCache<(UserId, DeviceId), Known>> {
         self.0.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,7 +1,7 @@
 //! The backend's threads and users: their routes and errors. The key names no tenant, so it also reaches built-in accounts.
 
 use crate::api::surface::admin::admin;
-use crate::api::surface::scene::Scene;
+use crate::api::surface::scene::{Scene, post};
 use messenger_tests::device::{text, unique};
 use serde_json::json;
 
@@ -26,6 +26,10 @@ pub async fn threads(scene: &Scene) {
     assert_eq!(rest["threads"][0]["id"], created["id"]);
     backend.get(&format!("{THREADS}?cursor=x")).await.expect_problem(400, "invalid_cursor");
     backend.get(&format!("{THREADS}?order=x")).await.expect_problem(400, "invalid_request");
+
+    let _ = backend.delete(&format!("/v1/threads/{}", text(&created, "id"))).await.expect(204);
+    let _ = post(&backend, &format!("{path}/restore"), &json!({})).await.expect(204);
+    post(&backend, &format!("{THREADS}/unused/restore"), &json!({})).await.expect_problem(404, "not_found");
 }
 
 pub async fn users(scene: &Scene) {

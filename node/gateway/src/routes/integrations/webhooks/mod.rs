@@ -9,6 +9,7 @@ pub mod input;
 pub mod views;
 
 use crate::GatewayState;
+use crate::middleware::programs::check_tenant_named;
 use crate::parse::extract::{Caller, json_body};
 use crate::routes::operation::{DONE, Key, Operation, Programs, READ, Verb, WRITE, body, located, success};
 use crate::routes::respond::{self, json, json_done, no_content, replayed};
@@ -122,6 +123,9 @@ async fn create(
     let key = input::key(request.headers());
     let new = input::new_webhook(&json_body(&state, request).await?)?;
     let key = key?;
+    if !new.all_tenants {
+        check_tenant_named(&state, &who)?;
+    }
     let created = manager(&state, &who).await?.create(new, key.as_ref()).await?;
     let location = format!("/v1/webhooks/{}", created.body.id);
     Ok(respond::located(with_secret(&state, StatusCode::CREATED, created)?, &location))
