@@ -84,6 +84,7 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
     let hidden_from = hidden_from.clone();
     let head = Head { thread_id: thread, seq, at: Rfc3339(at) };
     let (mut for_sender, quiet_count) = (Bytes::new(), body.quiet_count());
+    let of_thread = |hidden_from| EventKind::Thread { removed: None, hidden_from, archived: None };
     let (kind, body) = match body {
         _ if quiet_count.is_some() => {
             let left =
@@ -98,12 +99,8 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
             for_sender = counts;
             (EventKind::Message { sender: message.sender.clone(), hidden_from }, body)
         }
-        ThreadEventBody::Created(created) => {
-            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::created(head, created))
-        }
-        ThreadEventBody::ParticipantAdded(added) => {
-            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::joined(head, added))
-        }
+        ThreadEventBody::Created(created) => (of_thread(hidden_from), events::created(head, created)),
+        ThreadEventBody::ParticipantAdded(added) => (of_thread(hidden_from), events::joined(head, added)),
         ThreadEventBody::ParticipantRemoved(removed) => {
             let kind = EventKind::Thread { removed: Some(removed.user.clone()), hidden_from, archived: None };
             (kind, events::left(head, removed))
@@ -112,9 +109,7 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
             let archived = updated.channel.map(|settings| settings.archived);
             (EventKind::Thread { removed: None, hidden_from, archived }, events::updated(head, updated))
         }
-        ThreadEventBody::Imported(imported) => {
-            (EventKind::Thread { removed: None, hidden_from, archived: None }, events::imported(head, imported))
-        }
+        ThreadEventBody::Imported(imported) => (of_thread(hidden_from), events::imported(head, imported)),
         ThreadEventBody::Shown(shown) => (EventKind::Shown { to: shown.to.clone() }, Bytes::new()),
         ThreadEventBody::Edited(edited) => (EventKind::Change { hidden_from }, events::edited(&head, edited, sealed)),
         ThreadEventBody::Deleted(deleted) => (EventKind::Change { hidden_from }, events::deleted(head, deleted)),
