@@ -320,8 +320,7 @@ fn assemble(
     wire: TransportConfig,
     readiness: &Readiness,
 ) -> Result<Node, BootError> {
-    let main = Handle::current();
-    let _on_raft_threads = raft.enter();
+    let (main, _on_raft_threads) = (Handle::current(), raft.enter());
     let Data { store, identity, peers, runs, locations, .. } = data;
     let (clock, spoken, peers) = (HybridClock::system(), wire.versions, watch::Sender::new(Arc::new(peers)));
     let (registry, listed) = (Registry::new(store.clone()), peers.subscribe());
@@ -330,12 +329,10 @@ fn assemble(
     mailer.join(cross.clone());
     let mails = Mails { mailer: mailer.clone(), clock: clock.clone(), cross: cross.clone(), record: recorded.clone() };
     let (sessions, webhooks) = (Arc::new(NodeSessions::default()), Webhooks::new(webhook_sender, mails.clone()));
-    let (send_parts, ldap_parts, audit, scrubber): (_, LdapParts, AuditSlot, ScrubberSlot) = Default::default();
+    let (send_parts, ldap_parts, audit, scrubber, revocations) = Default::default();
     let jobs = webhooks.register(main.clone()).with_background(limits.background.clone());
     let jobs = with_senders(jobs, config, &sessions, (mails, &pusher, &webhooks), media.clone(), &audit);
     let jobs = scrub::register(crate::jobs::ldap::register(jobs, &cross, &ldap_parts), &scrubber);
-    let revocations = RevocationsSlot::default();
-    let jobs = register_erasure(jobs, &cross, &revocations);
     let host = Host::new(HostParts {
         node: identity.node,
         store,
@@ -347,7 +344,7 @@ fn assemble(
         disk_reserve_bytes: limits.disk_reserve_bytes.clone(),
         tail_bytes: config.limits.tail_bytes as usize,
         cross: Arc::clone(&cross) as _,
-        jobs: crate::jobs::later::register(jobs, &cross, &send_parts),
+        jobs: crate::jobs::later::register(register_erasure(jobs, &cross, &revocations), &cross, &send_parts),
         runtime: raft.clone(),
         storage_threads: main.clone(),
         erase_every: limits.erase_every.clone(),
