@@ -63,10 +63,7 @@ impl Layout {
     ) -> Result<Self, CliError> {
         std::fs::create_dir_all(root).map_err(|error| failed(root, error))?;
         let root = root.canonicalize().map_err(|error| failed(root, error))?;
-        let keys = auth::dev_keys_path(&root);
-        auth::ensure_dev_keys(&keys).map_err(|error| failed(&keys, error))?;
-        auth::ensure_dev_operator(&root).map_err(|error| failed(&root, error))?;
-        let (id, operators) = (cluster_id(&root)?, auth::dev_operator_paths(&root).0);
+        let (auth, id) = (prepare_auth(&root)?, cluster_id(&root)?);
         let shards = shards.into().or_else(|| configured_shards(&root));
         let peers = peers(nodes, base_port);
         let web = WebConfig { servers: peers.iter().map(|peer| format!("http://{}", peer.client_addr)).collect() };
@@ -97,12 +94,7 @@ impl Layout {
                 leader_zones: Vec::new(),
                 nodes: peers.clone(),
             },
-            auth: AuthConfig {
-                keys: keys.clone(),
-                operators: Some(operators.clone()),
-                allowed_origins: vec![DEV_ORIGIN.into()],
-                require_tenant: false,
-            },
+            auth: auth.clone(),
             accounts: Some(AccountsConfig {
                 registration: Registration::Open,
                 two_factor: on_localhost(),
@@ -405,6 +397,15 @@ fn peer(node: u16, base_port: u16) -> PeerConfig {
 
 fn cluster_id_path(root: &Path) -> PathBuf {
     root.join("cluster-id")
+}
+
+/// Creates the development keys and the operator's credential, unless they exist.
+fn prepare_auth(root: &Path) -> Result<AuthConfig, CliError> {
+    let keys = auth::dev_keys_path(root);
+    auth::ensure_dev_keys(&keys).map_err(|error| failed(&keys, error))?;
+    auth::ensure_dev_operator(root).map_err(|error| failed(root, error))?;
+    let operators = Some(auth::dev_operator_paths(root).0);
+    Ok(AuthConfig { keys, operators, allowed_origins: vec![DEV_ORIGIN.into()], require_tenant: false })
 }
 
 /// The id a directory's cluster was given when it was made.
