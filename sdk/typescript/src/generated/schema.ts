@@ -2132,6 +2132,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/backend/threads/{external_id}/restore": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Restore a deleted thread by your own id
+         * @description The participants return with their roles and history. A thread can be restored until its erasure starts.
+         */
+        post: operations["restoreBackendThread"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/backend/usage": {
         parameters: {
             query?: never;
@@ -14930,6 +14950,27 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["BackendThread"];
                 };
+            };
+        };
+    };
+    restoreBackendThread: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The application's own id of the thread. */
+                external_id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
         };
     };
