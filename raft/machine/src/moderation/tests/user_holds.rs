@@ -8,6 +8,7 @@ use crate::users::tests::deletion::{finish, settle_outbox, tell_threads};
 use messenger_proto::compliance::{ExportedThreadQuery, ExportedVersionsQuery, JoinedThreadsQuery};
 use messenger_proto::ids::ThreadId;
 use messenger_proto::leaving::{DeleteUser, LeftMessages};
+use messenger_proto::model::Encryption;
 use messenger_proto::preserved::{ERASE_PRESERVED, ErasePreserved, PreservedVersionsQuery, VersionPosition};
 use messenger_proto::retention::{EraseOldMessages, SetLegalHold, SetThreadMaxAge, THREAD_RETENTION};
 use messenger_proto::slot::Slot;
@@ -165,11 +166,13 @@ fn a_hold_survives_a_restore_and_a_split() {
 /// Ann's only thread is a deleted one-to-one thread, with an ordinary message and one that disappears after a minute.
 fn with_deleted_pair() -> (Shard, DueMessage) {
     let mut shard = newest();
-    shard.run(create(PAIR, ThreadKind::OneToOne, "ann", &["bob"])).unwrap();
+    let Op::CreateThread(op) = create(PAIR, ThreadKind::OneToOne, "ann", &["bob"]) else { unreachable!() };
+    shard.run(CreateThread { encryption: Encryption::Server, ..op }.into()).unwrap();
     settle_outbox(&mut shard);
-    shard.send(PAIR, "bob", 1);
-    let Op::SendMessage(op) = send(PAIR, "bob", 2) else { unreachable!() };
-    shard.run(SendMessage { ttl_s: Some(60), ..op }.into()).unwrap();
+    for (number, ttl_s) in [(1, None), (2, Some(60))] {
+        let Op::SendMessage(op) = send(PAIR, "bob", number) else { unreachable!() };
+        shard.run(SendMessage { ttl_s, readable: true, ciphertext: "hello".into(), ..op }.into()).unwrap();
+    }
     shard
         .run(DeleteThread { thread: PAIR, actor: user("root"), as_server_admin: true, erases_now: false }.into())
         .unwrap();

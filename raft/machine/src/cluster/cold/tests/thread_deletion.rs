@@ -26,7 +26,7 @@ fn an_erasure_covers_offloaded_messages_and_waits_for_a_pass_without_failing() {
             assert_eq!(first_jobs(&cold.tables, &THREAD_DELETION, 99).unwrap().len(), 1 + waits);
             // The pass never ends here, so the erasure continues after its longest wait.
             cold.offload(false);
-            cold.now += 60 * 60 * 1_000;
+            cold.now += 2 * 60 * 60 * 1_000;
         }
     }
     assert!(waits > 0);
