@@ -83,7 +83,14 @@ async function start() {
     await ann.take({ t, ...server.message });
     return (await ann.history(THREAD, 10)).map(({ text }) => text);
   };
-  return { server, ann, receive, number, send: () => ann.deliver(number, MEMBERS), edit: (text: string) => ann.edit(THREAD, ID, text, MEMBERS) };
+  return {
+    server,
+    ann,
+    receive,
+    number,
+    send: () => ann.deliver(number, MEMBERS),
+    edit: (text: string) => ann.edit(THREAD, ID, text, MEMBERS),
+  };
 }
 
 test.each(["edit", "msg"] as const)("an edit whose response is lost gets its text with the %s frame", async (frame) => {

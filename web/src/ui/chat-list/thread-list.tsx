@@ -103,7 +103,11 @@ const loadMatches = (): Promise<typeof import("./matches")> => import("./matches
 
 function Found({ text }: { text: string }): JSX.Element | null {
   const loaded = useLoaded(loadMatches);
-  return loaded && <loaded.Matches text={text} threads={accepted.value} {...LINKS} onSearch={searchMessages} onOpened={() => (query.value = "")} />;
+  return (
+    loaded && (
+      <loaded.Matches text={text} threads={accepted.value} {...LINKS} onSearch={searchMessages} onOpened={() => (query.value = "")} />
+    )
+  );
 }
 
 function Requests(): JSX.Element | null {

@@ -33,7 +33,8 @@ narrow.addEventListener("change", () => (hasList.value = !narrow.matches));
 
 // Without a service worker, the dialogs, forwarding and videos could not be loaded once the connection is lost.
 effect(() => {
-  if (connection.value === "online") void Promise.allSettled([loadExtras(), import("./film"), import("../pages"), import("../chat-list/matches")]);
+  if (connection.value === "online")
+    void Promise.allSettled([loadExtras(), import("./film"), import("../pages"), import("../chat-list/matches")]);
 });
 
 /** The page and the list already display these warnings and the offline notice. */

@@ -3,5 +3,8 @@
 import { explain, say } from "../../state/store";
 
 export function openGallery(thread: string): void {
-  import("./gallery").then((gallery) => gallery.openGallery(thread), (error: unknown) => say(explain(error)));
+  import("./gallery").then(
+    (gallery) => gallery.openGallery(thread),
+    (error: unknown) => say(explain(error)),
+  );
 }

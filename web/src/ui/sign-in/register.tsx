@@ -23,14 +23,29 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
   const form = useForm(async (data) => {
     setImported(false);
     const text = (name: string): string => typed(data, name).trim();
-    await (await credentialSteps()).register({ username: text("username"), password: typed(data, "password"), name: text("name"), email: text("email"), invitation: code.trim() }).catch(noteImported);
+    await (
+      await credentialSteps()
+    )
+      .register({
+        username: text("username"),
+        password: typed(data, "password"),
+        name: text("name"),
+        email: text("email"),
+        invitation: code.trim(),
+      })
+      .catch(noteImported);
   });
   // A cluster that does not say what it allows says so by its refusal.
-  const isAsked = useRef(invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"));
+  const isAsked = useRef(
+    invitation === "" && (registration === "invitation" || code !== "" || returned.value?.error?.code === "invalid_invitation"),
+  );
   isAsked.current ||= form.wrong?.field === "invitation";
   const signInInstead = (
     <p class="quiet small">
-      {tlabel().haveAccount} <button type="button" class="link" onClick={() => show("in")}>{t().signIn}</button>
+      {tlabel().haveAccount}{" "}
+      <button type="button" class="link" onClick={() => show("in")}>
+        {t().signIn}
+      </button>
     </p>
   );
   // An admin's invite is valid even if registration is closed.
@@ -38,7 +53,9 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
     return (
       <div class="form">
         <p>{t().registrationClosed}</p>
-        <button type="button" class="button" onClick={() => show("code")}>{t().haveCode}</button>
+        <button type="button" class="button" onClick={() => show("code")}>
+          {t().haveCode}
+        </button>
         {signInInstead}
       </div>
     );
@@ -49,7 +66,16 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
       {isAsked.current && (
         <label class="field">
           <span>{tlabel().invitation}</span>
-          <input class="input" value={code} onInput={(event) => setCode(event.currentTarget.value)} required={registration === "invitation"} autocomplete="off" autocapitalize="none" spellcheck={false} {...form.mark("invitation")} />
+          <input
+            class="input"
+            value={code}
+            onInput={(event) => setCode(event.currentTarget.value)}
+            required={registration === "invitation"}
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck={false}
+            {...form.mark("invitation")}
+          />
           <span class="hint">{tlabel().invitationHint}</span>
         </label>
       )}
@@ -63,7 +89,17 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
           </label>
           <label class="field">
             <span>{t().username}</span>
-            <input class="input" name="username" required minLength={2} maxLength={32} autocomplete="username" autocapitalize="none" spellcheck={false} {...form.mark("username")} />
+            <input
+              class="input"
+              name="username"
+              required
+              minLength={2}
+              maxLength={32}
+              autocomplete="username"
+              autocapitalize="none"
+              spellcheck={false}
+              {...form.mark("username")}
+            />
           </label>
           <PasswordField label={t().password} isNew hint={tlabel().passwordHint} form={form} />
           <label class="field">
@@ -75,7 +111,11 @@ export function Register({ invitation, show }: { invitation: string; show(page: 
       )}
       <Wrong form={form} />
       {isImported && more !== null && <more.ImportedNote onForgot={() => show("forgot")} />}
-      {hasPasswords() && <button class="button main" disabled={form.busy}>{t().signUp}</button>}
+      {hasPasswords() && (
+        <button class="button main" disabled={form.busy}>
+          {t().signUp}
+        </button>
+      )}
       {signInInstead}
     </form>
   );

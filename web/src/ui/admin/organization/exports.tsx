@@ -128,7 +128,10 @@ function Export({ task, request, onChange }: ComplianceExportInfo & { onChange()
         of={[
           Boolean(reason) && [ta().created, dateOf(task.created_at)],
           users.length > 0 && [t().people, users.map(nameOf).join(", ")],
-          channels.length > 0 && [tlabel().channels, titles.length === channels.length ? titles.join(", ") : to().channelCount(channels.length)],
+          channels.length > 0 && [
+            tlabel().channels,
+            titles.length === channels.length ? titles.join(", ") : to().channelCount(channels.length),
+          ],
           typeof from === "string" && [words.firstDay, day(Date.parse(from))],
           typeof until === "string" && [words.lastDay, day(Date.parse(until) - 1)],
         ]}

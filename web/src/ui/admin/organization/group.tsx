@@ -178,7 +178,8 @@ function Members({ group, onChange }: Props): JSX.Element {
     });
   const choose = (): void =>
     chooseAccounts({ most: MEMBERS_AT_ONCE, without: list.items, onAdd: (chosen) => change({ add: chosen.map(({ id }) => id) }) });
-  const remove = (user: string): void => ask(to().removeAsk(nameOf(user)), to().leaveHint, tlabel().remove, () => change({ remove: [user] }));
+  const remove = (user: string): void =>
+    ask(to().removeAsk(nameOf(user)), to().leaveHint, tlabel().remove, () => change({ remove: [user] }));
   return (
     <section>
       <h3 class="part">{ta().members(group.member_count)}</h3>
