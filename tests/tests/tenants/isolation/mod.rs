@@ -100,8 +100,14 @@ impl Probe<'_> {
     async fn observe(&self, template: &str, ids: &Ids, call: &impl AsyncFn(&Ids) -> Value) -> Value {
         let response = ids.conceal(template, &Box::pin(call(ids)).await.to_string());
         self.check_secrets(template, &response);
-        let mut response = serde_json::from_str(&response).expect("placeholders keep the JSON valid");
+        let mut response: Value = serde_json::from_str(&response).expect("placeholders keep the JSON valid");
         mask(&mut response);
+        // A backend's list is in the order of the threads' random ids, which are masked.
+        if template.starts_with("GET /v1/backend/threads?")
+            && let Some(threads) = response.pointer_mut("/body/threads").and_then(Value::as_array_mut)
+        {
+            threads.sort_by_cached_key(Value::to_string);
+        }
         response
     }
 
