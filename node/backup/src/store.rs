@@ -167,6 +167,14 @@ impl BackupStore {
         Ok(Self::new(objects::make(place, KEPT)?, place.into(), None))
     }
 
+    /// A read-only view of a versioned bucket as it was at a time.
+    ///
+    /// # Errors
+    /// [`BackupStoreError::Unusable`].
+    pub async fn open_as_of(place: &str, time: Millis) -> Result<Self, BackupStoreError> {
+        Ok(Self::new(objects::open_as_of(place, KEPT, time).await?, place.into(), None))
+    }
+
     /// [`Self::make`] with a node's location and key.
     ///
     /// # Errors

@@ -4,6 +4,7 @@
 //! Must not know: the formats of the objects.
 //! Invariants: an object is written completely or not at all. Credentials come from the environment, and are never printed.
 
+mod as_of;
 mod bucket;
 mod directory;
 mod listing;
@@ -12,6 +13,7 @@ mod medium;
 mod names;
 mod settings;
 mod transport;
+mod versions;
 
 pub use listing::delete_interrupted_writes;
 pub use marker::{create_marker, read_if_exists, read_settled_marker};
@@ -20,6 +22,8 @@ pub use settings::{is_backup_variable, variable_prefix};
 pub use transport::report_delays_with;
 
 use messenger_base::files;
+use messenger_proto::ids::Millis;
+use object_store::aws::AmazonS3ConfigKey;
 use object_store::prefix::PrefixStore;
 use object_store::{Error, ObjectStore};
 use std::io;
@@ -87,6 +91,25 @@ pub fn open(place: &str, kept: Kept) -> Result<Arc<dyn ObjectStore>, Unusable> {
     let failed = |error: io::Error| Unusable(format!("{place}: {error}"));
     let root = Path::new(place).canonicalize().map_err(failed)?;
     Ok(Arc::new(listing::Filtered { store: directory::open(&root, kept.tidy).map_err(failed)?, root: Some(root) }))
+}
+
+/// Opens a versioned bucket for reading, as it was at a time.
+///
+/// # Errors
+/// [`Unusable`], also for a directory and for a bucket without versioning.
+pub async fn open_as_of(place: &str, kept: Kept, time: Millis) -> Result<Arc<dyn ObjectStore>, Unusable> {
+    let unusable = |why: &str| Unusable(format!("cannot read an earlier state of {place}: {why}"));
+    let (name, prefix) = bucket_of(place).ok_or_else(|| unusable("only a bucket keeps versions"))?;
+    let builder = settings::from_environment(kept.purpose).map_err(|error| unusable(&error.0))?.with_bucket_name(name);
+    // This is the library's default.
+    let region = builder.get_config_value(&AmazonS3ConfigKey::Region).unwrap_or_else(|| "us-east-1".into());
+    let client = bucket::Bucket::open(builder, kept).map_err(|error| unusable(&error.to_string()))?.configured;
+    let versions = versions::Versions { client, region };
+    if !versions.are_kept().await.map_err(|error| unusable(&error.to_string()))? {
+        return Err(unusable("the bucket does not have versioning"));
+    }
+    let store = Arc::new(PrefixStore::new(as_of::AsOf { versions, time }, prefix.trim_matches('/')));
+    Ok(Arc::new(listing::Filtered { store, root: None }))
 }
 
 /// Like [`open`], but creates a missing directory.

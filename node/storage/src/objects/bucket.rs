@@ -23,7 +23,7 @@ const LONGEST_BACKOFF: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(super) struct Bucket {
-    configured: AmazonS3,
+    pub(super) configured: AmazonS3,
     with_checksum: AmazonS3,
     prefers_checksum: AtomicBool,
 }

@@ -4,6 +4,7 @@
 //! Must not know: the S3 API, or the delay between retries.
 //! Invariants: an upload that averages [`SLOWEST_BYTES_PER_SECOND`] never times out, and every request has a deadline.
 
+use super::versions::Substitute;
 use super::{Unusable, causes};
 use bytes::Bytes;
 use http::StatusCode;
@@ -118,6 +119,9 @@ impl HttpService for Transport {
 
 impl Transport {
     async fn send(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
+        if let Some(substitute) = request.extensions().get::<Substitute>().cloned() {
+            return substitute.send(&self.client, request).await;
+        }
         if request.body().content_length() <= SMALL_BYTES {
             return self.client.execute(request).await;
         }
@@ -131,7 +135,7 @@ impl Transport {
 }
 
 /// An error that the library does not retry.
-fn permanent(why: String) -> HttpError {
+pub(super) fn permanent(why: String) -> HttpError {
     HttpError::new(HttpErrorKind::Unknown, Unusable(why))
 }
 

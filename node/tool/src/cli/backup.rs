@@ -5,6 +5,7 @@
 //! Invariants: this process reads from nodes and writes to where backups are kept, so that nodes need neither a way there nor
 //! credentials for it; what it writes to a directory is readable by its owner alone.
 
+mod as_of;
 mod create;
 mod delete;
 mod fetch;
@@ -17,6 +18,7 @@ mod storage;
 mod totp_keys;
 mod verify;
 
+pub(super) use as_of::{AS_OF_HELP, AsOf};
 pub use create::{CreateOptions, Made, create};
 pub(super) use key::KeyArgs;
 
@@ -109,19 +111,30 @@ pub(super) struct PlaceArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t)]
     pub(super) output: Output,
+    /// Earlier state of the location
+    #[arg(long, value_name = "TIME", help = AS_OF_HELP)]
+    as_of: Option<AsOf>,
     #[command(flatten)]
     key: KeyArgs,
 }
 
 impl PlaceArgs {
-    /// See [`KeyArgs::open`].
+    /// Opens the location for reading.
     pub(super) async fn open(&self) -> Result<BackupStore, CliError> {
-        self.key.open(&self.place).await
+        self.key.open_as_of(&self.place, self.as_of.as_ref()).await
+    }
+
+    /// Rejects `--as-of`, for a command that changes the location.
+    pub(super) fn writable(&self) -> Result<&Self, CliError> {
+        if self.as_of.is_some() {
+            return Err(CliError::Usage("--as-of applies only to commands that do not change the location".into()));
+        }
+        Ok(self)
     }
 
     /// See [`KeyArgs::make`].
     pub(super) async fn make(&self) -> Result<BackupStore, CliError> {
-        self.key.make(&self.place).await
+        self.writable()?.key.make(&self.place).await
     }
 }
 
@@ -310,7 +323,7 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
 }
 
 async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
-    let store = args.place.open().await?;
+    let store = args.place.writable()?.open().await?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let since = args.keep_days.map(|days| Millis((now as u64).saturating_sub(u64::from(days) * 86_400_000)));
     let policy = PrunePolicy { keep: args.keep as usize, since, only: None, is_dry_run: args.dry_run };

@@ -24,7 +24,7 @@ pub(super) struct DeleteArgs {
 }
 
 pub(super) async fn run(DeleteArgs { place, backup }: &DeleteArgs) -> Result<(), CliError> {
-    let store = place.open().await?;
+    let store = place.writable()?.open().await?;
     if !store.backups().await?.contains(backup) {
         return Err(CliError::Usage(format!("backup {backup} does not exist in {store}")));
     }

@@ -4,6 +4,7 @@
 //! Must not know: how objects are encrypted.
 //! Invariants: the key is checked before a command does anything else. An existing key file is never overwritten.
 
+use super::AsOf;
 use crate::cli::CliError;
 use clap::Args;
 use messenger_backup::{BackupKey, BackupStore};
@@ -32,6 +33,14 @@ impl KeyArgs {
     /// Opens an existing location.
     pub(in crate::cli) async fn open(&self, place: &str) -> Result<BackupStore, CliError> {
         self.unlock(BackupStore::open(place)?).await
+    }
+
+    /// Opens an existing location, as it was at a time if one is given.
+    pub(in crate::cli) async fn open_as_of(&self, place: &str, as_of: Option<&AsOf>) -> Result<BackupStore, CliError> {
+        let Some(as_of) = as_of else { return self.open(place).await };
+        let store = Box::pin(BackupStore::open_as_of(place, as_of.time.0)).await?;
+        eprintln!("reading {place} as of {}", as_of.time);
+        self.unlock(store).await
     }
 
     /// Opens a location, and creates its directory if necessary.

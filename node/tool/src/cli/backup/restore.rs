@@ -31,6 +31,7 @@ const EXAMPLES: &str = "Examples:
   messenger restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger restore /var/backups/messenger --revoke-api-keys
   messenger restore s3://bucket/messenger --at '2026-05-30 17:42 UTC'
+  messenger restore s3://bucket/messenger --as-of '2026-05-30 17:42 UTC'
 
 Without --backup or --at, it restores the latest state: the newest backup, the log that follows it, and their files.
 If files or changes are missing, the restore completes, and the command lists them and exits with status 14.
@@ -87,7 +88,8 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let (admin, output) = (&args.admin, args.place.output);
     let at = args.at.clone().or_else(|| args.backup.is_none().then(At::latest));
     let (mut request, storage) = (Request::new(admin, at.as_ref(), args.backup).await?, ClusterFiles::new(admin));
-    let (store, manifest) = match Box::pin(request.resolve(&args.place.open().await?)).await? {
+    let location = Box::pin(request.open(&args.place)).await?;
+    let (store, manifest) = match Box::pin(request.resolve(&location)).await? {
         Source::Backup(store, manifest) => (store, manifest),
         Source::Restored(summary) => return Box::pin(repeated(summary, &args, &request, &storage)).await,
     };

@@ -5,9 +5,10 @@
 //! Invariants: a time is noted before the location is read, and a plan before the restore begins. The note does not bind the
 //! cluster, so a rejected time can be corrected.
 
+use super::as_of::{self, AsOf};
 use super::moment::Moment;
 use super::restore::{PATIENCE, insist};
-use super::{line, row};
+use super::{PlaceArgs, line, row};
 use crate::cli::operators::AdminArgs;
 use crate::cli::{CliError, terminal};
 use http::Method;
@@ -63,6 +64,8 @@ pub(super) struct Note {
     requested: String,
     /// What that text meant in the first run.
     time: Option<u64>,
+    /// The state of the location that the restore reads.
+    as_of: Option<AsOf>,
     built: Option<(SavedPlan, Summary)>,
     warnings: Vec<String>,
     lacks_changes: bool,
@@ -107,14 +110,28 @@ impl<'a> Request<'a> {
         let mut request = Self { admin, at, backup, started, note: Note::parse(known.note.as_deref()) };
         if let Some(At { text, moment }) = at.filter(|at| started.is_none() && at.text != request.note.requested) {
             let time = if let Moment::Exact(time) | Moment::Relative(time) = moment { Some(time.0) } else { None };
-            request.note = Note { requested: text.clone(), time, ..Note::default() };
-            // A cluster with data is reported after any mistake in the time.
-            match request.save().await {
-                Ok(()) | Err(CliError::Refused(_)) => {}
-                Err(error) => return Err(error),
-            }
+            request.note = Note { requested: text.clone(), time, as_of: request.note.as_of.take(), ..Note::default() };
+            request.save_unless_refused().await?;
         }
         Ok(request)
+    }
+
+    /// Opens the location in the same state as earlier runs did.
+    pub(super) async fn open(&mut self, place: &PlaceArgs) -> Result<BackupStore, CliError> {
+        let chosen = as_of::of_restore(place.as_of.as_ref(), self.note.as_of.as_ref(), self.started.is_some())?;
+        if chosen != self.note.as_of {
+            self.note.as_of = chosen;
+            self.save_unless_refused().await?;
+        }
+        place.key.open_as_of(&place.place, self.note.as_of.as_ref()).await
+    }
+
+    /// A cluster with data is reported after any mistake in the time.
+    async fn save_unless_refused(&self) -> Result<(), CliError> {
+        match self.save().await {
+            Err(CliError::Refused(_)) => Ok(()),
+            saved => saved,
+        }
     }
 
     /// Whether the result is known to have no change from after its time.
@@ -148,7 +165,8 @@ impl<'a> Request<'a> {
             return self.resume(store, started).await;
         }
         let target = if let (None, Some(backup)) = (self.at, self.backup) {
-            self.note = Note { requested: backup.to_string(), time: Some(begun_at(backup).0), ..Note::default() };
+            let (time, as_of) = (Some(begun_at(backup).0), self.note.as_of.take());
+            self.note = Note { requested: backup.to_string(), time, as_of, ..Note::default() };
             Target::Backup(backup)
         } else {
             self.note.time.map_or(Target::Latest, |time| Target::Time(Millis(time)))

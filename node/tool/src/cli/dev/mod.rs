@@ -70,6 +70,9 @@ pub struct DevArgs {
     /// Restore a continuous backup to this time, as with `messenger restore --at`
     #[arg(long, value_name = "TIME", requires = "restore")]
     at: Option<String>,
+    /// Earlier state of the location
+    #[arg(long, value_name = "TIME", requires = "restore", help = super::backup::AS_OF_HELP)]
+    as_of: Option<super::backup::AsOf>,
     /// Neither copy nor check photos and files
     #[arg(long, requires = "restore")]
     no_files: bool,
@@ -169,8 +172,10 @@ fn operate(layout: &Layout, arguments: &[&str]) -> Result<tokio::process::Comman
 /// Has the nodes take a backup in, by the command that anyone would use.
 async fn restore(layout: &Layout, place: &str, args: &DevArgs) -> Result<(), CliError> {
     let (backup, at, no_files) = (args.backup, args.at.as_deref(), args.no_files);
+    let as_of = args.as_of.as_ref().map(|as_of| format!("--as-of={}", as_of.text));
+    let asked = format!("{place} {backup:?}{}{}", at.unwrap_or_default(), as_of.as_deref().unwrap_or_default());
     // The place may be gone by the next start.
-    let (done, asked) = (layout.root().join(RESTORED), format!("{place} {backup:?}{}", at.unwrap_or_default()));
+    let done = layout.root().join(RESTORED);
     if std::fs::read_to_string(&done).is_ok_and(|done| done == asked) {
         return Ok(());
     }
@@ -185,6 +190,7 @@ async fn restore(layout: &Layout, place: &str, args: &DevArgs) -> Result<(), Cli
     if let Some(at) = at {
         command.args(["--at", at]);
     }
+    command.args(as_of);
     if no_files {
         command.arg("--no-files");
     }

@@ -8,8 +8,8 @@
 use super::layout::{self, Layout, has_data, write_private};
 use super::node::LocalNode;
 use super::old_keys::OldKeys;
-use crate::cli::backup::KeyArgs;
 use crate::cli::backup::restore::RestoreArgs;
+use crate::cli::backup::{AS_OF_HELP, AsOf, KeyArgs};
 use crate::cli::config::test_store;
 use crate::cli::exit::INCOMPLETE;
 use crate::cli::{CliError, environment};
@@ -40,6 +40,9 @@ pub(super) struct RestoreOptions {
     /// Restore a continuous backup to this time, as with `messenger restore --at`
     #[arg(long, value_name = "TIME", requires = "restore")]
     at: Option<String>,
+    /// Earlier state of the location
+    #[arg(long, value_name = "TIME", requires = "restore", help = AS_OF_HELP)]
+    as_of: Option<AsOf>,
     #[command(flatten)]
     key: KeyArgs,
     /// The old server's keys: a copy of /etc/messenger or of its `cluster` directory, or a keys file
@@ -93,7 +96,8 @@ impl RestoreOptions {
             let why = "the restore of this server is incomplete: run the command again with --restore";
             return if is_pending { Err(CliError::Usage(why.into())) } else { Ok(None) };
         };
-        let request = format!("{}\n{:?}\n{:?}\n", place.trim_end_matches('/'), self.backup, self.at);
+        let as_of = self.as_of.as_ref().map_or("", |as_of| as_of.text.as_str());
+        let request = format!("{}\n{:?}\n{:?}\n{as_of}", place.trim_end_matches('/'), self.backup, self.at);
         if has_data(&layout.data)
             && fs::read_to_string(layout.cluster().join(COMPLETE)).is_ok_and(|done| done == request)
         {
@@ -116,7 +120,7 @@ impl RestoreOptions {
     }
 
     async fn check_backups(&self, place: &str) -> Result<(), CliError> {
-        let store = self.key.open(place).await?;
+        let store = self.key.open_as_of(place, self.as_of.as_ref()).await?;
         if store.backups().await?.into_iter().any(|found| self.backup.is_none_or(|wanted| wanted == found)) {
             return Ok(());
         }
@@ -129,6 +133,7 @@ impl RestoreOptions {
         let mut arguments: Vec<OsString> = vec!["restore".into(), place.into()];
         arguments.extend(self.backup.map(|backup| format!("--backup={backup}").into()));
         arguments.extend(self.at.as_ref().map(|time| format!("--at={time}").into()));
+        arguments.extend(self.as_of.as_ref().map(|as_of| format!("--as-of={}", as_of.text).into()));
         arguments.extend(self.key.key_file.iter().flat_map(|file| ["--key-file".into(), file.into()]));
         arguments.extend(self.revoke_api_keys.then(|| "--revoke-api-keys".into()));
         arguments.extend(self.ignore_missing_totp_keys.then(|| "--ignore-missing-totp-keys".into()));

@@ -7,7 +7,7 @@
 mod report;
 
 use super::source::{Note, build};
-use super::{KeyArgs, PLACE_HELP};
+use super::{AS_OF_HELP, AsOf, KeyArgs, PLACE_HELP};
 use crate::cli::{CliError, Output, terminal};
 use clap::Args;
 use messenger_backup::manifest::Manifest;
@@ -47,6 +47,9 @@ pub struct RecoverArgs {
     /// Backup in --fallback to use [default: the cluster's newest state there]
     #[arg(long, value_name = "ID", requires = "fallback")]
     backup: Option<BackupId>,
+    /// Earlier state of --fallback
+    #[arg(long, value_name = "TIME", requires = "fallback", help = AS_OF_HELP)]
+    as_of: Option<AsOf>,
     /// Copy photos and files into the backup from the old file storage (`media.place`)
     #[arg(long, value_name = "PLACE")]
     media: Option<String>,
@@ -102,7 +105,8 @@ pub async fn run(args: RecoverArgs) -> Result<(), CliError> {
     let mut files = SurvivingFiles { media: open_media(&args, &survivors).await?, ..SurvivingFiles::default() };
     let mut fallback = None;
     if let Some(place) = &args.fallback {
-        let (store, manifest) = Box::pin(newest_state(args.key.open(place).await?, args.backup, &survivors)).await?;
+        let store = args.key.open_as_of(place, args.as_of.as_ref()).await?;
+        let (store, manifest) = Box::pin(newest_state(store, args.backup, &survivors)).await?;
         // A backup without files can use the copies of an earlier one.
         files.backup_has_files = manifest.files().is_some() || store.newest(|it| it.files().is_some()).await?.is_some();
         files.backups = Some(Spares::new(&store));
