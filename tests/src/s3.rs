@@ -4,6 +4,10 @@
 //! Must not know: what is stored.
 //! Invariants: what S3 would refuse for its form is refused here, as far as this looks at it.
 
+mod versions;
+
+pub use versions::Version;
+
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -33,6 +37,8 @@ pub struct Contents {
     pub is_minimal: bool,
     /// Whether a write must have a checksum header, as with Object Lock, or must not have one. `None` accepts both.
     pub wants_checksum: Option<bool>,
+    /// Every write and deletion, oldest first, if the bucket has versioning.
+    pub versions: Option<Vec<Version>>,
     now: u32,
 }
 
@@ -121,6 +127,9 @@ impl Contents {
         let key = request.path.strip_prefix(&format!("/{BUCKET}")).map(|key| key.trim_start_matches('/').to_owned());
         let missing = ("404 Not Found", b"<Error><Code>NoSuchKey</Code></Error>".to_vec());
         let Some(key) = key else { return missing };
+        if let Some(body) = self.read_versions(&request, &key) {
+            return ("200 OK", body);
+        }
         match (request.method.as_str(), key.as_str()) {
             ("GET", "") => ("200 OK", self.list(&request.query).into_bytes()),
             ("GET" | "HEAD", key) => self.objects.get(key).map_or(missing, |(content, _)| ("200 OK", content.clone())),
@@ -205,9 +214,9 @@ impl S3 {
     async fn serve(self, mut stream: BufReader<TcpStream>) {
         while let Some(request) = read(&mut stream).await {
             let is_head = request.method == "HEAD";
-            let (status, body) = self.contents().answer(request);
+            let (status, body, modified) = self.contents().answer_with_versions(request);
             let head = format!(
-                "HTTP/1.1 {status}\r\nContent-Length: {}\r\nETag: \"1\"\r\nLast-Modified: Thu, 01 Jan 2026 00:00:00 GMT\r\n\r\n",
+                "HTTP/1.1 {status}\r\nContent-Length: {}\r\nETag: \"1\"\r\nLast-Modified: {modified}\r\n\r\n",
                 body.len()
             );
             if stream.write_all(head.as_bytes()).await.is_err() || (!is_head && stream.write_all(&body).await.is_err())

@@ -1,6 +1,6 @@
 //! Audit log of all nodes, as operators query it.
 //!
-//! Owns: `GET /admin/audit`: its filters, and one page of what all nodes answer.
+//! Owns: `GET /admin/audit`: its filters, and one page of what all nodes answer; and this node's records for a backup.
 //! Must not know: how records are kept, what is in one.
 //! Invariants: a node that does not answer is named, and what it has comes on a later page if it answers then: the cursor
 //! holds how far each node was seen. A cursor belongs to the filters it was made with.
@@ -20,14 +20,21 @@ use messenger_gateway::routing::get;
 use messenger_proto::audit::AuditQuery;
 use messenger_proto::ids::{Millis, NodeId, UserId};
 use messenger_proto::wire::Wire;
+use messenger_raft::blocking;
+use messenger_service::moderation::audit::segment::Stream;
 use messenger_service::moderation::audit::{Position, cluster};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
 
-pub(super) const ROUTES: &[Route] =
-    &[Route { path: "/admin/audit", methods: || get(page), role: Role::Full, recorded: true }];
+pub(super) const ROUTES: &[Route] = &[
+    Route { path: "/admin/audit", methods: || get(page), role: Role::Full, recorded: true },
+    Route { path: "/admin/audit/batch", methods: || get(batch), role: Role::Full, recorded: true },
+];
+
+/// The maximum size of the records in a batch.
+const BATCH_BYTES: usize = 1 << 20;
 
 /// What is taken of an address at most: any fits.
 const ADDRESS_MAX: usize = 64;
@@ -71,6 +78,20 @@ fn query(asked: &mut Asked) -> AuditQuery {
         trace: asked.take("trace_id", "must be a single trace id", short(32)),
         ..AuditQuery::default()
     }
+}
+
+/// `GET /admin/audit/batch`: the records of this node's `log` that follow the time `after` and the number `n`.
+async fn batch(State(context): State<Opaque<AdminContext>>, uri: Uri) -> Result<Response, Problem> {
+    let mut asked = Asked::of(&uri)?;
+    let stream =
+        asked.take("log", "must be writes or refused", |text| Stream::ALL.into_iter().find(|log| log.name() == text));
+    let time = asked.time("after").unwrap_or_default();
+    let n = asked.take("n", "must be a single record number", |text| text.parse::<u64>().ok()).unwrap_or(0);
+    asked.finish()?;
+    let audit = context.audit.clone();
+    let read = blocking::run(move || audit.batch(stream.unwrap_or(Stream::Writes), (time, n), BATCH_BYTES)).await;
+    let read = read.unwrap_or_else(|error| Err(std::io::Error::other(error)));
+    json(&read.map_err(|error| ApiError::internal(format!("cannot read the audit log: {error}")))?)
 }
 
 /// `GET /admin/audit`

@@ -204,6 +204,8 @@ pub const BACKUP_LOG_TIME: &str = "messenger_backup_log_timestamp_seconds";
 pub const BACKUP_LOG_BYTES: &str = "messenger_backup_log_bytes_total";
 /// Shipments of log or files that failed.
 pub const BACKUP_LOG_FAILURES: &str = "messenger_backup_log_failures_total";
+/// Failed shipments of audit records.
+pub const BACKUP_AUDIT_FAILURES: &str = "messenger_backup_audit_failures_total";
 /// 1 if the shipped log does not continue from a backup.
 pub const BACKUP_LOG_GAP: &str = "messenger_backup_log_gap";
 /// Parts of new files that this node has yet to copy to the backup location.
@@ -343,6 +345,7 @@ fn describe_background_work() {
     describe_gauge!(BACKUP_LOG_TIME, Unit::Seconds, "Unix time through which this node's shards are backed up");
     describe_counter!(BACKUP_LOG_BYTES, Unit::Bytes, "Log shipped to the backup location");
     describe_counter!(BACKUP_LOG_FAILURES, Unit::Count, "Failed shipments of log or files");
+    describe_counter!(BACKUP_AUDIT_FAILURES, Unit::Count, "Failed shipments of audit records");
     describe_gauge!(BACKUP_LOG_GAP, Unit::Count, "1 if the shipped log does not continue from a backup");
     describe_gauge!(BACKUP_LOG_PENDING_PARTS, Unit::Count, "Parts of new files that are not backed up yet");
     describe_placement();

@@ -4,6 +4,7 @@
 //! Must not know: when or how they run.
 
 use super::node::Node;
+use crate::control::audit_shipping::AuditShipping;
 use crate::control::backups::{Backups, MakeBackup, open_store};
 use crate::control::log_shipping::LogShipping;
 use futures_util::FutureExt;
@@ -26,7 +27,7 @@ pub(super) fn start(
     make: Option<MakeBackup>,
     node: &Node,
 ) -> (Option<AbortOnDropHandle<()>>, Option<LogShipping>) {
-    let disk = DataDisk { directory: config.node.data_dir.clone(), reserve_bytes: config.limits.disk_reserve_bytes };
+    let disk = data_disk(config);
     let schedule = config.backup.clone().zip(make).map(|(config, make)| {
         let (host, clock, readiness) = (node.host.clone(), node.clock.clone(), node.readiness.clone());
         let history = std::sync::Arc::clone(&node.history);
@@ -43,6 +44,17 @@ pub(super) fn start(
         )
     };
     (schedule, config.backup.clone().filter(BackupConfig::is_continuous).map(ship))
+}
+
+fn data_disk(config: &Config) -> DataDisk {
+    DataDisk { directory: config.node.data_dir.clone(), reserve_bytes: config.limits.disk_reserve_bytes }
+}
+
+/// Starts the shipping of the audit log, unless the cluster makes no backups itself.
+pub(super) fn ship_audit_log(config: &Config, node: &Node) -> Option<AuditShipping> {
+    let backup = config.backup.clone().filter(|backup| backup.is_continuous() || backup.every_seconds > 0)?;
+    let audit = node.audit.get().filter(|_| config.audit.enabled)?.clone();
+    Some(AuditShipping::start(backup, data_disk(config), node.host.clone(), node.clock.clone(), audit))
 }
 
 /// The location that the cluster status reports.

@@ -8,6 +8,7 @@
 use super::BootError;
 use super::node::Node;
 use super::serving::Serving;
+use crate::control::audit_shipping::AuditShipping;
 use crate::control::leaders::Leaders;
 use crate::control::log_shipping::LogShipping;
 use std::sync::Arc;
@@ -68,7 +69,7 @@ async fn end_of_stdin() {
 }
 
 /// Takes a node from serving to nothing.
-pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShipping>) {
+pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShipping>, audit: Option<AuditShipping>) {
     tracing::info!("draining");
     // The devices of a single node have nowhere to go, so a slow drain would only lengthen their outage.
     let within = if node.host.record().borrow().present().count() > 1 { CLOSE_WITHIN } else { NOTICE };
@@ -83,5 +84,8 @@ pub(super) async fn drain(node: &Node, serving: Serving, shipping: Option<LogShi
     node.history.finish().await;
     if let Some((shipping, replicas)) = shipping {
         shipping.finish(&replicas).await;
+    }
+    if let Some(audit) = audit {
+        audit.finish().await;
     }
 }

@@ -219,6 +219,7 @@ async fn live(
     let _claimed =
         AbortOnDropHandle::new(messenger_erased::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
     let (_scheduled, shipping) = backups::start(config, checked.backup, &node);
+    let audit_shipping = backups::ship_audit_log(config, &node);
     let ended = tokio::select! {
         lived = node.live((checked.first, stored), config) => match lived {
             // One that is removed still has clients.
@@ -233,7 +234,7 @@ async fn live(
         node.readiness.plan_restart();
     }
     tokio::select! {
-        () = drain(&node, serving, shipping) => ended,
+        () = drain(&node, serving, shipping, audit_shipping) => ended,
         () = signals.next() => {
             let led = node.host.leads();
             tracing::warn!(led, "stopping immediately");

@@ -5,6 +5,7 @@
 //! Must not know: the order in which a node starts and stops.
 //! Invariants: work that can be a job is not a loop; see `docs/internals/background.md`.
 
+pub(crate) mod audit_shipping;
 pub(crate) mod backups;
 pub(crate) mod cut_off;
 pub(crate) mod digest_window;

@@ -14,9 +14,11 @@
 //! | `segments/TIME-RANDOM` | Entries of several shards, which one node read before `TIME` |
 //! | `progress/NODE-TIMELINE-HOUR` | The ranges that a node has shipped; only that node writes it |
 //! | `files/FILE.PART` | A part of a new file, or a new segment of cold history |
+//! | `audit/NODE-LOG/…` | Records of a node's audit log, also without a continuous backup |
 //! | `damaged` | The id of the last backup that the scrubber found damaged while it was the newest |
 
 mod audit;
+mod audit_records;
 mod history;
 mod idle;
 mod parts;
@@ -33,6 +35,7 @@ mod tests;
 mod timeline;
 
 pub(super) use audit::{CopyState, Uploads, audit, shipped_after};
+pub use audit_records::{AuditReader, AuditWriter};
 pub use history::{History, Window, has_gap};
 pub use idle::IdleRounds;
 pub use parts::CopyBeforeDeletion;
@@ -54,6 +57,7 @@ pub(super) const LOG: &str = "log";
 const SEGMENTS: &str = "segments";
 const PROGRESS: &str = "progress";
 const FILES: &str = "files";
+const AUDIT: &str = "audit";
 const DAMAGED: &str = "damaged";
 
 /// The tolerated difference between the clocks of two nodes.
@@ -159,7 +163,9 @@ pub(super) async fn obsolete(
     only: Option<Origin>,
 ) -> Result<(Vec<ObjectMeta>, Vec<ObjectMeta>), BackupStoreError> {
     let starts: BTreeMap<String, u64> = starts.iter().map(|(origin, time)| (name_of(*origin), time.0)).collect();
-    let objects = store.list(&only.map_or_else(|| LOG.to_owned(), |origin| folder(origin, ""))).await?;
+    let mut objects = store.list(&only.map_or_else(|| LOG.to_owned(), |origin| folder(origin, ""))).await?;
+    // The oldest audit records are deleted first, so that an interruption leaves no gap.
+    objects.sort_unstable_by(|one, other| one.location.cmp(&other.location));
     Ok(objects
         .into_iter()
         .filter(|object| is_obsolete(object, &starts))
@@ -170,7 +176,9 @@ fn is_obsolete(object: &ObjectMeta, oldest: &BTreeMap<String, u64>) -> bool {
     let path: Vec<&str> = object.location.as_ref().split('/').collect();
     let (cluster, written, skew) = match path[..] {
         [_, cluster, SEGMENTS, _] => (cluster, segments::time_of(&object.location), NODE_SKEW_MS),
-        [_, cluster, FILES, _] => (cluster, u64::try_from(object.last_modified.timestamp_millis()).ok(), STORE_SKEW_MS),
+        [_, cluster, FILES, _] | [_, cluster, AUDIT, _, _] => {
+            (cluster, u64::try_from(object.last_modified.timestamp_millis()).ok(), STORE_SKEW_MS)
+        }
         _ => return false,
     };
     written.is_some_and(|written| oldest.get(cluster).is_none_or(|oldest| written.saturating_add(skew) < *oldest))

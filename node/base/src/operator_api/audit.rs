@@ -1,6 +1,6 @@
 //! JSON of audit records.
 //!
-//! Owns: a page of `GET /admin/audit`.
+//! Owns: the responses of `GET /admin/audit` and `GET /admin/audit/batch`.
 //! Must not know: what is in a record; it is told as it was written.
 
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,15 @@ pub struct AuditRecords {
     pub unanswered: Vec<u64>,
     /// The ends of the logs, to be noted elsewhere.
     pub ends: Vec<AuditEnd>,
+}
+
+/// Consecutive records of one log of one node.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct AuditBatch {
+    /// One JSON object per line.
+    pub lines: String,
+    /// Whether the log has more than fitted.
+    pub has_more: bool,
 }
 
 /// Where one of a node's logs ended.

@@ -40,7 +40,7 @@ pub use accounts::{
 };
 pub use api_keys::{ApiKeyList, ApiKeyMade, ApiKeyRequest, ApiKeyRevoked, ApiKeyRow};
 pub use apps::{AppDeleted, AppList, AppMade, AppRequest, AppRow};
-pub use audit::{AuditEnd, AuditRecords};
+pub use audit::{AuditBatch, AuditEnd, AuditRecords};
 pub use backup::{
     BackupSource, BackupSplit, BackupsRow, Hidden, RestoreBegun, RestoreConfirmed, RestoreKnown, RestoreRequest,
     RowsTaken,

@@ -46,6 +46,8 @@ const OBJECTS: &[&[Part]] = &[
     &[Is("log"), Cluster, Is("segments"), Joined(&Digits, '-', &Hex(&[16]))],
     &[Is("log"), Cluster, Is("progress"), Numbers],
     &[Is("log"), Cluster, Is("files"), FILE_PART],
+    &[Is("log"), Cluster, Is("audit"), Joined(&Digits, '-', &Is("writes")), Numbers],
+    &[Is("log"), Cluster, Is("audit"), Joined(&Digits, '-', &Is("refused")), Numbers],
 ];
 
 impl Part {
@@ -111,6 +113,7 @@ mod tests {
             format!("log/{cluster}/segments/001780162931000-{part}"),
             format!("log/{cluster}/progress/1-0-494489"),
             format!("log/{cluster}/files/{file}.{part}"),
+            format!("log/{cluster}/audit/1-refused/001780162931000-1-001780162932000-9-77"),
             format!("files/0001/{file}.{part}"),
         ] {
             assert!(is_object(&path) && !is_folder(&path) && is_temporary(&format!("{path}#1")), "{path}");

@@ -7,9 +7,11 @@ use super::operators::{AdminArgs, PARTIAL, Query, warn_of_silence, when};
 use super::people::{Usernames, filtered};
 use super::{CliError, Output};
 use clap::{Args, Subcommand};
+use messenger_base::api::time;
 use messenger_base::operator_api::AuditRecords;
 use messenger_client::Call;
-use messenger_proto::ids::{DeviceId, MessageId, ThreadId};
+use messenger_proto::audit::AuditQuery;
+use messenger_proto::ids::{DeviceId, MessageId, Millis, ThreadId, UserId};
 use messenger_service::moderation::audit::record::{Chain, parse_chain};
 use messenger_service::moderation::audit::segment::Stream;
 use messenger_service::moderation::audit::verify::{Found, verify_with};
@@ -33,6 +35,8 @@ Examples:
 /// Rows asked for at a time.
 const PAGE: u64 = 200;
 
+pub(super) const MORE_RESULTS: &str = "messenger: more results are available; increase --limit";
+
 /// Query the audit log: who made each write, when and from where (never message content)
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{PARTIAL}"), args_conflicts_with_subcommands = true)]
@@ -50,15 +54,26 @@ enum AuditCommand {
 
 #[derive(Debug, Args)]
 struct ListArgs {
+    /// Filter by acting or target user: a username, email address or user id
+    #[arg(long)]
+    user: Option<String>,
+    #[command(flatten)]
+    filter: FilterArgs,
+    /// Output format; json prints one object per line
+    #[arg(long, value_enum, default_value_t)]
+    output: Output,
+    #[command(flatten)]
+    admin: AdminArgs,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct FilterArgs {
     /// Start time: a timestamp, or an age such as 15m, 24h or 7d
     #[arg(long, value_name = "TIME", value_parser = when)]
     since: Option<String>,
     /// End time (exclusive)
     #[arg(long, value_name = "TIME", value_parser = when)]
     until: Option<String>,
-    /// Filter by acting or target user: a username, email address or user id
-    #[arg(long)]
-    user: Option<String>,
     /// Filter by acting or target device
     #[arg(long)]
     device: Option<DeviceId>,
@@ -79,12 +94,25 @@ struct ListArgs {
     trace: Option<String>,
     /// Maximum number of results, oldest first; at least 1
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..))]
-    limit: u64,
-    /// Output format; json prints one object per line
-    #[arg(long, value_enum, default_value_t)]
-    output: Output,
-    #[command(flatten)]
-    admin: AdminArgs,
+    pub(super) limit: u64,
+}
+
+impl FilterArgs {
+    /// The filters, for records that this process reads itself.
+    pub(super) fn query(&self, user: Option<UserId>) -> AuditQuery {
+        AuditQuery {
+            since: self.since.as_deref().and_then(time::parse).unwrap_or_default(),
+            until: self.until.as_deref().and_then(time::parse).unwrap_or(Millis(u64::MAX)),
+            user,
+            device: self.device.clone(),
+            thread: self.thread,
+            message: self.message,
+            address: self.address.map(|address| address.to_string()),
+            status: self.status.map(u32::from),
+            trace: self.trace.clone(),
+            ..AuditQuery::default()
+        }
+    }
 }
 
 /// Verify that a node's audit files have not been modified
@@ -128,20 +156,20 @@ pub async fn run(args: AuditArgs) -> Result<(), CliError> {
 }
 
 async fn list(args: &ListArgs) -> Result<(), CliError> {
-    let (mut cursor, mut left): (Option<String>, u64) = (None, args.limit);
+    let (mut cursor, mut left): (Option<String>, u64) = (None, args.filter.limit);
     let (mut silent, mut usernames) = (Vec::new(), Usernames::default());
     let user = filtered(&args.admin, args.user.as_ref()).await?;
     while left > 0 {
         let query = Query::default()
-            .with("since", args.since.as_ref())
-            .with("until", args.until.as_ref())
+            .with("since", args.filter.since.as_ref())
+            .with("until", args.filter.until.as_ref())
             .with("user", user.as_ref())
-            .with("device", args.device.as_ref())
-            .with("thread_id", args.thread.as_ref())
-            .with("message_id", args.message.as_ref())
-            .with("address", args.address)
-            .with("status", args.status)
-            .with("trace_id", args.trace.as_ref())
+            .with("device", args.filter.device.as_ref())
+            .with("thread_id", args.filter.thread.as_ref())
+            .with("message_id", args.filter.message.as_ref())
+            .with("address", args.filter.address)
+            .with("status", args.filter.status)
+            .with("trace_id", args.filter.trace.as_ref())
             .with("page_size", Some(left.min(PAGE)))
             .with("cursor", cursor.as_ref());
         let said = args.admin.ask(&Call::new(http::Method::GET, query.of("/admin/audit"))).await?;
@@ -168,7 +196,7 @@ async fn list(args: &ListArgs) -> Result<(), CliError> {
     silent.dedup();
     warn_of_silence("nodes", &silent);
     if cursor.is_some() {
-        eprintln!("messenger: more results are available; increase --limit");
+        eprintln!("{MORE_RESULTS}");
     }
     Ok(())
 }
@@ -182,7 +210,7 @@ fn people_of(record: &Value) -> impl Iterator<Item = String> {
 }
 
 /// A record for people.
-fn line(record: &Value, usernames: &Usernames) -> String {
+pub(super) fn line(record: &Value, usernames: &Usernames) -> String {
     let text = |name: &str| match &record[name] {
         Value::Null => None,
         Value::String(id) if PEOPLE.contains(&name) => Some(usernames.beside(id)),

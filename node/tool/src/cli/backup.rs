@@ -6,6 +6,7 @@
 //! credentials for it; what it writes to a directory is readable by its owner alone.
 
 mod as_of;
+mod audit;
 mod create;
 mod delete;
 mod fetch;
@@ -85,6 +86,9 @@ enum BackupCommand {
     /// Verify that all backups and listed times can be restored
     #[command(after_help = VERIFY_EXAMPLES)]
     Verify(VerifyArgs),
+    /// Print the audit log that the backups include
+    #[command(after_help = audit::EXAMPLES)]
+    Audit(audit::StoredAuditArgs),
     /// Delete all but the newest backups
     #[command(after_help = PRUNE_EXAMPLES)]
     Prune(PruneArgs),
@@ -211,6 +215,7 @@ pub async fn run(args: BackupArgs) -> Result<(), CliError> {
         BackupCommand::Create(args) => make(&args).await,
         BackupCommand::List(args) => list(&args).await,
         BackupCommand::Verify(args) => verify::run(&args).await,
+        BackupCommand::Audit(args) => audit::run(&args).await,
         BackupCommand::Prune(args) => let_go(&args).await,
         BackupCommand::Delete(args) => delete::run(&args).await,
         BackupCommand::Keygen { file } => key::generate(&file),
@@ -232,6 +237,10 @@ async fn make(args: &CreateArgs) -> Result<(), CliError> {
         create(&store, &args.admin, options, bar, interrupted()).await?;
     if let Some(warning) = missing_files_warning(&manifest) {
         eprintln!("warning: {warning}");
+    }
+    tokio::select! {
+        () = Box::pin(audit::copy(&store, &args.admin, &manifest)) => {}
+        _ = interrupted() => eprintln!("warning: interrupted; the next backup copies the rest of the audit log"),
     }
     let seconds = begun.elapsed().as_secs_f64();
     match args.place.output {

@@ -10,6 +10,7 @@
 //! [`writer::SYNC_EVERY`] more. Failing to write stops nobody's work.
 
 mod backward;
+mod batch;
 mod busiest;
 pub mod cluster;
 pub mod log;
@@ -29,6 +30,7 @@ pub use record::{Ending, Kind, Payload, Record, Target};
 use messenger_base::auth::Clock;
 use messenger_base::config::AuditConfig;
 use messenger_base::metric_names as names;
+use messenger_base::operator_api::AuditBatch;
 use messenger_proto::audit::{AuditPage, AuditQuery, SenderCounts, SendersQuery};
 use messenger_proto::ids::Millis;
 use messenger_proto::node_stats::{BusyThread, Took};
@@ -193,6 +195,15 @@ impl Audit {
         let logs = Stream::ALL.into_iter().zip(ends).filter(|(stream, _)| is_wanted(*stream));
         let parts = logs.map(part).collect::<io::Result<_>>()?;
         Ok(AuditPage { parts })
+    }
+
+    /// Up to `max_bytes` of the records that follow a time and a number in one log. Reads files.
+    ///
+    /// # Errors
+    /// If they cannot be read.
+    pub fn batch(&self, stream: Stream, after: (Millis, u64), max_bytes: usize) -> io::Result<AuditBatch> {
+        let dir = self.0.as_ref().and_then(|inner| inner.shared.dir.as_ref());
+        dir.map_or_else(|| Ok(AuditBatch::default()), |dir| batch::read(dir, stream, after, max_bytes))
     }
 
     /// Who sent the most by now.

@@ -62,7 +62,9 @@ impl Seen<'_> {
     }
 }
 
-fn fits(query: &AuditQuery, line: &[u8]) -> bool {
+/// Whether a record matches the filters of a query, other than its times.
+#[must_use]
+pub fn fits(query: &AuditQuery, line: &[u8]) -> bool {
     let AuditQuery { user, device, thread, message, address, status, trace, actions, omits_tenants, .. } = query;
     let unasked = !omits_tenants && user.is_none() && device.is_none() && thread.is_none() && message.is_none();
     if unasked && address.is_none() && status.is_none() && trace.is_none() && actions.is_empty() {
@@ -126,7 +128,7 @@ pub(super) fn with_head(part: AuditPart, head: u64, chain: Chain) -> AuditPart {
 }
 
 /// The segments from the one on that holds what comes after a record and a time.
-fn beginning(dir: &Path, stream: Stream, after: u64, since: Millis) -> io::Result<Vec<u64>> {
+pub(super) fn beginning(dir: &Path, stream: Stream, after: u64, since: Millis) -> io::Result<Vec<u64>> {
     let mut numbers = match segment::list(dir, stream) {
         Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
         numbers => numbers?,

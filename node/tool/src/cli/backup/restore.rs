@@ -113,6 +113,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let ended: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
     report(&manifest, files.as_ref(), revoked, lost_messages, request.warnings(), output);
     warn_of_undone_changes(&manifest, request.has_cutoff(), revoked.is_some());
+    super::audit::suggest(&args.place, &manifest);
     print_next_step(&ended);
     completeness(files.map_or(0, |files| files.damaged.len()), request.lacks_changes())
 }

@@ -4,7 +4,7 @@
 //! Must not know: how a backup is checked.
 
 use super::super::{CliError, Output, terminal};
-use super::{VerifyArgs, line, size};
+use super::{VerifyArgs, audit, line, size};
 use messenger_backup::manifest::Manifest;
 use messenger_backup::{LocalFiles, Scope, Verification, Verified};
 use messenger_storage::media::{Media, Pace};
@@ -26,6 +26,8 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             .await;
     spinner.finish_and_clear();
     let found = found?;
+    let audit_faults = if args.backup.is_none() { Box::pin(audit::find_damage(&store)).await? } else { Vec::new() };
+    let audited = audit::verdict(&audit_faults);
     let Some(newest) = found.backups.last() else {
         return Err(found.faults.first().map_or_else(
             || CliError::Usage(format!("no backup found in {store}")),
@@ -41,10 +43,10 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             "log_faults": log_faults, "missing_files": media.is_some().then_some(missing_files),
             "damaged_files": of_files(damaged_files), "omitted_files": of_files(&omitted),
             "pending_files": found.pending_files, "backups": found.backups.len(),
-            "intact": found.is_intact() && missing_files.is_empty(),
+            "audit_faults": audit_faults, "intact": found.is_intact() && missing_files.is_empty() && audited.is_ok(),
         });
         outln!("{result}");
-        return verdict(newest, &found).and_then(|()| completeness(&found, media.is_some()));
+        return verdict(newest, &found).and(audited).and_then(|()| completeness(&found, media.is_some()));
     }
     for problem in found.damage().chain(missing_files) {
         outln!("{problem}");
@@ -57,6 +59,7 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
     }
+    audited?;
     completeness(&found, media.is_some())
 }
 
