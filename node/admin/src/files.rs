@@ -134,7 +134,7 @@ async fn missing(
 ) -> Result<Response, Problem> {
     let (MissingFilesRequest { files }, media) = (body(request)?, media(&context)?);
     check_count(files.len())?;
-    // A restore copies the files before the rows that reference them.
+    // A restore can copy a file before the rows that reference it.
     let is_restoring = context.meta.record(AdminContext::deadline()).await?.restore.is_some();
     let router = (!is_restoring).then_some(&context.router);
     let checks = stream::iter(files).map(|FileParts { id, parts, size }| async move {

@@ -12,6 +12,7 @@ use super::store::{BackupStore, BackupStoreError};
 use bytes::Bytes;
 use futures_util::stream;
 use lru::LruCache;
+use messenger_machine::replay::Replay;
 use messenger_machine::tables::{Direction, TableError, Tables, Visit};
 use messenger_proto::ids::LogIndex;
 use messenger_proto::restore::{Row, Rows, chain};
@@ -26,6 +27,8 @@ use tokio::sync::mpsc;
 const CACHED: NonZeroUsize = NonZeroUsize::new(256).expect("it is not zero");
 /// The number of chunks that wait to be written.
 const QUEUED: usize = 4;
+/// A key that follows every row.
+const END: &[u8] = &[u8::MAX];
 
 /// The rows of one shard of a backup. Reads block, so they must run on a thread for blocking work.
 pub struct BackupRows {
@@ -96,7 +99,8 @@ impl Tables for BackupRows {
     }
 
     fn scan(&self, from: &[u8], to: &[u8], direction: Direction, visit: Visit<'_>) -> Result<(), TableError> {
-        let Some(last) = self.chunk_of(to).filter(|_| from < to) else { return Ok(()) };
+        let last = self.chunks.partition_point(|chunk| chunk.first[..] < *to).checked_sub(1);
+        let Some(last) = last.filter(|_| from < to) else { return Ok(()) };
         let first = self.chunk_of(from).unwrap_or(0);
         for step in 0..=last - first {
             let chunk = if direction == Direction::Forward { first + step } else { last - step };
@@ -116,16 +120,49 @@ impl Tables for BackupRows {
     }
 }
 
-/// Passes all rows to `emit` in chunks, until it returns false.
-fn cut(tables: &dyn Tables, applied: LogIndex, emit: impl Fn(Chunk) -> bool) -> Result<ShardEnd, TableError> {
-    let (mut chunker, mut end) = (Chunker::default(), ShardEnd { rows: 0, digest: 0, applied, unread: 0 });
-    tables.scan(&[], &[u8::MAX], Direction::Forward, &mut |key, value| {
-        end.rows += 1;
-        end.digest = chain(end.digest, key, value);
-        if chunker.push(key, value).is_none_or(&emit) { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    })?;
-    if let Some(chunk) = chunker.finish() {
-        emit(chunk);
+/// A stored chunk that needs no reading, and the key at which the next chunk starts.
+type Unchanged = (ChunkEntry, Bytes);
+
+/// The chunks of `base` in whose range `rows` has no change.
+fn unchanged_chunks(rows: &Replay, base: &[ChunkEntry]) -> Vec<Unchanged> {
+    // The first release did not record the first key of a chunk.
+    if base.iter().any(|chunk| chunk.first.is_empty()) {
+        return Vec::new();
+    }
+    let ends = base.iter().skip(1).map(|next| next.first.clone()).chain([Bytes::from_static(END)]);
+    base.iter().cloned().zip(ends).filter(|(chunk, end)| rows.is_unchanged(&chunk.first, end)).collect()
+}
+
+/// Passes the `unchanged` chunks to `keep` and all other rows to `emit`, in the order of their keys, until either returns false.
+fn cut(
+    tables: &dyn Tables,
+    applied: LogIndex,
+    unchanged: &[Unchanged],
+    emit: impl Fn(Chunk) -> bool,
+    keep: impl Fn(&ChunkEntry) -> bool,
+) -> Result<ShardEnd, TableError> {
+    let mut end = ShardEnd { rows: 0, digest: 0, applied, unread: 0 };
+    let mut from: &[u8] = &[];
+    for next in unchanged.iter().map(Some).chain([None]) {
+        let (mut chunker, to) = (Chunker::default(), next.map_or(END, |(chunk, _)| &chunk.first[..]));
+        if from < to {
+            tables.scan(from, to, Direction::Forward, &mut |key, value| {
+                end.rows += 1;
+                end.digest = chain(end.digest, key, value);
+                if chunker.push(key, value).is_none_or(&emit) {
+                    ControlFlow::Continue(())
+                } else {
+                    ControlFlow::Break(())
+                }
+            })?;
+        }
+        if let Some(chunk) = chunker.finish() {
+            emit(chunk);
+        }
+        let Some((chunk, following)) = next.filter(|(chunk, _)| keep(chunk)) else { break };
+        end.rows += u64::from(chunk.rows);
+        end.unread += chunk.bytes;
+        from = &following[..];
     }
     Ok(end)
 }
@@ -141,10 +178,22 @@ impl Making {
         applied: LogIndex,
         tables: Arc<dyn Tables + Send + Sync>,
     ) -> Result<MadeShard, MakeError> {
-        match self.try_rows(shard, applied, Arc::clone(&tables)).await {
-            Err(MakeError::DamagedChunks) => self.try_rows(shard, applied, tables).await,
+        match self.try_rows(shard, applied, Arc::clone(&tables), Vec::new()).await {
+            Err(MakeError::DamagedChunks) => self.try_rows(shard, applied, tables, Vec::new()).await,
             made => made,
         }
+    }
+
+    /// As [`Self::rows`] for a replay that started from the shard `base`. Only the chunks that it has changed are read.
+    pub(super) async fn changed_rows(
+        &self,
+        base: &ShardEntry,
+        applied: LogIndex,
+        rows: Replay,
+    ) -> Result<MadeShard, MakeError> {
+        let chunks = self.store.listed(base).await?;
+        let unchanged = unchanged_chunks(&rows, &chunks);
+        self.try_rows(base.shard, applied, Arc::new(rows), unchanged).await
     }
 
     async fn try_rows(
@@ -152,11 +201,12 @@ impl Making {
         shard: u32,
         applied: LogIndex,
         tables: Arc<dyn Tables + Send + Sync>,
+        unchanged: Vec<Unchanged>,
     ) -> Result<MadeShard, MakeError> {
         let existing = self.reusable_chunks(shard).await?;
         let (sender, mut frames) = mpsc::channel::<Result<ShardFrame, MakeError>>(QUEUED);
         tokio::task::spawn_blocking(move || {
-            let end = cut(&*tables, applied, |Chunk { first, content, rows }| {
+            let emit = |Chunk { first, content, rows }| {
                 let (first, name, bytes) = (Bytes::from(first), ChunkName::of(&content), content.len() as u64);
                 let frame = if existing.contains_key(&name) {
                     ShardFrame::Known(KnownChunk { name: Bytes::copy_from_slice(&name.0), bytes, rows, first })
@@ -164,7 +214,13 @@ impl Making {
                     ShardFrame::Chunk(NewChunk { content: content.into(), rows, first })
                 };
                 sender.blocking_send(Ok(frame)).is_ok()
-            });
+            };
+            let keep = |chunk: &ChunkEntry| {
+                let (name, first) = (Bytes::copy_from_slice(&chunk.name.0), chunk.first.clone());
+                let known = KnownChunk { name, bytes: chunk.bytes, rows: chunk.rows, first };
+                sender.blocking_send(Ok(ShardFrame::Known(known))).is_ok()
+            };
+            let end = cut(&*tables, applied, &unchanged, emit, keep);
             // This fails only if the writer has already failed.
             let _ = sender.blocking_send(end.map(ShardFrame::End).map_err(|TableError(why)| MakeError::Cut(why)));
         });

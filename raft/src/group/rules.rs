@@ -37,7 +37,7 @@ pub(super) struct BatchEffects {
     pub(super) timed: AtomicBool,
     /// A queue of webhook deliveries changed.
     pub(super) deliveries: AtomicBool,
-    /// Rows came from a backup.
+    /// The last rows of a backup arrived. Until then, the search index and the jobs have nothing to do.
     pub(super) restored: AtomicBool,
     /// The bytes that were offloaded, whose rows occupy the disk until they are compacted.
     pub(super) offloaded: AtomicU64,
@@ -66,7 +66,7 @@ impl Machine for ShardRules {
         if batch.commands.iter().any(shrinks) {
             self.news.shrinks.store(true, Ordering::Relaxed);
         }
-        if batch.commands.iter().any(|command| matches!(command.op, Op::LoadRows(_))) {
+        if batch.commands.iter().any(|command| matches!(&command.op, Op::LoadRows(load) if load.whole.is_some())) {
             self.news.restored.store(true, Ordering::Relaxed);
         }
         let outputs = Outputs { replies: has_caller, live_events: self.tail.has_subscribers() };

@@ -16,6 +16,7 @@ use messenger_machine::cold::salvage::Salvage;
 use messenger_proto::asset::AssetId;
 use messenger_proto::cold::{SegmentId, StoredBlock};
 use std::collections::BTreeSet;
+use tokio::sync::Semaphore;
 
 /// The result of restoring files or segments.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -84,15 +85,16 @@ impl<'a, S: FileStorage> Restorer<'a, S> {
             let missing = self.storage.missing(request).await?;
             let needed: Vec<&BackupFile> =
                 request.iter().filter(|it| verifies || missing.contains_key(&it.id)).collect();
-            for batch in needed.chunks(CONCURRENCY) {
-                let copies: Vec<_> = batch.iter().map(|file| self.file(file, missing.get(&file.id).copied())).collect();
-                let results = try_join_all(copies).await?;
-                for (file, result) in batch.iter().zip(results).filter(|(file, _)| file.sha256.is_some()) {
-                    match result {
-                        Some(true) => self.count(file.size),
-                        Some(false) => self.restored.damaged.push(self.loss(folder, file.id)),
-                        None => {}
-                    }
+            // With fixed batches, one large file would delay all others.
+            let turns = Semaphore::new(CONCURRENCY);
+            let copies: Vec<_> =
+                needed.iter().map(|file| self.file(file, missing.get(&file.id).copied(), &turns)).collect();
+            let results = try_join_all(copies).await?;
+            for (file, result) in needed.iter().zip(results).filter(|(file, _)| file.sha256.is_some()) {
+                match result {
+                    Some(true) => self.count(file.size),
+                    Some(false) => self.restored.damaged.push(self.loss(folder, file.id)),
+                    None => {}
                 }
             }
         }
@@ -110,7 +112,13 @@ impl<'a, S: FileStorage> Restorer<'a, S> {
     }
 
     /// Returns whether there was an intact copy; `None` if none is needed.
-    async fn file(&self, file: &BackupFile, missing_part: Option<u64>) -> Result<Option<bool>, S::Error> {
+    async fn file(
+        &self,
+        file: &BackupFile,
+        missing_part: Option<u64>,
+        turns: &Semaphore,
+    ) -> Result<Option<bool>, S::Error> {
+        let _turn = turns.acquire().await;
         let Some(last) = missing_part else {
             return match file.condition(self.storage).await? {
                 Condition::Intact => Ok(None),

@@ -6,7 +6,7 @@
 //! [`CHECKPOINT_BYTES`] of one shard's log.
 
 use super::super::files;
-use super::super::make::{MakeError, Making};
+use super::super::make::{MadeShard, MakeError, Making};
 use super::super::manifest::{Manifest, ShardEntry, format_of};
 use super::super::offline::BackupRows;
 use super::super::store::{BackupStore, BackupStoreError};
@@ -57,7 +57,7 @@ pub async fn replay(
     let (store, log) = (store.with_scratch()?, LogReader::open(store, plan).await?);
     let making = Making::new(&store, None);
     for entry in &plan.base.shards {
-        // The replay reads these chunks before it reuses them.
+        // These chunks are verified when their rows are read.
         let chunks = store.listed(entry).await?;
         making.reuse().chunks.extend(chunks.iter().map(|chunk| ((entry.shard, chunk.name), true)));
     }
@@ -138,11 +138,11 @@ impl Builder<'_> {
                 if plan.shards.get(child as usize).is_none_or(|planned| planned.after != cursor.applied) {
                     return Err(failed(format!("the split that created shard {child} is not recorded")));
                 }
-                let initial = self.save(child, cursor.applied, rows).await?;
+                let initial = saved(self.making.rows(child, LogIndex(cursor.applied), Arc::new(rows)).await)?;
                 self.shards.insert(child, initial);
             }
             if cursor.unsaved_bytes >= CHECKPOINT_BYTES || (cursor.unsaved_bytes > 0 && cursor.applied == cursor.last) {
-                entry = self.save(shard, cursor.applied, cursor.rows).await?;
+                entry = saved(self.making.changed_rows(&entry, LogIndex(cursor.applied), cursor.rows).await)?;
                 cursor.rows = self.open(&entry).await?;
                 cursor.unsaved_bytes = 0;
             }
@@ -154,13 +154,13 @@ impl Builder<'_> {
     async fn open(&self, entry: &ShardEntry) -> Result<Replay, BackupStoreError> {
         Ok(Replay::new(Arc::new(BackupRows::open(self.store, entry).await?.with_cache(CACHED_CHUNKS))))
     }
+}
 
-    async fn save(&self, shard: u32, applied: u64, rows: Replay) -> Result<ShardEntry, BackupStoreError> {
-        match self.making.rows(shard, LogIndex(applied), Arc::new(rows)).await {
-            Ok(made) => Ok(made.entry),
-            Err(MakeError::Store(error)) => Err(error),
-            Err(error) => Err(failed(error)),
-        }
+fn saved(made: Result<MadeShard, MakeError>) -> Result<ShardEntry, BackupStoreError> {
+    match made {
+        Ok(made) => Ok(made.entry),
+        Err(MakeError::Store(error)) => Err(error),
+        Err(error) => Err(failed(error)),
     }
 }
 

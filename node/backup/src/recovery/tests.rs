@@ -7,6 +7,7 @@ use super::survivors::SurvivingReplica;
 use super::*;
 use bytes::Bytes;
 use messenger_fixtures::{cluster_state, plain};
+use messenger_machine::replay::Replay;
 use messenger_machine::tables::{Direction, MemoryTables, Tables};
 use messenger_proto::command::{CommandBatch, Op};
 use messenger_proto::ids::{BackupId, LogIndex, Millis, NodeId, ShardId, Term, ThreadId};
@@ -185,4 +186,24 @@ async fn rows_in_several_chunks_read_like_their_source() {
             }
         }
     });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_replay_is_stored_without_reading_the_chunks_that_it_has_not_changed() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = BackupStore::make(directory.path().to_str().unwrap()).unwrap();
+    // Each row fills a chunk, and the state machine writes only between the two groups.
+    let row = |key: [u8; 2]| (key.to_vec(), Bytes::from(vec![key[1]; crate::chunks::CUT_AT]));
+    let source = Arc::new(MemoryTables([[0, 1], [0, 2], [254, 3], [254, 4]].map(row).into_iter().collect()));
+    let making = Making::begin(&store, BackupId(1)).await.unwrap();
+    let base = making.rows(0, LogIndex(1), source.clone()).await.unwrap().entry;
+    let (mut replay, commands) = (Replay::new(source), vec![plain(write("a", false))]);
+    let batch = CommandBatch { stamp: NOW, version: Versions::SPOKEN.newest, commands, traced: vec![], history: None };
+    assert!(replay.results(LogIndex(2), &batch).unwrap()[0].is_ok());
+
+    let made = making.changed_rows(&base, LogIndex(2), replay.clone()).await.unwrap();
+    assert!(made.entry.rows > base.rows && made.read < base.bytes / 2, "{made:?}");
+    let rows = BackupRows::open(&store, &made.entry).await.unwrap();
+    let all = |tables: &dyn Tables| keys(tables, &[], &[u8::MAX], Direction::Forward);
+    tokio::task::block_in_place(|| assert_eq!(all(&rows), all(&replay)));
 }

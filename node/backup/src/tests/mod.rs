@@ -192,8 +192,15 @@ async fn what_is_damaged_or_missing_is_named() {
     assert!(faults.len() == 2 && faults[0].contains(&name(&files[0])) && faults[0].contains("damaged"), "{faults:?}");
     assert!(faults[1].contains(&name(&files[1])), "{faults:?}");
     let manifest = store.manifest(BackupId(1)).await.unwrap();
-    let read = parts(&store, &manifest.shards[0], 0).await.unwrap();
-    assert!(read.filter(|part| std::future::ready(part.is_err())).count().await == 2, "nobody takes it for good");
+    let (entry, mut before, mut rejected) = (&manifest.shards[0], 0, 0);
+    for chunk in store.listed(entry).await.unwrap() {
+        if files[..2].iter().any(|file| name(file) == chunk.name.to_string()) {
+            let read = parts(&store, entry, before).await.unwrap();
+            rejected += usize::from(pin!(read).next().await.unwrap().is_err());
+        }
+        before += u64::from(chunk.rows);
+    }
+    assert_eq!(rejected, 2, "a part with either chunk is an error");
 }
 
 #[tokio::test]

@@ -23,10 +23,15 @@ const LOG_OVERLAP_MS: u64 = 24 * 60 * 60 * 1_000;
 /// # Errors
 /// [`BackupStoreError::Damaged`] for the first damaged or missing chunk, or the location's error.
 pub(in super::super) async fn check_rows(store: &BackupStore, backup: &Manifest) -> Result<(), BackupStoreError> {
-    for entry in &backup.shards {
-        parts(store, entry, 0).await?.try_for_each(|_| std::future::ready(Ok(()))).await?;
+    for batch in backup.shards.chunks(CONCURRENCY) {
+        let checks: Vec<_> = batch.iter().map(|entry| check_shard_rows(store, entry)).collect();
+        try_join_all(checks).await?;
     }
     Ok(())
+}
+
+async fn check_shard_rows(store: &BackupStore, entry: &ShardEntry) -> Result<(), BackupStoreError> {
+    parts(store, entry, 0).await?.try_for_each(|_| std::future::ready(Ok(()))).await
 }
 
 /// Whether a backup's rows and its own copies of segments are intact. Objects that even the `oldest` backup shares are sampled as

@@ -3,8 +3,9 @@
 //! Owns: whether to colour, and progress bars.
 //! Must not know: what is printed.
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::io::IsTerminal;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 /// Whether standard output shows colours and wants them (<https://no-color.org>).
@@ -26,10 +27,12 @@ pub(super) fn bar(title: &str, total: Duration) -> ProgressBar {
 
 /// A bar over things that are counted, likewise.
 pub(super) fn count(title: &str, total: u64) -> ProgressBar {
+    /// Gives each concurrent bar a separate line.
+    static BARS: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
     if !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
-    let bar = ProgressBar::new(total).with_message(title.to_owned());
+    let bar = BARS.add(ProgressBar::new(total).with_message(title.to_owned()));
     let style = ProgressStyle::with_template("{msg} {wide_bar} {pos}/{len}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar

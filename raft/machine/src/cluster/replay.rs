@@ -121,6 +121,13 @@ impl Replay {
         Ok(part)
     }
 
+    /// Whether the rows from the key `from` up to the key `to`, which is excluded, are known to be those of the base.
+    #[must_use]
+    pub fn is_unchanged(&self, from: &[u8], to: &[u8]) -> bool {
+        let range = (Bound::Included(from), Bound::Excluded(to));
+        self.slots == ALL_SLOTS && from < to && self.changes.range::<[u8], _>(range).next().is_none()
+    }
+
     /// The cluster record, if these are the meta group's rows.
     ///
     /// # Errors

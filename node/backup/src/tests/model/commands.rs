@@ -23,8 +23,9 @@ use messenger_machine::cold::salvage::blocks_in;
 use messenger_proto::asset::AssetId;
 use messenger_proto::ids::{BackupId, LogIndex, Millis, ShardId};
 use messenger_proto::request::CommandHeader;
-use messenger_proto::restore::{LoadRows, ResumeDeletions, Whole};
+use messenger_proto::restore::{LoadRows, ResumeDeletions, Rows, Whole, chain};
 use messenger_proto::timeline::{Timeline, TimelineCause, TimelineId};
+use messenger_proto::wire::Wire;
 use messenger_storage::media::Pace;
 use messenger_storage::{cold, stored_files};
 use std::collections::BTreeMap;
@@ -236,8 +237,10 @@ impl Cluster {
         let (lost_messages, lost_files) = (segments.restored.lost_messages, files.restored.damaged.len() as u64);
         for entry in &manifest.shards {
             let parts: Vec<Part> = parts(store, entry, 0).await?.try_collect().await?;
-            let rows = parts.into_iter().map(|part| part.rows).collect::<Vec<_>>().concat().into();
-            let whole = Some(Whole { rows: entry.rows, digest: entry.digest.unwrap() });
+            let rows: Bytes = parts.into_iter().map(|part| part.rows).collect::<Vec<_>>().concat().into();
+            let decoded = Rows::decode_from(rows.clone()).unwrap().rows;
+            let digest = decoded.iter().fold(0, |digest, row| chain(digest, &row.key, &row.value));
+            let whole = Some(Whole { rows: entry.rows, digest: entry.digest.unwrap_or(digest) });
             let load = LoadRows {
                 backup: manifest.backup_id,
                 made_at: manifest.made_at.0,

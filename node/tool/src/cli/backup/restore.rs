@@ -12,6 +12,7 @@ use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
 use bytes::Bytes;
 use clap::Args;
+use futures_util::future::try_join;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use http::{HeaderValue, Method, header};
 use messenger_backup::manifest::{Manifest, ShardEntry};
@@ -42,7 +43,7 @@ A restore undoes everything that happened after the backup, including revocation
 admits no users until you run `messenger cluster confirm-restore`. See docs/operating/restore.md.";
 
 /// Shards that take rows at once.
-const SHARDS: usize = 4;
+const SHARDS: usize = 8;
 /// How long nothing may go on.
 pub(in crate::cli) const PATIENCE: Duration = Duration::from_mins(3);
 /// How long shards may take to tell each other who is in which thread, when all rows are there.
@@ -99,13 +100,14 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     }
     let lost_messages =
         restore_cold_history(Restorer::new(&store, &storage, false), &manifest, args.allow_missing_history).await?;
-    let mut files = None;
-    if !args.no_files {
+    let copy = async {
+        if args.no_files {
+            return Ok(None);
+        }
         let mut restorer = Restorer::new(&store, &storage, false);
-        copy_files_back(&mut restorer, &manifest).await.map_err(suggest_no_files)?;
-        files = Some(restorer.restored);
-    }
-    load(&store, &manifest, admin).await?;
+        copy_files_back(&mut restorer, &manifest).await.map(|()| Some(restorer.restored)).map_err(suggest_no_files)
+    };
+    let (files, ()) = try_join(Box::pin(copy), Box::pin(load(&store, &manifest, admin))).await?;
     let revoked = if args.revoke_api_keys { Some(key::revoke_all(admin).await?.len()) } else { None };
     let end = of(&manifest).of("/admin/restore/end");
     let ended: RestoreBegun = insist(admin, &Call::new(Method::POST, end), AGREE_WITHIN).await?;
