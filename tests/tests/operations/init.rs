@@ -105,6 +105,55 @@ fn restart_at_other_peer_ports(root: &Path, first: u16) -> Nodes {
 }
 
 #[test]
+fn init_prepares_a_restore_and_a_standby_from_what_was_kept_off_site() {
+    let root = tempfile::tempdir().expect("a temporary directory");
+    let path = |name: &str| root.path().join(name).to_str().expect("UTF-8").to_owned();
+    let read = |name: &str| fs::read_to_string(path(name)).expect("it exists");
+    let (base, key, place, old) = (ports::free_base(3), path("backup.key"), path("off-site"), path("old/cluster"));
+    let prepare = |site: &str, files: &str, more: &[&str]| {
+        let files = path(files);
+        let options = ["--data-dir", "data", "--media", &files, "--key-file", &key];
+        init(&root.path().join(site).join("cluster"), &[&options[..], more].concat())
+    };
+    let operate = |site: &str, arguments: &[&str]| {
+        let output = messenger(&sourced(&root.path().join(site).join("cluster/operator.env")), arguments);
+        assert!(output.status.success(), "{output:?}");
+        printed(&output)
+    };
+    assert!(messenger(&[], &["backup", "keygen", &key]).status.success());
+    let created = prepare("old", "old/files", &["--shards", "2", &format!("127.0.0.1:{base}")]);
+    assert!(created.status.success(), "{created:?}");
+    let mut nodes = Nodes::new(&root.path().join("old"));
+    install(&mut nodes, Path::new(&old), 1);
+    nodes.wait_ready();
+    operate("old", &["user", "create", "before"]);
+    operate("old", &["backup", "create", &place]);
+    drop(nodes);
+
+    let hosts = format!("127.0.0.1:{},127.0.0.1:{}", base + 1, base + 2);
+    let keyless = init(&root.path().join("keyless"), &[&hosts, "--restore", &place]);
+    assert!(printed(&keyless).contains("is encrypted") && !root.path().join("keyless").exists(), "{keyless:?}");
+    assert!(printed(&prepare("bare", "files", &[&hosts, "--restore", &place])).contains("--old-keys is missing"));
+    let standby = |files: &str| {
+        printed(&prepare("standby", files, &[&hosts, "--restore", &place, "--old-keys", &old, "--standby"]))
+    };
+    assert!(standby("old/files").contains("separate file storage"));
+    assert!(standby("files").contains(&format!("messenger restore '{place}' --standby")));
+
+    let prepared = prepare("new", "new/files", &[&hosts, "--restore", &place, "--old-keys", &old]);
+    assert!(printed(&prepared).contains(&format!("messenger restore '{place}' --revoke-api-keys")), "{prepared:?}");
+    for name in ["hs256", "encryption-key", "backup.key"] {
+        assert_eq!(read(&format!("new/cluster/node-2/{name}")), read(&format!("old/cluster/node-1/{name}")));
+    }
+    let mut nodes = Nodes::new(&root.path().join("new"));
+    (1..=2).for_each(|id| install(&mut nodes, &root.path().join("new/cluster"), id));
+    operate("new", &["restore", "--revoke-api-keys"]);
+    nodes.wait_ready();
+    operate("new", &["cluster", "confirm-restore"]);
+    assert!(operate("new", &["user", "list"]).contains("before"));
+}
+
+#[test]
 fn the_status_names_a_node_that_has_a_separate_backup_directory() {
     let root = tempfile::tempdir().expect("a temporary directory");
     let (dir, media, base) = (root.path().join("cluster"), root.path().join("files"), ports::free_base(2));

@@ -223,7 +223,7 @@ fn run(command: Command) -> Result<(), CliError> {
     match command {
         // A node has runtimes of its own.
         Command::Serve(args) => serve::run(&args, &unknown),
-        Command::Init(args) => init::run(&args),
+        Command::Init(args) => block_on(init::run(args)),
         Command::Config(args) => config::run(&args),
         Command::Completions(args) => shell::completions(&args, explained(Cli::command())),
         Command::Man(args) => shell::man(&args, explained(Cli::command())),

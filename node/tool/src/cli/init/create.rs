@@ -14,6 +14,7 @@
 
 use super::acme::{ACME_CA, AcmeSettings};
 use super::host::Host;
+use super::restore::BackupSettings;
 use super::staging::Staging;
 use super::template::{self, Node};
 use super::{ClusterOptions, DEFAULT_DATA, NodeOptions};
@@ -66,6 +67,7 @@ pub(super) fn create(
     node: &NodeOptions,
     options: &ClusterOptions,
     acme: Option<&AcmeSettings>,
+    settings: &BackupSettings,
 ) -> Result<Places, CliError> {
     let dir = vacant(dir)?;
     for host in hosts {
@@ -73,7 +75,8 @@ pub(super) fn create(
     }
     let nodes = nodes(hosts, node, acme.is_some())?;
     let media = media(hosts, options.media.as_deref())?;
-    let backups = match &options.backups {
+    settings.check_media(&media)?;
+    let backups = match options.backups.as_ref().or(settings.restore.as_ref()) {
         Some(place) => absolute("--backups", place)?,
         None => default_backups(hosts, &node.data_dir, &media),
     };
@@ -87,32 +90,37 @@ pub(super) fn create(
     staging.write(CA_CERT, &ca.certificate)?;
     staging.write(CA_KEY, &ca.key)?;
     let authority = Authority::from_pem(&ca.certificate, &ca.key).map_err(failed)?;
-    staging.write("operator.env", operator_env(&dir, hosts, options, &places.backups))?;
+    staging.write("operator.env", operator_env(&dir, hosts, options, &places.backups, &settings.variables))?;
     if options.local_ip.is_some() {
         staging.write(SETUP_MARKER, "Created by `messenger setup`. Node 1 runs from the parent directory.\n")?;
     }
-    shared.extend([
-        (template::CA, ca.certificate),
-        ("keys.json", KEYS.into()),
-        ("hs256", STANDARD.encode(rand::random::<[u8; 32]>()) + "\n"),
-        ("encryption-key", STANDARD.encode(rand::random::<[u8; 32]>()) + "\n"),
-    ]);
+    shared.push((template::CA, ca.certificate));
+    shared.extend(settings.node_key.clone().map(|key| (template::BACKUP_KEY, key)));
+    let keys = settings.old_keys.as_ref().map_or_else(new_keys, |old| old.files.clone());
     shared.extend(operators(&staging)?);
     for this in &nodes {
         let folder = PathBuf::from(format!("node-{}", this.id));
         let issued = this.certificate(&authority, cluster, &node.names)?;
-        let config = template::identity(this, &nodes, cluster, node)
-            + &template::shared(options, &places)
+        let config = template::identity(this, &nodes, cluster, node, settings.restore.is_some())
+            + &template::shared(options, &places, settings.node_key.is_some())
             + &template::passkeys(hosts, acme.map_or(&node.names, |acme| &acme.names))
             + &acme.map(AcmeSettings::section).unwrap_or_default();
         let own = [("node.toml", config), (template::CERT, issued.certificate), (template::KEY, issued.key)];
         for (name, contents) in shared.iter().chain(&own) {
             staging.write(folder.join(name), contents)?;
         }
+        keys.iter().try_for_each(|(name, contents)| staging.write(folder.join(name), contents))?;
         template::validate(&staging, &folder.join("node.toml"))?;
     }
     staging.publish()?;
     Ok(places)
+}
+
+/// The keys file, and the secrets that it references.
+fn new_keys() -> Vec<(String, Vec<u8>)> {
+    let secret = || STANDARD.encode(rand::random::<[u8; 32]>()) + "\n";
+    let files = [("keys.json", KEYS.to_owned()), ("hs256", secret()), ("encryption-key", secret())];
+    files.into_iter().map(|(name, text)| (name.to_owned(), text.into_bytes())).collect()
 }
 
 /// Rejects a public name as a node's address. A node keeps its address permanently, and the name will resolve to other nodes too.
@@ -253,7 +261,13 @@ fn operators(staging: &Staging) -> Result<[(&'static str, String); 2], CliError>
     Ok([("operators.json", text), (template::BACKUP_SECRET, backups + "\n")])
 }
 
-fn operator_env(dir: &Path, hosts: &[Host], options: &ClusterOptions, backups: &str) -> String {
+fn operator_env(
+    dir: &Path,
+    hosts: &[Host],
+    options: &ClusterOptions,
+    backups: &str,
+    more: &[(String, String)],
+) -> String {
     let url = |address: Address| {
         let local = options.local_ip.map(|ip| SocketAddr::new(ip, address.port()));
         format!("https://{}", local.map_or(address, Address::from))
@@ -270,9 +284,15 @@ fn operator_env(dir: &Path, hosts: &[Host], options: &ClusterOptions, backups: &
     if options.client_cert.is_none() {
         variables.push(("MESSENGER_SERVER", urls(|host| host.client.clone())));
     }
+    variables.extend(more.iter().map(|(name, value)| (name.as_str(), value.clone())));
     let lines: Vec<String> =
-        variables.iter().map(|(name, value)| format!("export {name}='{}'\n", value.replace('\'', r"'\''"))).collect();
+        variables.iter().map(|(name, value)| format!("export {name}={}\n", quoted(value))).collect();
     lines.concat()
+}
+
+/// The text as one word of a shell command.
+pub(super) fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

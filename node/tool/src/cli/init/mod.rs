@@ -1,13 +1,14 @@
 //! `messenger init`: writes the configuration, secrets and certificates of a cluster's nodes.
 //!
 //! Owns: the command's arguments, and the instructions that it prints.
-//! Must not know: how a node runs; it contacts no host.
+//! Must not know: how a node runs; it contacts no node.
 //! Invariants: an existing file is never changed; no secret is printed.
 
 pub(super) mod acme;
 mod add;
 mod create;
 mod host;
+mod restore;
 mod staging;
 mod template;
 
@@ -19,6 +20,7 @@ use super::CliError;
 use acme::{AcmeOptions, AcmeSettings, HTTPS_PORT};
 use clap::Args;
 use messenger_base::config::{MailTls, Registration};
+use restore::{BackupSettings, RestoreOptions};
 use serde::de::DeserializeOwned;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -34,6 +36,8 @@ const EXAMPLES: &str = "Examples:
       --mail-host smtp.example.org --mail-from 'Chat <chat@example.org>' --mail-user chat --mail-password-file smtp
   messenger init --dir cluster 10.0.0.1 --acme chat.example.org --agree-tos
   messenger init --dir cluster --add 10.0.0.4
+  messenger init --dir restored 10.1.0.1 10.1.0.2 10.1.0.3 --media s3://new-files/prod --env-file aws.env \\
+      --restore s3://chat-backups/prod --key-file backup.key --old-keys cluster
 
 Writes DIR/node-N for each host: copy its contents to /etc/messenger on that host. The cluster has accounts, file
 storage, backups, and TLS on all ports. DIR also holds the CA and the operators' credentials, so keep it private, and
@@ -67,6 +71,8 @@ pub struct InitArgs {
     cluster: ClusterOptions,
     #[command(flatten)]
     acme: AcmeOptions,
+    #[command(flatten)]
+    restore: RestoreOptions,
 }
 
 /// The options that apply to both initial and added nodes.
@@ -153,7 +159,7 @@ fn keyword<T: DeserializeOwned>(text: &str) -> Result<T, String> {
 ///
 /// # Errors
 /// [`CliError`] when the arguments do not describe a valid cluster, or the files exist or cannot be written.
-pub fn run(args: &InitArgs) -> Result<(), CliError> {
+pub async fn run(args: InitArgs) -> Result<(), CliError> {
     let zones = args.node.zones.len();
     if zones != 0 && zones != args.hosts.len() {
         return Err(CliError::Usage(format!("--zone lists {zones} zones for {} hosts", args.hosts.len())));
@@ -183,10 +189,11 @@ pub fn run(args: &InitArgs) -> Result<(), CliError> {
         outln!("\nThe node joins the cluster when it starts. `messenger cluster status` shows replicas moving to it.");
         return Ok(());
     }
-    new_cluster(args)
+    let settings = Box::pin(args.restore.check(args.cluster.backups.as_deref())).await?;
+    new_cluster(&args, &settings)
 }
 
-fn new_cluster(args: &InitArgs) -> Result<(), CliError> {
+fn new_cluster(args: &InitArgs, settings: &BackupSettings) -> Result<(), CliError> {
     let dir = args.dir.display();
     let (mut hosts, mut acme) = (args.hosts.clone(), None);
     let mut page = hosts.first().map(Host::client_url).unwrap_or_default();
@@ -199,7 +206,7 @@ fn new_cluster(args: &InitArgs) -> Result<(), CliError> {
         acme = Some(settings);
     }
     let create::Places { media, backups } =
-        create::create(&args.dir, &hosts, &args.node, &args.cluster, acme.as_ref())?;
+        create::create(&args.dir, &hosts, &args.node, &args.cluster, acme.as_ref(), settings)?;
     let nodes: Vec<(u64, &Host)> = (1..).zip(&args.hosts).collect();
     outln!("Wrote {dir}. Keep it private: it contains the CA key and the operators' credentials.\n");
     outln!("{}\n", installation(&args.dir, &nodes));
@@ -212,8 +219,24 @@ fn new_cluster(args: &InitArgs) -> Result<(), CliError> {
     if !backups.contains("://") && backups != DEFAULT_BACKUPS && !Path::new(&backups).starts_with(&media) {
         outln!("The node must be able to write to {backups}: with systemd, add it to the unit's ReadWritePaths=.\n");
     }
-    outln!("Then, on this machine:\n  . {dir}/operator.env\n  messenger cluster status");
-    match args.cluster.registration.unwrap_or_default() {
+    if backups.contains("://") && !media.contains("://") && args.cluster.env_file.is_none() {
+        outln!("Unless the hosts have an IAM role for {backups}, add its AWS_* credentials to each node.env first.\n");
+    }
+    outln!("Then, on this machine:\n  . {dir}/operator.env");
+    if let Some(place) = &settings.restore {
+        settings.print_next_steps(place);
+    } else {
+        print_first_steps(args.cluster.registration.unwrap_or_default(), &page);
+    }
+    if args.cluster.client_cert.is_none() && acme.is_none() {
+        outln!("Browsers must trust {dir}/ca/ca.pem, unless you set another certificate under [tls.client].");
+    }
+    Ok(())
+}
+
+fn print_first_steps(registration: Registration, page: &str) {
+    outln!("  messenger cluster status");
+    match registration {
         Registration::Open => outln!("\nUsers sign up at {page}."),
         Registration::Invitation => outln!("  messenger user invite\n\nUsers sign up with an invitation at {page}."),
         Registration::Closed => outln!("  messenger user create NAME\n\nUsers sign in at {page}."),
@@ -222,10 +245,6 @@ fn new_cluster(args: &InitArgs) -> Result<(), CliError> {
         "\nCreate the first admin, who can then invite people in the web client:\n  \
          messenger user create admin --role admin --url {page}\n"
     );
-    if args.cluster.client_cert.is_none() && acme.is_none() {
-        outln!("Browsers must trust {dir}/ca/ca.pem, unless you set another certificate under [tls.client].");
-    }
-    Ok(())
 }
 
 /// The address at which a node that listens on `listen_ip` is reachable from its own host, even behind NAT.
@@ -249,7 +268,7 @@ pub(super) fn create_local(
     let media = Some(media.to_string_lossy().into_owned());
     let options =
         ClusterOptions { media, backups: Some(backups.to_owned()), local_ip: Some(local), ..ClusterOptions::default() };
-    create::create(dir, std::slice::from_ref(host), &node, &options, Some(acme)).map(drop)
+    create::create(dir, std::slice::from_ref(host), &node, &options, Some(acme), &BackupSettings::default()).map(drop)
 }
 
 /// How to install and start these nodes.

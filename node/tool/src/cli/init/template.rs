@@ -24,6 +24,7 @@ pub(super) const CLIENT_CERT: &str = "tls/client.pem";
 pub(super) const CLIENT_KEY: &str = "tls/client.key";
 pub(super) const MAIL_PASSWORD: &str = "smtp-password";
 pub(super) const BACKUP_SECRET: &str = "backups.secret";
+pub(super) const BACKUP_KEY: &str = "backup.key";
 const NODE_VALIDITY: Validity = Validity { days: 365 };
 
 /// A node and its place in the cluster.
@@ -79,7 +80,13 @@ pub(super) fn line(key: &str, value: Option<impl Serialize>) -> String {
 }
 
 /// The part of an initial node's `node.toml` that differs between nodes.
-pub(super) fn identity(this: &Node<'_>, nodes: &[Node<'_>], cluster: ClusterId, options: &NodeOptions) -> String {
+pub(super) fn identity(
+    this: &Node<'_>,
+    nodes: &[Node<'_>],
+    cluster: ClusterId,
+    options: &NodeOptions,
+    restores: bool,
+) -> String {
     let mut list = String::new();
     for node in nodes {
         let entry: Table =
@@ -91,15 +98,16 @@ pub(super) fn identity(this: &Node<'_>, nodes: &[Node<'_>], cluster: ClusterId, 
         "# Node {id} of a Messenger cluster. Relative paths start at this file's directory. \
          See docs/operating/configuration.md.\n\n\
          [node]\nid = {id}\n{section}\n\
-         [cluster]\nid = \"{cluster}\"\nbootstrap = {bootstrap}\nnodes = [\n{list}]\n",
+         [cluster]\nid = \"{cluster}\"\nbootstrap = {bootstrap}\n{restore}nodes = [\n{list}]\n",
         id = this.id,
         section = this.section(options),
         bootstrap = this.id == 1,
+        restore = line("restore", (restores && this.id == 1).then_some(true)),
     )
 }
 
 /// The rest of `node.toml`, which continues the `[cluster]` section.
-pub(super) fn shared(options: &ClusterOptions, places: &Places) -> String {
+pub(super) fn shared(options: &ClusterOptions, places: &Places, has_backup_key: bool) -> String {
     let own = format!("cert = \"{CERT}\"\nkey = \"{KEY}\"\n");
     let public = options.client_cert.as_ref().map(|_| format!("cert = \"{CLIENT_CERT}\"\nkey = \"{CLIENT_KEY}\"\n"));
     let mail = options.mail_host.as_ref().map(|host| {
@@ -119,12 +127,13 @@ pub(super) fn shared(options: &ClusterOptions, places: &Places) -> String {
          [auth]\nkeys = \"keys.json\"\noperators = \"operators.json\"\n\n\
          [accounts]\n{registration}\n[media]\n{place}\n\
          [backup]\n# A daily backup with files, and every change since, for 14 days. See docs/operating/restore.md.\n\
-         {backups}continuous = true\noperator = \"{BACKUP_SECRET}\"\n{mail}",
+         {backups}{key_file}continuous = true\noperator = \"{BACKUP_SECRET}\"\n{mail}",
         shards = line("shards", options.shards),
         client = public.as_ref().unwrap_or(&own),
         registration = line("registration", Some(options.registration.unwrap_or_default())),
         place = line("place", Some(&places.media)),
         backups = line("place", Some(&places.backups)),
+        key_file = line("key_file", has_backup_key.then_some(BACKUP_KEY)),
         mail = mail.unwrap_or_default(),
     )
 }

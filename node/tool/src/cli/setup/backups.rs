@@ -30,15 +30,16 @@ pub(super) async fn choose(given: Option<&str>, key_file: Option<&Path>, layout:
     if given.is_some() {
         test_store("backup.place", &place).await?;
     }
-    // The default directory exists only after an earlier installation.
-    if let Ok(store) = BackupStore::open(&place) {
-        store.with_key_file(key_file)?.check_key().await.map_err(|error| {
-            CliError::Usage(format!(
-                "the new server cannot store its backups: {error}; pass another location to --backups"
-            ))
-        })?;
-    }
+    require_usable(&place, key_file).await?;
     Ok(place)
+}
+
+/// Rejects a location whose content does not match the key, or its absence. A directory need not exist yet.
+pub(in crate::cli) async fn require_usable(place: &str, key_file: Option<&Path>) -> Result<(), CliError> {
+    let Ok(store) = BackupStore::open(place) else { return Ok(()) };
+    store.with_key_file(key_file)?.check_key().await.map_err(|error| {
+        CliError::Usage(format!("the new server cannot store its backups: {error}; pass another location to --backups"))
+    })
 }
 
 /// Rejects a location that differs from that of an earlier run.

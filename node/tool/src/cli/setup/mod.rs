@@ -13,7 +13,10 @@ mod old_keys;
 mod restore;
 mod service;
 
+pub(super) use backups::require_usable;
 pub(super) use node::likely_fix;
+pub(super) use old_keys::OldKeys;
+pub(super) use restore::{bucket_variables, require_backup};
 
 use super::CliError;
 use super::init::acme::{AcmeOptions, AcmeSettings, HTTPS_PORT, public_name};

@@ -1,4 +1,4 @@
-//! The token and encryption keys that `messenger setup --restore` takes from an earlier installation.
+//! The token and encryption keys that `messenger setup --restore` and `messenger init --restore` take from an earlier installation.
 //!
 //! Owns: finding them in a copy of its configuration, and installing them.
 //! Must not know: what the keys protect.
@@ -9,15 +9,21 @@ use crate::cli::CliError;
 use messenger_base::auth::BelievedKeys;
 use messenger_base::files::{self, FileError};
 use std::path::Path;
+use toml::Table;
 
 const KEYS: &str = "keys.json";
 
-/// The names and contents of the files to install. The keys file is last, after the secrets that it references.
-pub(super) struct OldKeys(Vec<(String, Vec<u8>)>);
+/// The keys of an earlier installation.
+pub(in crate::cli) struct OldKeys {
+    /// The names and contents of the files to install. The keys file is last, after the secrets that it references.
+    pub(in crate::cli) files: Vec<(String, Vec<u8>)>,
+    /// The file storage of that installation, if the copy includes its configuration.
+    pub(in crate::cli) media: Option<String>,
+}
 
 impl OldKeys {
     /// Reads a keys file, or the one in a configuration directory or a cluster's directory.
-    pub(super) fn read(path: &Path) -> Result<Self, CliError> {
+    pub(in crate::cli) fn read(path: &Path) -> Result<Self, CliError> {
         let unreadable = |error: FileError| CliError::Usage(format!("--old-keys: {error}"));
         let candidates = [path.to_owned(), path.join(KEYS), path.join("node-1").join(KEYS)];
         let missing = || CliError::Usage(format!("--old-keys: cannot find {KEYS} at {}", path.display()));
@@ -38,12 +44,14 @@ impl OldKeys {
             contents.push((name, files::bytes(&source).map_err(unreadable)?));
         }
         contents.push((KEYS.into(), serde_json::to_vec_pretty(&keys).map_err(std::io::Error::from)?));
-        Ok(Self(contents))
+        let config = files::text(&file.with_file_name("node.toml")).ok().and_then(|text| text.parse::<Table>().ok());
+        let media = config.as_ref().and_then(|config| config.get("media")?.get("place")?.as_str()).map(str::to_owned);
+        Ok(Self { files: contents, media })
     }
 
     /// Replaces the generated keys in a node's configuration directory.
     pub(super) fn install(&self, directory: &Path, group: Option<u32>) -> Result<(), CliError> {
-        self.0.iter().try_for_each(|(name, content)| write_private(&directory.join(name), content, group))
+        self.files.iter().try_for_each(|(name, content)| write_private(&directory.join(name), content, group))
     }
 }
 

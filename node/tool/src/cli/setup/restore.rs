@@ -14,6 +14,7 @@ use crate::cli::config::test_store;
 use crate::cli::exit::INCOMPLETE;
 use crate::cli::{CliError, environment};
 use clap::Args;
+use messenger_backup::BackupStore;
 use messenger_base::variables;
 use messenger_node::boot::PARENT_ENV;
 use messenger_proto::ids::BackupId;
@@ -103,7 +104,7 @@ impl RestoreOptions {
         require_unused(layout)?;
         let arguments = self.arguments(place)?;
         let keys = self.old_keys.as_deref().map(OldKeys::read).transpose()?;
-        self.check_backups(place).await?;
+        require_backup(&self.key.open(place).await?, self.backup).await?;
         let media = match &self.media {
             Some(path) if !path.contains("://") => Some(std::path::absolute(path)?.to_string_lossy().into_owned()),
             other => other.clone(),
@@ -113,15 +114,6 @@ impl RestoreOptions {
         }
         let backup_key = self.key.key_file.as_ref().map(fs::read).transpose()?;
         Ok(Some(Restore { request, arguments, keys, media, backup_key }))
-    }
-
-    async fn check_backups(&self, place: &str) -> Result<(), CliError> {
-        let store = self.key.open(place).await?;
-        if store.backups().await?.into_iter().any(|found| self.backup.is_none_or(|wanted| wanted == found)) {
-            return Ok(());
-        }
-        let id = self.backup.map(|id| format!(" {id}")).unwrap_or_default();
-        Err(CliError::Usage(format!("no backup{id} found in {store}")))
     }
 
     /// The validated command line of `messenger restore`.
@@ -139,6 +131,15 @@ impl RestoreOptions {
         })?;
         Ok(arguments)
     }
+}
+
+/// Fails unless the location has the given backup, or any backup if none is given.
+pub(in crate::cli) async fn require_backup(store: &BackupStore, backup: Option<BackupId>) -> Result<(), CliError> {
+    if store.backups().await?.into_iter().any(|found| backup.is_none_or(|wanted| wanted == found)) {
+        return Ok(());
+    }
+    let id = backup.map(|id| format!(" {id}")).unwrap_or_default();
+    Err(CliError::Usage(format!("no backup{id} found in {store}")))
 }
 
 /// An empty data directory is not enough: its disk may be unmounted, and a restore needs a new cluster id.
@@ -219,10 +220,19 @@ pub(super) fn save_bucket_variables(file: &Path, prefix: &str, group: Option<u32
     let old = fs::read_to_string(file).map_err(|error| layout::failed(file, &error))?;
     let others = old.lines().filter(|line| !line.trim_start().starts_with(prefix));
     let mut text: String = others.flat_map(|line| [line, "\n"]).collect();
-    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
-    for name in names.filter(|name| name.starts_with(prefix)) {
+    for (name, value) in bucket_variables(prefix) {
         // Writing to a String cannot fail.
-        let _ = writeln!(text, "{name}='{}'", variables::value(&name).unwrap_or_default());
+        let _ = writeln!(text, "{name}='{value}'");
     }
     write_private(file, text.as_bytes(), group)
+}
+
+/// The names and values of this process's variables that have a prefix.
+pub(in crate::cli) fn bucket_variables(prefix: &str) -> Vec<(String, String)> {
+    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+    let variable = |name: String| {
+        let value = variables::value(&name).unwrap_or_default();
+        (name, value)
+    };
+    names.filter(|name| name.starts_with(prefix)).map(variable).collect()
 }
