@@ -213,7 +213,7 @@ test-dist: setup ## build the release files from the unoptimized binary, and ins
 
 bench: $(if $(BINARY),,$(SHIPPED)) ## measure chat traffic beside ejabberd, and all other figures of BENCHMARKS.md
 	@exec node/scripts/bench.py "$(or $(BINARY),$(OPTIMISED))" $(if $(BASELINE),--baseline "$(BASELINE)") \
-	  $(if $(PARTS),--parts $(PARTS)) $(if $(UPDATE),--update)
+	  $(if $(PARTS),--parts $(PARTS)) $(if $(SET),--set $(SET)) $(if $(UPDATE),--update)
 
 bench-pressure: $(if $(BINARY)$(MESSENGER_BIN),,build) ## measure a cut-off node, overload, a reconnect storm and background work against their targets
 	@exec node/scripts/bench.py "$(or $(BINARY),$(MESSENGER_BIN),$(MESSENGER))" --results .bench/pressure.json $(if $(SET),--set $(SET)) \

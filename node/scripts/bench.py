@@ -606,7 +606,7 @@ PARTS: dict[str, tuple[Callable[[Run], None], int]] = {
     "endurance": (endurance, 2700),
     "backup": (backup, 900),
     "cost": (cost, 300),
-    **{name: (functools.partial(under_pressure, name), 480) for name in pressure.PARTS},
+    **{name: (functools.partial(under_pressure, name), 7200 if name == "standby" else 480) for name in pressure.PARTS},
     "channel": (channel, 300),
     "joins": (joins, 600),
     "inbox": (inbox, 180),
@@ -641,7 +641,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--resume", action="store_true", help="keep the raw results of parts that are not run again")
     parser.add_argument("--update", action="store_true", help="write the tables into the documents")
     parser.add_argument("--quick", action="store_true", help="use tiny sizes, to test this script")
-    parser.add_argument("--set", nargs="+", type=pressure.setting, default=[], metavar="NAME=NUMBER", help="sizes of the parts under pressure")
+    parser.add_argument("--set", nargs="+", type=pressure.setting, default=[], metavar="NAME=NUMBER", help="sizes of some parts")
     return parser.parse_args()
 
 

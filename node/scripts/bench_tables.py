@@ -359,6 +359,30 @@ def split(results: Any) -> str:
     )
 
 
+def standby(results: Any) -> str:
+    of = results["standby"]
+    lags, share = sorted(of["lags"]), of["copy_s"] / of["restore_s"]
+    median, worst = (lags[math.ceil(part * len(lags)) - 1] for part in (0.5, 0.99))
+    rows: list[tuple[str, str, object]] = [
+        (f"Copying the backup location, {size(of['bytes'])}", "", f"{of['copy_s']:,.1f} s"),
+        ("Full restore", "", f"{of['restore_s']:,.1f} s, {size(of['bytes'] / of['restore_s'])}/s"),
+        ("Its rate, against copying", "0.50", verdict(f"{share:.2f}", share >= 0.5)),
+    ]
+    if "baseline_s" in of:
+        rows.append(("The same with the baseline", "", f"{of['copy_s'] / of['baseline_s']:.2f}, in {of['baseline_s']:,.1f} s"))
+    rows += [
+        ("Standby's lag, p50", "", f"{median:.1f} s"),
+        ("Standby's lag, p99", "15 s", verdict(f"{worst:.1f} s", worst <= 15)),
+        ("`cluster demote`", "", f"{of['demote_s']:.1f} s"),
+        ("From `cluster promote` to the first accepted send", "10 s", verdict(f"{of['promote_s']:.1f} s", of["promote_s"] <= 10)),
+        ("Messages lost in the switchover", "0", verdict(f"{of['lost']:,} of {of['accepted']:,}", of["lost"] == 0)),
+        ("`restore-threads` for one thread", "", f"{of['thread_s']:.1f} s"),
+    ]
+    load = f"The primary held {of['messages']:,} messages and received {of['settings']['rate']:,} a second. {problems([of['load']])}"
+    failure = f"\nThe baseline could not restore the backup: {of['baseline_error']}" if "baseline_error" in of else ""
+    return f"{against_targets({'Result': rows})}\n\n{load}{failure}"
+
+
 def cold(results: Any) -> str:
     of = results["cold"]
     offloaded, before, after = of["offloaded"], of["copied_before"], of["copied_after"]
@@ -484,7 +508,7 @@ def render(results: Any) -> dict[str, str]:
     tables = {}
     chat = (ratio, endurance, backup, closed_loop, open_loop, light_load, counts, scale_ratio, cut_off, overload, storm, background)
     capacity = (day, large_day, waking_by_cluster, waking_by_threads, scale, sockets, threaded_sockets, stored, planner, sizing)
-    for make in (*chat, *capacity, tenants, overload_by_a_tenant, channel, joins, inbox, streams, split, cold, logs, features, search):
+    for make in (*chat, *capacity, tenants, overload_by_a_tenant, channel, joins, inbox, streams, split, standby, cold, logs, features, search):
         name = make.__name__.replace("_", " ")
         try:
             if text := make(results):

@@ -1,4 +1,4 @@
-"""The parts of bench.py that measure a cluster under pressure, or with many tenants.
+"""The parts of bench.py that measure a cluster under pressure, with many tenants, or after the loss of its site.
 
 This package starts the clusters and injects the faults. The clients are in sdk/typescript/scripts/pressure.
 """
@@ -18,7 +18,7 @@ from typing import Any
 import bench_cold
 from bench_servers import BenchError, Cluster, cluster, processor_seconds, running
 
-from . import partition, throttle
+from . import partition, standby, throttle
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 HISTORY_DAYS = 3
@@ -38,6 +38,7 @@ class Trial:
     directory: pathlib.Path
     port: int
     settings: dict[str, Any]
+    baseline: str | None
 
     def cluster(self, environment: dict[str, str] | None = None) -> contextlib.AbstractContextManager[Cluster]:
         """The number of shards is the default, but naming it prevents splits during the measurement."""
@@ -113,6 +114,10 @@ def offloading(trial: Trial) -> Any:
         return trial.clients("offloading", started)
 
 
+def lost_site(trial: Trial) -> Any:
+    return standby.measure(trial.binary, trial.baseline, trial.directory, trial.port, trial.settings)
+
+
 OVERLOAD = {"nodes": 1, "share": 0.25, "busy": 10, "quiet": 30, "times": 2.0, "seconds": 15, "transport": "rest"}
 BACKGROUND = {"nodes": 3, "users": 128, "load": 0.5, "seconds": 12, "percent": 10}
 PARTS: dict[str, tuple[Callable[[Trial], Any], dict[str, Any]]] = {
@@ -125,8 +130,9 @@ PARTS: dict[str, tuple[Callable[[Trial], Any], dict[str, Any]]] = {
     "storm": (storm, {"nodes": 3, "devices": 400, "users": 20, "threads": 100, "seconds": 5}),
     "webhooks": (webhooks, BACKGROUND | {"seconds": 6, "rounds": 4}),
     "offloading": (offloading, BACKGROUND | {"threads": 24, "messages": 512}),
+    "standby": (lost_site, {"messages": 5_000_000, "rate": 1000, "seconds": 300}),
 }
-QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2, "rounds": 1, "tenants": 4}
+QUICK = {"busy": 3, "quiet": 3, "users": 3, "devices": 6, "threads": 3, "messages": 128, "seconds": 2, "rounds": 1, "tenants": 4, "rate": 10}
 
 
 def setting(text: str) -> tuple[str, float]:
@@ -144,7 +150,7 @@ def measure(name: str, options: argparse.Namespace, directory: pathlib.Path) -> 
     scenario, defaults = PARTS[name]
     changes = (QUICK if options.quick else {}) | dict(options.set)
     settings = {key: changes.get(key, value) for key, value in defaults.items()}
-    if not (ROOT / "sdk/typescript/node_modules/ws").exists():
+    if scenario is not lost_site and not (ROOT / "sdk/typescript/node_modules/ws").exists():
         subprocess.run([ROOT / ".ci/npm", "sdk/typescript"], check=True)
     with tempfile.TemporaryDirectory(dir=directory) as own:
-        return scenario(Trial(options.binary, pathlib.Path(own), options.port, settings)) | {"settings": settings}
+        return scenario(Trial(options.binary, pathlib.Path(own), options.port, settings, options.baseline)) | {"settings": settings}
