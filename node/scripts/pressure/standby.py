@@ -90,8 +90,8 @@ class Site:
             cursor = f"&cursor={page['next_cursor']}"
 
     def lag(self) -> float:
-        lag = (json.loads(self.run("cluster", "status", "--output", "json")).get("standby") or {}).get("lag_seconds")
-        return math.inf if lag is None else float(lag)
+        standby = json.loads(self.run("cluster", "status", "--output", "json"))["standby"]
+        return float(standby["lag_ms"]) / 1000 if standby["state"] == "following" else math.inf
 
 
 @dataclasses.dataclass
@@ -198,7 +198,7 @@ class Scenario:
 
     def follow(self, started: Cluster, standby: Site) -> dict[str, Any]:
         standby.run("restore", self.bucket.place, "--standby")
-        wait("catching up", lambda: standby.lag() <= 60, 1800)
+        wait("catching up", lambda: standby.lag() <= 15, 1800)
         lags = []
         with running([self.primary.binary, *self.load(started, self.settings["seconds"])], stdout=subprocess.PIPE) as load:
             while load.poll() is None:
