@@ -198,10 +198,13 @@ class Scenario:
 
     def follow(self, started: Cluster, standby: Site) -> dict[str, Any]:
         standby.run("restore", self.bucket.place, "--standby")
-        wait("catching up", lambda: standby.lag() <= 15, 1800)
-        lags = []
-        with running([self.primary.binary, *self.load(started, self.settings["seconds"])], stdout=subprocess.PIPE) as load:
-            while load.poll() is None:
+        wait("catching up", lambda: standby.lag() <= 120, 1800)
+        # An idle primary reports its progress only once a minute, so the lag is high when the load starts.
+        lags: list[float] = []
+        warmup = min(30, self.settings["seconds"])
+        with running([self.primary.binary, *self.load(started, warmup + self.settings["seconds"])], stdout=subprocess.PIPE) as load:
+            time.sleep(warmup)
+            while not lags or load.poll() is None:
                 time.sleep(1)
                 lags.append(standby.lag())
             return {"lags": lags, "load": json.loads(load.communicate()[0])}
