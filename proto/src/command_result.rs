@@ -57,6 +57,7 @@ define_replies! {
     3 => Done(Done),
     4 => Pins(PinsReply),
     2680 [Tenants] => TenantUserReleased(crate::tenant_usage::TenantUserReleased),
+    2800 [ThreadRestore] => RestoredMessages(crate::thread_restore::RestoredMessages),
     660 => Reminder(crate::later::Reminder),
     661 => Scheduled(crate::later::ScheduledMessage),
     662 => Claimed(crate::later::ClaimedMessage),

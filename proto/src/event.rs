@@ -158,6 +158,7 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// A message that had failed was sent again to these. It is stored as this; they are told the message.
+    /// A message that is restored from a backup has this event without any recipient.
     pub struct Resent { 1 => of: Subject, 2 => to: Vec<UserId> }
 }
 

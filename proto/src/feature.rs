@@ -76,6 +76,7 @@ features! {
         ReplyRuns: "Unread counts skip long runs of replies that mention no one.",
         Tenants: "A token or a key can name a tenant, whose users, threads and files are isolated. A key with the `backend` scope manages them, and a user's role can restrict the user.",
         ThreadDeletion: "A thread can be deleted, and is erased a day later unless it is restored or under a legal hold.",
+        ThreadRestore: "An operator can restore chosen threads from a backup into the running cluster.",
         SharedHistory: "A new member of a server-readable group can be given its earlier messages.",
         RefreshRetry: "A refresh token stays valid until a token that was issued for it is used, so a lost response does not sign the device out.",
         ArchivedTyping: "Typing indicators are not delivered in an archived channel.",

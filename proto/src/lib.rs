@@ -75,11 +75,11 @@ pub use organization::{group_sync, user_groups};
 pub use search::message_search;
 pub use tenants::{backend, tenant_settings, tenant_usage, user_roles};
 use threads::encryption;
-pub use threads::thread_deletion;
 pub use threads::{
     dormancy, inbox, member_snapshot, membership_log, thread_id, thread_invite, thread_limits, thread_policy,
     thread_update,
 };
+pub use threads::{thread_deletion, thread_restore};
 pub use users::{changed, export, leaving, mutual_contacts, privacy, profile, service_accounts, sidebar};
 
 #[cfg(test)]

@@ -118,6 +118,7 @@ fn form(event: &ThreadEvent, large: u32, sealed: bool) -> SharedEvent {
         ThreadEventBody::Poll(changed) => (EventKind::Change { hidden_from }, events::poll(head, changed)),
         ThreadEventBody::Previews(changed) => (EventKind::Change { hidden_from }, events::previews(head, changed)),
         ThreadEventBody::Metadata(changed) => (EventKind::Change { hidden_from }, events::metadata(head, changed)),
+        ThreadEventBody::Resent(resent) if resent.to.is_empty() => (EventKind::Shown { to: Vec::new() }, Bytes::new()),
         ThreadEventBody::Resent(_) => {
             // Whoever reads storage makes the message of it for whom it concerns, and leaves it out for all others.
             tracing::error!(%thread, "read an event that must not be delivered to clients");

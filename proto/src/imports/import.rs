@@ -130,7 +130,12 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// The event of [`AnnounceImport`].
-    pub struct HistoryImported { 1 => by: UserId, 2 => span: ImportedSpan }
+    pub struct HistoryImported {
+        1 => by: UserId,
+        2 => span: ImportedSpan,
+        /// The messages are not new, but were deleted and have returned from a backup.
+        2800 [ThreadRestore] => is_restored: bool,
+    }
 }
 
 crate::wire_struct! {

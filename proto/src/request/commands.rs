@@ -15,6 +15,13 @@ macro_rules! command_table {
             2600 => DeleteThread($crate::thread_deletion::DeleteThread) -> Done, ThreadDeletion, thread;
             2601 => RestoreThread($crate::thread_deletion::RestoreThread) -> Done, ThreadDeletion, thread;
             2602 => ContinueThreadDeletion($crate::thread_deletion::ContinueThreadDeletion) -> $crate::retention::RetentionProgress, ThreadDeletion, thread;
+            2800 => RestoreMessages($crate::thread_restore::RestoreMessages) -> $crate::thread_restore::RestoredMessages, ThreadRestore, thread, |op| op.batch.weight();
+            2801 => RestoreAsset($crate::thread_restore::RestoreAsset) -> Option<KeptAsset>, ThreadRestore, asset, |op| BASE + op.row.parts.len() * ITEM;
+            2802 => RebuildThread($crate::thread_restore::RebuildThread) -> Done, ThreadRestore, thread, |op| op.saved.weight();
+            2803 => SelectReturningMembers($crate::thread_restore::SelectReturningMembers) -> Done, ThreadRestore, thread, |op| {
+                (op.members.len() + op.admins.len() + op.excluded.len()) * ITEM
+            };
+            2804 => FinishThreadRestore($crate::thread_restore::FinishThreadRestore) -> Done, ThreadRestore, thread;
             2603 => ManageUser($crate::backend::ManageUser) -> ProfileReply, Tenants, user, |op| op.change.as_deref().map_or(0, of_profile_change);
             4 => SendMessage(SendMessage) -> MessageReply, Core, thread, of_sent;
             5 => MarkRead(MarkRead) -> Done, Core, thread;

@@ -13,6 +13,10 @@ macro_rules! query_table {
             2600 => ThreadDeletion($crate::thread_deletion::ThreadDeletionQuery) -> ThreadDeletion($crate::thread_deletion::ThreadDeletionState), ThreadDeletion, thread;
             2601 => DeletedThreads($crate::thread_deletion::DeletedThreadsQuery) -> DeletedThreads($crate::thread_deletion::DeletedThreads), ThreadDeletion, for_shard;
             2602 => UserHold($crate::thread_deletion::UserHoldQuery) -> UserHold($crate::thread_deletion::UserHoldState), ThreadDeletion, user;
+            2800 => RestorableMessages($crate::thread_restore::RestorableMessagesQuery) -> RestorableMessages($crate::thread_restore::RestoredMessages), ThreadRestore, thread, |query| query.batch.weight();
+            2801 => ThreadCondition($crate::thread_restore::ThreadConditionQuery) -> ThreadCondition($crate::thread_restore::ThreadConditionAnswer), ThreadRestore, thread;
+            2802 => RemovedMembers($crate::thread_restore::RemovedMembersQuery) -> RemovedMembers($crate::thread_restore::RemovedMembers), ThreadRestore, thread;
+            2803 => UserDeletion($crate::thread_restore::UserDeletionQuery) -> UserDeletion($crate::thread_restore::UserDeletionState), ThreadRestore, user;
             2603 => BackendThreads($crate::backend::BackendThreadsQuery) -> BackendThreads($crate::backend::BackendThreads), Tenants, for_shard, |query| query.among.as_ref().map_or(0, Vec::len) * ITEM;
             2 => Message(MessageQuery) -> Message(Message), Core, message;
             245 => Edits($crate::edit_history::EditsQuery) -> Edits($crate::edit_history::EditsAnswer), Core, message;

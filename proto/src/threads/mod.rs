@@ -13,4 +13,5 @@ pub mod thread_id;
 pub mod thread_invite;
 pub mod thread_limits;
 pub mod thread_policy;
+pub mod thread_restore;
 pub mod thread_update;

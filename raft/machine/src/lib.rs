@@ -28,7 +28,7 @@ mod tenants;
 mod threads;
 mod users;
 
-pub use cluster::{cold, history, meta, replay, split};
+pub use cluster::{cold, history, meta, replay, saved_threads, split};
 pub use engine::{caching, memo, rows, tables};
 pub use files::assets;
 pub use integrations::webhooks;

@@ -62,8 +62,9 @@ pub(super) fn updated(head: Head, updated: &Updated) -> Bytes {
 }
 
 /// It is an `updated` frame, so that clients that do not know imports can ignore it.
-pub(super) fn imported(head: Head, HistoryImported { by, span }: &HistoryImported) -> Bytes {
-    let imported = Some(ImportedView { after_id: span.after, last_id: span.last });
+pub(super) fn imported(head: Head, HistoryImported { by, span, is_restored }: &HistoryImported) -> Bytes {
+    let imported =
+        Some(ImportedView { after_id: span.after, last_id: span.last, restored: is_restored.then_some(true) });
     members(&ThreadFrame { imported, ..ThreadFrame::new(ThreadOp::Updated, head, by) })
 }
 

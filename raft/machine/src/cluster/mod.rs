@@ -10,6 +10,7 @@ pub mod meta;
 pub mod replay;
 pub(crate) mod restore;
 pub(crate) mod rows;
+pub mod saved_threads;
 mod scrub;
 pub mod split;
 #[cfg(test)]

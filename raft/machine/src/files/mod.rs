@@ -9,6 +9,7 @@ pub(crate) mod held_assets;
 pub(crate) mod named_assets;
 pub(crate) mod processed_assets;
 pub(crate) mod profile_pictures;
+mod restored_assets;
 pub(crate) mod rows;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -84,7 +84,7 @@ impl Rule for AnnounceImport {
         let mut head = step.head(thread)?;
         if let Some(span) = head.unannounced.take() {
             let (seq, rev) = head.next_event()?;
-            let body = ThreadEventBody::Imported(HistoryImported { by: self.by.clone(), span });
+            let body = ThreadEventBody::Imported(HistoryImported { by: self.by.clone(), span, is_restored: false });
             step.put(&HeadKey { thread }, &head);
             step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
             step.emit(thread, rev, Some(seq), at, body);

@@ -214,7 +214,7 @@ fn check_moderator(step: &Step<'_>, thread: ThreadId, actor: &UserId) -> Result<
     refuse(ErrorCode::Forbidden, "only the sender and group admins may delete a message")
 }
 
-/// A message that disappeared may be sent again; one that somebody deleted as well may not.
+/// A message that disappeared may be sent again; one that somebody deleted as well may not, nor be restored if its sender did.
 fn stay_deleted(
     step: &mut Step<'_>,
     key: MessageKey,
@@ -223,8 +223,9 @@ fn stay_deleted(
 ) -> Result<(), TableError> {
     let at = EventKey { thread: key.thread, seq: row.meta.changed };
     let mut event = rows::expect(&step.rows, &at)?;
+    let is_final = reason == DeletionReason::Sender && step.has(Feature::ThreadRestore);
     if let ThreadEventBody::Deleted(deleted) = &mut event.body
-        && deleted.reason == DeletionReason::Expired
+        && (deleted.reason == DeletionReason::Expired || is_final)
     {
         deleted.reason = reason;
         step.put(&at, &event);

@@ -23,6 +23,7 @@ pub(crate) mod replies;
 pub(crate) mod reply_counts;
 pub(crate) mod reply_runs;
 pub(crate) mod resend;
+mod restoration;
 pub(crate) mod rows;
 pub(crate) mod senders;
 pub(crate) mod system_messages;

@@ -46,14 +46,15 @@ pub(crate) fn standings(
 
 /// Whether an event that a device missed is told by a later one, up to the event at `end`. Somebody that a message was sent to
 /// again is told it once, as it is now, by the event of that; what happened to the message before is part of it. For all
-/// others the message only did not disappear.
+/// others the message only did not disappear. A deletion that a restore from a backup has undone is omitted as well.
 pub(crate) fn is_overtaken(
     tables: &dyn Tables,
+    head: &HeadRow,
     event: &ThreadEvent,
     user: &UserId,
     end: Seq,
 ) -> Result<bool, TableError> {
-    let Some(at) = event.seq else { return Ok(false) };
+    let Some(at) = event.seq.filter(|_| head.resent || head.has_restored) else { return Ok(false) };
     let of = match (&event.body, event.body.subject()) {
         (ThreadEventBody::Message(message), _) => message.seq,
         (ThreadEventBody::Edited(_) | ThreadEventBody::Deleted(_) | ThreadEventBody::Reacted(_), Some(of)) => of.seq,
@@ -63,10 +64,11 @@ pub(crate) fn is_overtaken(
     if again.is_some_and(|row| at < row.event && row.event <= end) {
         return Ok(true);
     }
-    if !matches!(&event.body, ThreadEventBody::Deleted(deleted) if deleted.reason == DeletionReason::Expired) {
+    if !matches!(&event.body, ThreadEventBody::Deleted(deleted) if deleted.reason == DeletionReason::Expired || head.has_restored)
+    {
         return Ok(false);
     }
-    // Nothing but being sent again changes a message that is gone.
+    // Nothing but being sent again or restored changes a message that is gone.
     let changed = cold::expect_meta(tables, MessageKey { thread: event.thread, seq: of })?.changed;
     Ok(at < changed && changed <= end)
 }

@@ -322,7 +322,7 @@ impl Lookup for OverdueThreadsQuery {
 }
 
 /// Schedules the erasure that a hold has postponed.
-pub(super) fn resume(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<(), Stop> {
+pub(crate) fn resume(step: &mut Step<'_>, thread: ThreadId, command: CommandId) -> Result<(), Stop> {
     preserved::schedule_erasure(step, thread, command)?;
     // The thread's job added no successor during the hold.
     if own_max_age(step, thread)?.is_some() {

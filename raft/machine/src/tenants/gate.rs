@@ -26,6 +26,9 @@ pub(crate) fn replace_op(tables: &dyn Tables, op: &Op) -> Result<Option<Op>, Tab
         Op::DeleteThread(_)
         | Op::RestoreThread(_)
         | Op::ContinueThreadDeletion(_)
+        | Op::RebuildThread(_)
+        | Op::SelectReturningMembers(_)
+        | Op::RestoreMessages(_)
         | Op::SetLegalHold(_)
         | Op::EraseMember(_) => true,
         _ => false,
@@ -46,7 +49,7 @@ fn hide(op: &Op) -> Op {
 
 /// The query to answer instead of `query`, if its thread is hidden from it.
 pub(crate) fn replace_query(tables: &dyn Tables, query: &Query) -> Result<Option<Query>, TableError> {
-    // A legal hold keeps a deleted thread for these.
+    // A legal hold keeps a deleted thread for the exports, and an operator restores it with the last two.
     let reaches_deleted = matches!(
         query,
         Query::ExportedThread(_)
@@ -54,6 +57,8 @@ pub(crate) fn replace_query(tables: &dyn Tables, query: &Query) -> Result<Option
             | Query::ExportedVotes(_)
             | Query::PreservedVersions(_)
             | Query::PreservedFile(_)
+            | Query::RestorableMessages(_)
+            | Query::RemovedMembers(_)
     );
     Ok(is_hidden(tables, query.target(), query, reaches_deleted)?.then(|| query.clone().with_unknown_target()))
 }

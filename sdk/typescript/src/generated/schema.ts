@@ -7271,6 +7271,8 @@ export interface components {
             after_id: components["schemas"]["MessageId"] | null;
             /** @description The last of them. */
             last_id: components["schemas"]["MessageId"];
+            /** @description Present and true if deleted messages in this range were restored from a backup. Discard the range's stored deletions. */
+            restored?: boolean;
         };
         /** @description Assigns a user of the export to a user of the cluster. */
         ImportedUser: {

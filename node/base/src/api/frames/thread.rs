@@ -98,6 +98,10 @@ pub struct ImportedView {
     pub after_id: Option<MessageId>,
     /// The last of them.
     pub last_id: MessageId,
+    /// Present and true if deleted messages in this range were restored from a backup. Discard the range's stored deletions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool")]
+    pub restored: Option<bool>,
 }
 
 impl<'a> ThreadFrame<'a> {

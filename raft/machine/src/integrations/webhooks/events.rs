@@ -288,7 +288,11 @@ pub(super) fn translate(source: &ThreadEvent, op: &Op) -> Option<WebhookEvent> {
         }
         // `thread.deleted` and `thread.restored` stand for these.
         Body::ParticipantRemoved(removed) if removed.is_deletion => return None,
-        Body::ParticipantAdded(_) if matches!(op, Op::RestoreThread(_) | Op::ContinueThreadDeletion(_)) => return None,
+        Body::ParticipantAdded(_)
+            if matches!(op, Op::RestoreThread(_) | Op::FinishThreadRestore(_) | Op::ContinueThreadDeletion(_)) =>
+        {
+            return None;
+        }
         Body::ParticipantAdded(added) => WebhookEvent {
             user: Some(added.participant.user.clone()),
             ..about(EventType::MemberAdded, Some(&added.by))

@@ -151,6 +151,9 @@ impl Missed<'_> {
 
     /// Whether an event of the absence that followed `removal` changes a message that the user's devices may have stored.
     fn changes_stored_message(&self, body: &ThreadEventBody, removal: Seq) -> Result<bool, TableError> {
+        if matches!(body, ThreadEventBody::Imported(imported) if imported.is_restored) {
+            return Ok(true);
+        }
         let Some(of) = body.subject().filter(|of| of.seq < removal && self.member.sees(of.seq)) else {
             return Ok(false);
         };

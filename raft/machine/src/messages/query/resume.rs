@@ -311,7 +311,7 @@ impl<'a> Missed<'a> {
 
     /// Whether an event concerns the user.
     fn in_sight(&self, event: &ThreadEvent) -> Result<bool, TableError> {
-        if self.head.resent && resend::is_overtaken(self.tables, event, &self.query.user, self.end.seq)? {
+        if resend::is_overtaken(self.tables, &self.head, event, &self.query.user, self.end.seq)? {
             return Ok(false);
         }
         match event.body.subject() {

@@ -21,6 +21,7 @@ pub(crate) mod readable;
 pub(crate) mod receipts;
 pub(crate) mod replies;
 pub(crate) mod resend;
+mod restoration;
 pub(crate) mod resume;
 pub(crate) mod row_counts;
 pub(crate) mod sending;

@@ -12,6 +12,7 @@ use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
+use crate::organization::rows::group_join::{GroupJoinKey, GroupJoinRow};
 use crate::threads::membership;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::deleted_member::{DeletedMemberKey, DeletedMemberRow};
@@ -69,8 +70,14 @@ pub(super) fn restore(step: &mut Step<'_>, thread: ThreadId, by: Option<&UserId>
         }
         head.members = head.members.saturating_add(1);
         let count = member_count::of_change(step, thread, &head, *role == Role::Admin)?;
+        let previous = row.spans.last().map(|stay| stay.joined_seq);
         let row = MemberRow { role: *role, look_up_to: access::ALL_TOKENS, ..row };
         let seq = membership::begin_stay(step, (thread, &mut head), by.unwrap_or(user), (user, row), count)?;
+        // A user group ends only a stay that it began, so the new stay must count as one.
+        let by_group = GroupJoinKey { thread, user: user.clone() };
+        if head.channel && step.get(&by_group)?.is_some_and(|join| Some(join.joined) == previous) {
+            step.put(&by_group, &GroupJoinRow { joined: seq });
+        }
         joined.push((user.clone(), seq));
     }
     if !joined.is_empty() {

@@ -6,11 +6,12 @@
 //!
 //! Owns: who may delete and restore a thread, the order of those steps, and the reuse of an erased thread's id.
 //! Must not know: who is a server admin. The command states it.
-//! Invariants: a restore is possible exactly until the first batch of the erasure. A deleted thread that is not erased always has a
+//! Invariants: a user's restore is possible exactly until the first batch of the erasure. A deleted thread that is not erased always has a
 //! pending job. The head is never deleted, so the numbers of events do not repeat when the id is used again.
 
 mod erasure;
 mod members;
+pub(crate) mod rebuild;
 
 pub use erasure::places_of_thread;
 
@@ -114,7 +115,8 @@ impl Rule for DeleteThread {
                 let row = rows::expect(&step.rows, &ThreadKey { thread })?;
                 authorize(step, self, &row)?;
                 let (by, at) = (self.actor.clone(), step.now);
-                set_deletion(step, thread, Some(Deletion { by, at, erase_at, blanked_to: None, is_erased: false }))?;
+                let deletion = Deletion { by, at, erase_at, blanked_to: None, is_erased: false, is_rebuilding: false };
+                set_deletion(step, thread, Some(deletion))?;
                 step.put(&DeletedThreadKey { thread }, &Nothing {});
                 directory::remove_default(step, thread, &row);
                 let sequence = next_rev(step, thread)?;
@@ -135,7 +137,7 @@ impl Rule for RestoreThread {
             None if self.as_server_admin => {}
             None => drop(membership::manager(step, thread, &self.actor)?),
             Some(deletion) if !may_restore(&deletion, &self.actor, self.as_server_admin) => return missing(),
-            Some(deletion) if deletion.blanked_to.is_some() => {
+            Some(deletion) if deletion.blanked_to.is_some() || deletion.is_rebuilding => {
                 return refuse(ErrorCode::Conflict, "the thread cannot be restored, because its erasure has started");
             }
             Some(_) => {

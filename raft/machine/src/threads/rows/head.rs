@@ -85,6 +85,8 @@ messenger_proto::wire_struct! {
         56 [Tenants] => tenant: Option<TenantId>,
         /// Set while the thread is [deleted](crate::threads::deletion).
         57 [ThreadDeletion] => deletion: Option<Arc<Deletion>>,
+        /// Some message has returned from a backup.
+        58 [ThreadRestore] => has_restored: bool,
     }
 }
 
@@ -97,6 +99,8 @@ messenger_proto::wire_struct! {
         /// Set once erasure has started. The events up to this one contain no title.
         4 => blanked_to: Option<Seq>,
         5 => is_erased: bool,
+        /// The thread was erased, and an operator is [rebuilding](crate::threads::deletion::rebuild) it.
+        6 => is_rebuilding: bool,
     }
 }
 
@@ -196,6 +200,7 @@ mod tests {
             row_round_trips(&HeadRow {
                 tenant: resent.then(|| "clinic".parse().unwrap()),
                 deletion: None,
+                has_restored: resent,
                 activity: None,
                 dormancy: resent.then(|| Arc::new(Dormancy { since: Millis(seq), rev: Rev(rev), ended_at: None, has_marks: is_hidden })),
                 first_watermark: inline.clone().filter(|_| resent),
