@@ -120,6 +120,30 @@ impl KeyStore {
         Err(encrypted_thread())
     }
 
+    /// Discards a readable thread's stored deletions between two ids, so that the next fetch stores the messages that the server has
+    /// restored.
+    pub(crate) fn discard_deletions(
+        &self,
+        thread: ThreadId,
+        (mut after, before): (MessageId, MessageId),
+    ) -> Result<(), StoreError> {
+        loop {
+            let records = self.history_between(thread, (after, before), true, 1_000)?;
+            let Some(last) = records.last() else { return Ok(()) };
+            after = last.id;
+            self.store.write(|tx| {
+                for record in &records {
+                    if record.is_gone() && is_readable(tx, thread)? {
+                        let key = message_key(thread, record.id);
+                        tx.delete(HISTORY, &key)?;
+                        tx.delete(EXTRAS, &key)?;
+                    }
+                }
+                Ok::<(), StoreError>(())
+            })?;
+        }
+    }
+
     /// Stores a readable message, or applies its newer state. Returns `None`, and stores nothing, if its thread is not pinned as
     /// readable or the user deleted the message for themselves.
     ///

@@ -211,6 +211,11 @@ impl Inner {
                 _ => {}
             }
         }
+        if let Some(range) = frame.rest.get("imported").filter(|range| range["restored"] == true) {
+            let id = |name: &str| range[name].as_str().and_then(|id| id.parse::<MessageId>().ok()).map_or(0, |id| id.0);
+            let (after, before) = (MessageId(id("after_id")), MessageId(id("last_id").saturating_add(1)));
+            self.key_store.discard_deletions(thread, (after, before))?;
+        }
         let change = frame.change();
         if let ThreadChange::Added(user) | ThreadChange::Removed(user) = change {
             if let Ok(user) = UserId::new(user) {

@@ -5,5 +5,6 @@
 export { reconcile } from "./history/reconcile.js";
 export { eraseDeleted } from "./messages/erasing.js";
 export { fetchImported } from "./messages/import-preview.js";
+export { takeRestore } from "./history/restored.js";
 export { loadFollowed } from "./threads/followed-list.js";
 export { checkUnlisted } from "./threads/unlisted.js";

@@ -85,7 +85,7 @@ export class Frames {
         if (frame.op === "updated") engine.core.outbox.wake();
         if (frame.imported) {
           await engine.lists.doubt(frame.thread_id);
-          await takeImport(engine, frame.thread_id, frame.imported.last_id);
+          await takeImport(engine, frame.thread_id, frame.imported);
         }
         return engine.push({ t: "event", thread: frame.thread_id, op: frame.op });
       }

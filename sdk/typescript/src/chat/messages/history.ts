@@ -7,6 +7,7 @@ import type { Message } from "../model.js";
 import { PAGE } from "../storage/database.js";
 import { behind, between, END, fetched } from "./holes.js";
 import { takeFetched } from "./fetched.js";
+import { discardDeletions, restores } from "../history/restored.js";
 
 const REST_PAGE = 100;
 /** This many messages fill a screen, so they are returned without waiting for the cluster. */
@@ -69,6 +70,7 @@ async function local(engine: Engine, id: string, high: string, downTo: string | 
 async function fill(engine: Engine, id: string, before: string): Promise<void> {
   const { resumeId } = engine.revisions;
   const { generation } = engine.lost;
+  const restored = restores.get(engine);
   let cursor: string | null = null;
   for (;;) {
     const query: { page_size: number; before?: string; cursor?: string } = {
@@ -81,6 +83,7 @@ async function fill(engine: Engine, id: string, before: string): Promise<void> {
     // A page may be empty and still have a next one.
     if (lowest === null && cursor !== null) continue;
     await takeFetched(engine, id, page.messages);
+    if (restored !== restores.get(engine)) return discardDeletions(engine, id, "", before);
     // The page may predate the changes that the new resume id stands for, so the hole remains.
     if ((resumeId && resumeId !== engine.revisions.resumeId) || generation !== engine.lost.generation) return;
     const thread = engine.thread(id);

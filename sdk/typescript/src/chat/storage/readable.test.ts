@@ -238,6 +238,20 @@ test("imported history is fetched when it is displayed, and does not count as un
   expect((await historyOf(engine, "open", null)).messages.length).toBe(101);
 });
 
+test("messages that were restored from a backup replace their stored deletions", async () => {
+  const { engine, get, take } = await start();
+  const messages = [wireMessage("open", 3, "three"), wireMessage("open", 2, "two"), wireMessage("open", 1, "one")];
+  for (const message of messages.toReversed()) await take({ t: "msg", ...message });
+  engine.set({ ...engine.thread("open"), holes: [] });
+  for (const number of [2, 3]) await take({ t: "del", id: idOf(number), thread_id: "open", seq: number + 2, at: time(1), reason: "moderator" });
+  const texts = async (): Promise<string[]> => (await historyOf(engine, "open", null)).messages.map(({ text }) => text);
+  expect(await texts()).toEqual(["one", "", ""]);
+  const answers: Record<string, unknown> = { "/v1/messages/{message_id}": messages[0], "/v1/threads/{thread_id}/pins": { pins: [] }, "/v1/threads/{thread_id}/messages": { messages, next_cursor: null } };
+  get.mockImplementation((path) => Promise.resolve(answers[path] ?? { users: [] }));
+  await take({ t: "thread", op: "updated", thread_id: "open", seq: 8, at: time(2), by: "me", imported: { after_id: idOf(1), last_id: idOf(3), restored: true } });
+  expect([await texts(), engine.thread("open").last?.text]).toEqual([["one", "two", "three"], "three"]);
+});
+
 test("a search in an encrypted thread sends no request, and the server's results for it are dropped", async () => {
   const { calls, get, keep, stores } = await start();
   keep.search.mockResolvedValue([kept("secret", "my lunch plan")]);
