@@ -59,6 +59,8 @@ impl Export {
             let zip = Zip::open(archive, &limits)?;
             builder.file_allowance = zip.allowance;
             (read_zip(&zip, &mut builder)?, Some(zip))
+        } else if start.starts_with(br#"{"export":"#) {
+            return Err(own_export());
         } else if first == Some(b'[') || stream::is_stream(&start) {
             let open = |_: usize| {
                 let mut file = archive.try_clone()?;
@@ -131,9 +133,21 @@ impl Export {
     }
 }
 
+/// The error for a user's or a thread's export, and for a compliance export.
+fn own_export() -> Error {
+    Error::Invalid(
+        "This is an export of Messenger, which cannot be imported. To bring back deleted messages or threads, use \
+         `messenger restore-threads` with a backup."
+            .into(),
+    )
+}
+
 /// Finds the export, which may be inside wrapping folders. The file that is closest to the top decides the format, because an
 /// attachment can have any name.
 fn read_zip(zip: &Zip, builder: &mut Builder<'_>) -> Result<Format, Error> {
+    if zip.find("manifest.json").is_some() && zip.find("messages/0001.jsonl").is_some() {
+        return Err(own_export());
+    }
     let files = stream::files_in(zip);
     if !files.is_empty() {
         let names: Vec<&str> = files.iter().map(|index| zip.entries[*index].name.as_str()).collect();

@@ -64,6 +64,8 @@ fn other_files_are_rejected_with_the_cause() {
         (b"hello".to_vec(), "neither a zip archive nor"),
         (Vec::new(), "neither a zip archive nor"),
         (whole[..whole.len() / 2].to_vec(), "damaged or incomplete"),
+        (br#"{"export":{"format":1}}"#.to_vec(), "messenger restore-threads"),
+        (zip(&[("manifest.json", "{}"), ("messages/0001.jsonl", "{}")]), "messenger restore-threads"),
         (zip(&[("export.zip", &whole)]), "contains another archive"),
         (zip(&[("a/channels.json", "[]"), ("b/channels.json", "[]")]), "two exports"),
     ] {
