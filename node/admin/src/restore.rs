@@ -7,6 +7,7 @@
 
 mod confirm;
 pub(super) mod histories;
+mod threads;
 
 use super::AdminContext;
 use super::answer::{Asked, Problem, json};
@@ -52,6 +53,12 @@ pub(super) const ROUTES: &[Route] = &[
     Route {
         path: "/admin/restore/note",
         methods: || post(note).layer(DefaultBodyLimit::max(NOTE_MAX)),
+        role: Role::Full,
+        recorded: true,
+    },
+    Route {
+        path: "/admin/restore/threads/{thread_id}",
+        methods: || post(threads::step).layer(DefaultBodyLimit::max(ROWS_MAX)),
         role: Role::Full,
         recorded: true,
     },

@@ -30,6 +30,7 @@ mod prune;
 mod read;
 pub mod recovery;
 mod reuse;
+pub mod saved_threads;
 pub mod scrub;
 mod selection;
 mod space;

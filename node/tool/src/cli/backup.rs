@@ -14,6 +14,7 @@ pub mod recover;
 pub mod restore;
 mod source;
 mod storage;
+pub mod threads;
 mod totp_keys;
 mod verify;
 

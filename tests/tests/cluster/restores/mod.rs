@@ -1,0 +1,3 @@
+//! Tests of the ways to restore from a backup.
+
+mod threads;
