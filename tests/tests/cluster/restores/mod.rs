@@ -1,3 +1,4 @@
-//! Tests of the ways to restore.
+//! Tests of the ways to restore from a backup.
 
 mod asof;
+mod threads;
