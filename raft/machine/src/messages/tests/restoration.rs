@@ -213,14 +213,14 @@ fn an_erased_channel_returns_private_with_its_bans_and_only_the_members_at_its_d
 #[test]
 fn a_file_returns_unless_its_owner_was_erased_and_keeps_its_later_readers() {
     let mut shard = Shard { version: Feature::ThreadRestore.version(), ..Shard::with_group(&["ann", "bob"]) };
-    let (shared, lost) = (upload(&mut shard, 10), upload(&mut shard, 10));
-    let first = message(shard.run(send_with("bob", 1, vec![shared])));
+    let (kept, lost) = (upload(&mut shard, 10), upload(&mut shard, 10));
+    let first = message(shard.run(send_with("bob", 1, vec![kept])));
     let backup = shard.clone();
     shard.run(add("ann", &["cid"])).unwrap();
-    shard.run(send_with("ann", 1, vec![shared])).unwrap();
+    shard.run(send_with("ann", 1, vec![kept])).unwrap();
     shard.run(delete("ann", first.id)).unwrap();
     assert_eq!(restore(&mut shard, batch_of(&backup)).restored, [first.seq]);
-    assert!(is_named(&shard, shared, Some("cid")));
+    assert!(is_named(&shard, kept, Some("cid")));
 
     let row = saved_threads::file(&backup.tables, lost).unwrap().remove(0).asset;
     let restore_file = || Op::from(RestoreAsset { asset: lost, row: row.clone() });

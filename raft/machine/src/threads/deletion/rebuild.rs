@@ -155,7 +155,7 @@ fn restore_settings(
     let ThreadRow { title, description, external_id, vacant_after, channel, .. } = row;
     let visibility = ChannelVisibility::Private;
     let channel = channel.map(|channel| ChannelSettings { visibility, is_default: false, ..channel });
-    let row = ThreadRow { title, description, external_id, vacant_after, channel, ..erased };
+    let row = ThreadRow { title, description, channel, vacant_after, external_id, ..erased };
     step.put(&ThreadKey { thread }, &row);
     let mut head = step.head(thread)?;
     crate::tenants::adopt_thread(step, (thread, &mut head), &row.created_by);
