@@ -70,6 +70,7 @@ define_replies! {
     70 => Report(ReportReply),
     2470 [AuditSearch] => Deleted(crate::moderation::DeletedMessage),
     95 => Loaded(Loaded),
+    2850 [Standby] => Followed(crate::standby::FollowedShard),
     1884 => OpenedSegment(crate::cold::OpenedSegment),
     110 => Profile(ProfileReply),
     100 => NameHolder(NameHolder),

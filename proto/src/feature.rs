@@ -53,6 +53,7 @@ features! {
     }
     12 => {
         Timelines: "A restore, a recovery or a detected rollback starts a timeline, which waits for an operator's confirmation. A device from another history receives a `reload` frame.",
+        Standby: "A cluster can follow the continuous backup of another as a standby, and can be demoted for a switchover that loses nothing.",
         BackupInventory: "The cluster records which backups should exist, and alerts if one is missing. A file or segment that fails to be read is reported at once.",
         ScrubBudget: "The scrubber checks often that objects exist, and reads their contents within a monthly budget.",
         ProvenIdentities: "Admins decide link requests, users can link a SAML identity, a dismissed identity stays known, and a directory's change of an address is recorded for review.",

@@ -48,7 +48,7 @@ pub use accounts::{account_kind, account_upgrade, credentials, name_upgrade, sec
 pub use channels::{channel, channel_names, channel_reads, channel_wake};
 #[cfg(feature = "rpc")]
 pub use cluster::rpc;
-pub use cluster::{cold, meta, node_settings, node_stats, redundancy, restore, scrub, slot, split, timeline};
+pub use cluster::{cold, meta, node_settings, node_stats, redundancy, restore, scrub, slot, split, standby, timeline};
 pub use devices::{device_list, envelope, keys, private_data, user_state};
 pub use files::{asset, asset_repair, file_name};
 pub use imports::{claims, import};

@@ -111,7 +111,7 @@ crate::wire_struct! {
         /// Drawn when the cluster was made, so that one that is made anew under the same id is another one; clusters of the first
         /// release have none.
         97 => incarnation: Option<IncarnationId>,
-        /// What the cluster signs with for people who have accounts here, the newest last. Backups omit it.
+        /// What the cluster signs with for people who have accounts here, the newest last. A restore replaces it.
         98 => signing_secrets: Vec<SigningSecret>,
         /// The completed splits, oldest first. They created the last shards.
         99 => splits: Vec<Split>,
@@ -225,6 +225,11 @@ crate::wire_enum! {
         1900 => ConfirmRestore(crate::restore::ConfirmRestore),
         /// Starts an unconfirmed timeline after a rollback.
         2300 [Timelines] => BeginTimeline(BeginTimeline),
+        2850 [Standby] => ReportStandby(crate::standby::StandbyProgress),
+        2851 [Standby] => FollowSplit(BeginSplit),
+        2852 [Standby] => BeginPromotion(crate::standby::BeginPromotion),
+        2853 [Standby] => EndPromotion(crate::standby::EndPromotion),
+        2854 [Standby] => SetDemoted(crate::standby::SetDemoted),
         /// Replaces the note of a restore that has not begun.
         1901 => NoteRestore(crate::restore::NoteRestore),
         /// A new secret to sign with; the one before the last is worth nothing any more.
@@ -303,6 +308,8 @@ crate::wire_struct! {
         5 => splits: Vec<Split>,
         /// The timeline that the restore starts.
         6 [Timelines] => timeline: Option<BeginTimeline>,
+        /// Makes the cluster a standby, which starts no timeline until it is promoted.
+        2850 [Standby] => standby: Option<Box<crate::standby::StandbyState>>,
     }
 }
 

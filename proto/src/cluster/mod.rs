@@ -15,4 +15,5 @@ pub mod scrub;
 mod size;
 pub mod slot;
 pub mod split;
+pub mod standby;
 pub mod timeline;

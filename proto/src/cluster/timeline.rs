@@ -33,6 +33,8 @@ crate::wire_code! {
         4 => Rollback = "rollback",
         /// An operator chose between two histories.
         5 => Contradiction = "contradiction",
+        /// An operator promoted a standby.
+        6 => Promotion = "promotion",
     }
 }
 
@@ -58,6 +60,10 @@ crate::wire_struct! {
         1 => timelines: Vec<Timeline>,
         /// When the current run began.
         2 => run: Millis,
+        /// See [`crate::standby`].
+        2850 => standby: Option<crate::standby::StandbyState>,
+        /// See [`ClusterState::is_demoted`].
+        2851 => is_demoted: bool,
     }
 }
 

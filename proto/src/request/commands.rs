@@ -106,6 +106,13 @@ macro_rules! command_table {
             1889 => AdvanceColdHeartbeat($crate::cold::AdvanceColdHeartbeat) -> Done, Core, webhooks;
             1910 => SaveScrubState($crate::scrub::SaveScrubState) -> Done, Core, webhooks, $crate::scrub::SaveScrubState::weight;
             2320 => SaveStorageInventory($crate::scrub::SaveStorageInventory) -> Done, BackupInventory, webhooks, $crate::scrub::SaveStorageInventory::weight;
+            2850 => BeginFollowing($crate::standby::BeginFollowing) -> Done, Standby, for_shard;
+            2851 => FollowLog($crate::standby::FollowLog) -> $crate::standby::FollowedShard, Standby, for_shard, |op| {
+                op.batches.iter().map(|batch| batch.len() + ITEM).sum::<usize>() + op.settled.len() * ITEM
+            };
+            2852 => PromoteShard($crate::standby::PromoteShard) -> Done, Standby, for_shard;
+            2853 => SealShard($crate::standby::SealShard) -> Done, Standby, for_shard;
+            2854 => EscrowSecrets($crate::standby::EscrowSecrets) -> Done, Standby, webhooks, |op| op.escrow.ciphertext.len();
             1900 => ResumeDeletions($crate::restore::ResumeDeletions) -> Done, Core, for_shard;
             100 => ClaimName(ClaimName) -> NameHolder, Core, name;
             101 => ReleaseName(ReleaseName) -> Done, Core, name;

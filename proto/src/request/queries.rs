@@ -175,6 +175,7 @@ macro_rules! query_table {
             1888 => ThreadBlocks($crate::cold::ThreadBlocksQuery) -> ThreadBlocks($crate::cold::StoredBlocks), Core, thread;
             1911 => StoredFiles($crate::scrub::StoredFilesQuery) -> StoredFiles($crate::scrub::StoredFiles), Core, for_shard;
             1910 => ScrubState($crate::scrub::ScrubStateQuery) -> ScrubState(Box<$crate::scrub::ScrubState>), Core, webhooks;
+            2850 => EscrowedSecrets($crate::standby::EscrowedSecretsQuery) -> EscrowedSecrets($crate::standby::EscrowedSecrets), Standby, webhooks;
             2320 => StorageInventory($crate::scrub::StorageInventoryQuery) -> StorageInventory(Box<$crate::scrub::StorageInventory>), BackupInventory, webhooks;
             310 => Channels($crate::channel::ChannelsQuery) -> Channels($crate::channel::ChannelsAnswer), Core, for_shard, |query| query.words.len() * ITEM;
             311 => DefaultChannels($crate::channel::DefaultChannelsQuery) -> DefaultChannels($crate::channel::DefaultChannels), Core, for_shard;

@@ -36,6 +36,7 @@ pub use search::message_search;
 
 pub use cluster::confirmation::{is_outdated, runs_unconfirmed};
 pub use cluster::restore::{is_restored, still_restoring};
+pub use cluster::standby::followed_commands;
 pub use engine::apply::{Applied, Omitted, Outputs, apply, apply_for};
 pub use engine::jobs::{adds_timed_rows, first_jobs, job_at, job_counts};
 pub use engine::outbox::{adds_outbox_rows, marks_pending, outbox_pending, outbox_scan};

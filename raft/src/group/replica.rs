@@ -177,7 +177,9 @@ impl Replica {
         cross: Arc<dyn CrossShard>,
         mut stopped: watch::Receiver<()>,
     ) -> impl Future<Output = ()> + Send + use<> {
-        let leads = leadership(&self.0.raft);
+        let (is_leader, record) = (leadership(&self.0.raft), self.0.record.clone());
+        // A standby's outbox rows are delivered by its primary, whose log then removes them.
+        let leads = move || is_leader() && record.borrow().standby().is_none();
         let stopped = async move {
             // A value or the sender's end: both mean stop.
             let _ = stopped.changed().await;
@@ -187,7 +189,7 @@ impl Replica {
 
     /// Jobs wait until a restore is complete. They would use up their attempts on shards that are still loading, and would find the
     /// users' thread lists incomplete.
-    /// They start again whenever the cluster's run, timeline or confirmation changes.
+    /// They start again whenever the cluster's run, timeline or confirmation changes, and stop while it is demoted.
     fn jobs_task(
         &self,
         jobs: Jobs,
@@ -196,12 +198,15 @@ impl Replica {
     ) -> impl Future<Output = ()> + Send + use<> {
         let leads = mandate(&self.0.raft);
         let (proposer, gate, clock) = (self.0.proposer.clone(), self.0.gate.clone(), self.0.clock.clone());
+        let outbox = self.0.outbox.clone();
         let work = async move {
             let means = Means { proposer, gate, clock, leads };
-            let standing = |state: &ClusterState| (state.history_stamp(), state.restore_unconfirmed);
-            while let Ok(current) =
-                record.wait_for(|state| state.restore.is_none()).await.map(|state| Arc::clone(&state))
-            {
+            let standing =
+                |state: &ClusterState| (state.history_stamp(), state.restore_unconfirmed, state.is_demoted());
+            let is_active = |state: &Arc<ClusterState>| state.restore.is_none() && !state.is_demoted();
+            while let Ok(current) = record.wait_for(is_active).await.map(|state| Arc::clone(&state)) {
+                // The outbox of a promoted standby has waited too.
+                outbox.wake();
                 tokio::select! {
                     () = jobs.work(&means, &current) => return,
                     _ = record.wait_for(|state| standing(state) != standing(&current)) => {}

@@ -18,6 +18,7 @@ use messenger_proto::command::{Command, CommandBatch, CommandResult, Op};
 use messenger_proto::event::Event;
 use messenger_proto::version::Version;
 use messenger_proto::wire::Wire;
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -70,7 +71,14 @@ impl Machine for ShardRules {
             self.news.restored.store(true, Ordering::Relaxed);
         }
         let outputs = Outputs { replies: has_caller, live_events: self.tail.has_subscribers() };
-        let offloaded_before = offloaded_bytes(tables, &batch.commands)?;
+        // A standby frees and erases what the commands of its primary make obsolete.
+        let followed = messenger_machine::followed_commands(&batch.commands);
+        let commands: Cow<'_, [Command]> = if followed.is_empty() {
+            Cow::Borrowed(&batch.commands)
+        } else {
+            batch.commands.iter().cloned().chain(followed).collect()
+        };
+        let offloaded_before = offloaded_bytes(tables, &commands)?;
         let (applied, webhook_time) =
             timed_entry(&batch.commands, || messenger_machine::apply_for(tables, position.index, &batch, outputs));
         let applied = applied?;
@@ -78,7 +86,7 @@ impl Machine for ShardRules {
         if let Some(time) = webhook_time.filter(|_| has_caller) {
             self.background.charge(WorkKind::Webhooks, time);
         }
-        let offloaded = offloaded_bytes(tables, &batch.commands)?.saturating_sub(offloaded_before);
+        let offloaded = offloaded_bytes(tables, &commands)?.saturating_sub(offloaded_before);
         self.news.offloaded.fetch_add(offloaded, Ordering::Relaxed);
         if applied.omitted != Omitted::default() {
             self.news.omitted_events.store(true, Ordering::Relaxed);
@@ -99,7 +107,7 @@ impl Machine for ShardRules {
         {
             self.news.grows.store(true, Ordering::Relaxed);
         }
-        let erasure = Obsolete::of(&batch.commands, &applied, tables.writes()).map(Obsolete::encode);
+        let erasure = Obsolete::of(&commands, &applied, tables.writes()).map(Obsolete::encode);
         let Applied { results, events, reshaped, split, omitted } = applied;
         Ok(Outcome { results, events, omitted_messages: omitted.messages, reshaped, split, erasure })
     }

@@ -12,6 +12,7 @@ mod replicas;
 mod restore;
 mod signing;
 mod splits;
+mod standby;
 mod timeline;
 mod version;
 
@@ -54,6 +55,11 @@ pub fn apply(tables: &mut Overlay<'_>, index: LogIndex, batch: &CommandBatch) ->
             Op::Meta(MetaCommand::NoteRestore(op)) => restore::note(step, &op.note),
             Op::Meta(MetaCommand::ConfirmRestore(_)) => restore::confirm(step),
             Op::Meta(MetaCommand::BeginTimeline(begin)) => timeline::begin(step, begin),
+            Op::Meta(MetaCommand::ReportStandby(progress)) => standby::report(step, progress),
+            Op::Meta(MetaCommand::FollowSplit(begin)) => standby::split(step, begin),
+            Op::Meta(MetaCommand::BeginPromotion(begin)) => standby::begin_promotion(step, begin),
+            Op::Meta(MetaCommand::EndPromotion(end)) => standby::end_promotion(step, end),
+            Op::Meta(MetaCommand::SetDemoted(set)) => standby::set_demoted(step, set),
             Op::Meta(MetaCommand::AddSigningSecret(add)) => signing::add(step, add),
             Op::Meta(MetaCommand::RotateSigningSecret(rotate)) => signing::rotate(step, rotate),
             Op::Meta(MetaCommand::RetireSigningSecrets(_)) => signing::retire(step),

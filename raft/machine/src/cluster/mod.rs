@@ -12,5 +12,6 @@ pub(crate) mod restore;
 pub(crate) mod rows;
 mod scrub;
 pub mod split;
+pub(crate) mod standby;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -44,6 +44,7 @@ use crate::threads::rows::member_snapshot_due::MemberSnapshotDueKey;
 use crate::threads::rows::recent_thread::RecentThreadKey;
 use crate::threads::rows::user_thread::UserThreadKey;
 use crate::users::rows::user::{UserKey, UserRow};
+use bytes::Bytes;
 use messenger_proto::command::{AllBarrier, Command, OutboxBarrier, Reply, ReplyBody};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
@@ -54,17 +55,12 @@ use messenger_proto::wire::Wire;
 /// So far the clocks of the old and the new cluster may be apart.
 const CLOCKS_APART_MS: u64 = 60_000;
 
-/// Whether the shard takes rows of a backup, and nothing else.
-pub(crate) fn is_loading(step: &Step<'_>) -> bool {
-    step.shard.load.as_ref().is_some_and(|load| !load.whole)
-}
-
 /// Whether the shard has all rows of a backup.
 ///
 /// # Errors
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn is_restored(tables: &dyn Tables) -> Result<bool, TableError> {
-    Ok(rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| load.whole))
+    Ok(rows::get(tables, &ShardKey)?.is_some_and(|shard| shard.load.is_some() && !shard.lacks_rows()))
 }
 
 /// The response to a query while rows are missing. A caller would treat any other response as a fact, such as a deleted message.
@@ -88,7 +84,7 @@ fn load(step: &mut Step<'_>, op: &LoadRows) -> Result<Outcome, Stop> {
         None if step.is_first() => begin(step, op),
         None => return refuse(ErrorCode::Conflict, "the shard already has data"),
     };
-    if !load.whole {
+    if !has_all(&load) {
         take_in(step, op, &mut load)?;
         // Also when none of the rows is kept.
         step.shard.load = Some(load.clone());
@@ -98,8 +94,12 @@ fn load(step: &mut Step<'_>, op: &LoadRows) -> Result<Outcome, Stop> {
     Ok(answer(&load, load.whole && op.settled))
 }
 
+fn has_all(load: &Load) -> bool {
+    load.whole || load.followed.as_ref().is_some_and(|followed| followed.is_loaded)
+}
+
 fn answer(load: &Load, waits: bool) -> Outcome {
-    let body = ReplyBody::Loaded(Loaded { rows: load.rows, whole: load.whole });
+    let body = ReplyBody::Loaded(Loaded { rows: load.rows, whole: has_all(load) });
     let barrier = waits.then_some(OutboxBarrier::All(AllBarrier {}));
     Outcome { reply: Reply { replayed: false, body, barrier }, reference: None }
 }
@@ -107,7 +107,7 @@ fn answer(load: &Load, waits: bool) -> Outcome {
 fn begin(step: &mut Step<'_>, op: &LoadRows) -> Load {
     let skip = numbers_since(if step.has(Feature::Timelines) { Millis(0) } else { op.made_at }, step.now);
     step.shard.ahead = step.shard.ahead.max(skip);
-    Load { backup: op.backup, rows: 0, digest: 0, skip, whole: false, assets_checked: None, unconfirmed: false }
+    Load { skip, ..Load::new(op.backup) }
 }
 
 /// No less than can have been counted of anything since then.
@@ -130,11 +130,25 @@ fn take_in(step: &mut Step<'_>, op: &LoadRows, load: &mut Load) -> Result<(), St
     for row in rows.into_iter().skip(usize::try_from(known).unwrap_or(usize::MAX)) {
         load.digest = chain(load.digest, &row.key, &row.value);
         load.rows = load.rows.saturating_add(1);
-        put(step, load.skip, row)?;
+        if let Err(error) = families::check(&row.key, row.value.clone()) {
+            return refuse(ErrorCode::InvalidRequest, &format!("cannot read a row of the backup: {error}"));
+        }
+        // A standby applies the primary's log to these rows, so it stores them unchanged.
+        match &mut load.followed {
+            Some(followed) if row.key.first() == Some(&ShardKey::TAG) => {
+                followed.row = Bytes::copy_from_slice(&row.value);
+            }
+            Some(_) => step.put_raw(row.key.to_vec(), row.value),
+            None => put(step, load.skip, row)?,
+        }
     }
     if let Some(Whole { rows, digest }) = op.whole {
         if (rows, digest) != (load.rows, load.digest) {
             return refuse(ErrorCode::Conflict, "the restored rows do not match the backup");
+        }
+        if let Some(followed) = &mut load.followed {
+            followed.is_loaded = true;
+            return Ok(());
         }
         load.whole = true;
         load.unconfirmed = !step.is_version_10();
@@ -146,9 +160,6 @@ fn take_in(step: &mut Step<'_>, op: &LoadRows, load: &mut Load) -> Result<(), St
 /// Puts a row as it is to go on from.
 fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
     let Row { key, value } = row;
-    if let Err(error) = families::check(&key, value.clone()) {
-        return refuse(ErrorCode::InvalidRequest, &format!("cannot read a row of the backup: {error}"));
-    }
     match key.first().copied() {
         // Rows that are rebuilt, keys that may have been handed out, and resume ids, which must not outlast their cluster.
         Some(
@@ -168,6 +179,7 @@ fn put(step: &mut Step<'_>, skip: u64, row: Row) -> Result<(), Stop> {
             | rows::channel_subscriber::ChannelSubscriberKey::TAG
             | MemberAccessKey::TAG
             | ColdShardKey::TAG
+            | rows::escrowed_secrets::EscrowedSecretsKey::TAG
             | PrekeyKey::TAG
             | rows::revisions::RevisionsKey::TAG
             | SpentKey::TAG,
@@ -249,7 +261,7 @@ fn known_anew(step: &Step<'_>, user: &UserRow, skip: u64) -> UserRow {
 }
 
 /// A device that can be written to by its lasting keys, until it publishes new ones.
-fn without_keys(device: DeviceRow) -> DeviceRow {
+pub(crate) fn without_keys(device: DeviceRow) -> DeviceRow {
     let emptied = |pool: &Pool| Pool { used: pool.used, ..Pool::default() };
     let (one_time, pq_one_time) = (emptied(&device.one_time), emptied(&device.pq_one_time));
     DeviceRow { one_time, pq_one_time, given_up: true, ..device }

@@ -74,7 +74,7 @@ pub fn settle_half(rows: &mut Overlay<'_>, half: Half, split: Split) -> Result<(
     if half == Half::Upper {
         shard.extent = Some(Extent { from: split.at, to, settled: split.number, ..UNKNOWN });
     }
-    store_half(rows, half, &shard)
+    if super::standby::settle_half(rows, half, &mut shard)? { Ok(()) } else { store_half(rows, half, &shard) }
 }
 
 /// Stores the shard's row with its new extent, and corrects the counters of the remaining rows.

@@ -12,7 +12,7 @@ use super::rows::dedupe::{DoneRef, Reference};
 use super::rule::{Replay, Rule};
 use super::step::{Step, Stop, refuse, run_one};
 use super::tables::{Overlay, TableError};
-use crate::cluster::{restore, split};
+use crate::cluster::{split, standby};
 use crate::devices::access;
 use crate::integrations::webhooks;
 use crate::messages::disappear;
@@ -173,9 +173,7 @@ fn carry_out(step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
     if let Some(user) = own_user(&command.op) {
         access::check_own(step, user)?;
     }
-    if restore::is_loading(step) && !matches!(command.op, Op::LoadRows(_)) {
-        return refuse(ErrorCode::Overloaded, "a backup is being restored");
-    }
+    standby::admit(&step.shard, &command.op)?;
     if let Some(replacement) = gate::replace_op(&step.rows, &command.op)? {
         let outcome = dispatch(step, &replacement, command)?;
         // Nothing may be stored under the replacement's id.

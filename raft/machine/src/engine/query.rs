@@ -50,7 +50,9 @@ pub fn answer_with(
     if shard.as_ref().and_then(|shard| shard.extent.as_ref()).is_some_and(|extent| !query.is_within(extent)) {
         return Ok(Some(Err(Refusal::wrong_shard())));
     }
-    if shard.as_ref().and_then(|shard| shard.load.as_ref()).is_some_and(|load| !load.whole) {
+    // A standby needs these to repeat a split, and to delete a segment.
+    let is_for_standby = matches!(query, Query::Extent(_) | Query::KnownSegments(_));
+    if shard.as_ref().is_some_and(|shard| shard.lacks_rows() || (shard.followed().is_some() && !is_for_standby)) {
         return Ok(Some(Err(crate::still_restoring())));
     }
     // What happened at the shard's time has happened, whatever the clock says.

@@ -105,6 +105,7 @@ pub(crate) const FRESH: ShardRow = ShardRow {
     members_from: Bytes::new(),
     history: None,
     summaries_from: None,
+    is_sealed: false,
 };
 
 impl<'a> Step<'a> {
@@ -252,7 +253,10 @@ impl<'a> Step<'a> {
         if !self.rows.writes().is_empty() {
             self.touch();
             if self.shard != *self.stored {
-                history::note_run(&mut self.rows, &self.stored, &self.shard)?;
+                // A following shard has the gaps of its primary.
+                if self.shard.followed().is_none() {
+                    history::note_run(&mut self.rows, &self.stored, &self.shard)?;
+                }
                 rows::put(&mut self.rows, &ShardKey, &self.shard);
             }
         }

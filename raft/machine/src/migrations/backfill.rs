@@ -11,7 +11,7 @@ use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
-use crate::engine::rows::shard::{ALL_INDEXED, ShardKey};
+use crate::engine::rows::shard::{ALL_INDEXED, ShardKey, ShardRow};
 use crate::engine::rule::Rule;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::{Direction, TableError, Tables};
@@ -31,7 +31,7 @@ const ROWS: usize = 256;
 pub enum Backfill {
     /// Rows remain to be examined.
     Due,
-    /// The shard is empty, but a backup may still be restored into it.
+    /// The shard is empty, so a backup may still be restored into it, or it is following or sealed.
     Early,
     /// The pass is complete.
     Done,
@@ -43,6 +43,9 @@ pub enum Backfill {
 /// [`TableError`] when storage fails or a row is corrupt.
 pub fn backfill(tables: &dyn Tables) -> Result<Backfill, TableError> {
     let shard = rows::get(tables, &ShardKey)?;
+    if shard.as_ref().is_some_and(ShardRow::is_passive) {
+        return Ok(Backfill::Early);
+    }
     let from = shard.as_ref().map_or(&[][..], |shard| &shard.access_from);
     if rows::any(tables, &rest::<DevicePastKey>(from))? || rows::any(tables, &rest::<SuspensionKey>(from))? {
         return Ok(Backfill::Due);
@@ -90,6 +93,7 @@ pub fn status_backfill(tables: &dyn Tables) -> Result<Backfill, TableError> {
     // An empty shard must stay empty, so that a backup can be restored into it.
     Ok(match rows::get(tables, &ShardKey)? {
         None => Backfill::Early,
+        Some(shard) if shard.is_passive() => Backfill::Early,
         Some(shard) if shard.members_from == ALL_INDEXED => Backfill::Done,
         Some(_) => Backfill::Due,
     })

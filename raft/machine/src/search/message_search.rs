@@ -124,7 +124,7 @@ pub fn readable_threads(
     after: Option<ThreadId>,
     limit: usize,
 ) -> Result<Vec<ThreadId>, TableError> {
-    if rows::get(tables, &ShardKey)?.and_then(|shard| shard.load).is_some_and(|load| !load.whole) {
+    if rows::get_shared(tables, &ShardKey)?.is_some_and(|shard| shard.lacks_rows()) {
         return Ok(Vec::new());
     }
     let mut range = KeyWriter::of::<ReadableThreadKey>().range();

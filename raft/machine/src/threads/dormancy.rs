@@ -136,7 +136,7 @@ fn changed_thread(key: &[u8]) -> Option<ThreadId> {
 
 /// Ends the dormancy of the threads that a command has changed, and makes its reply wait for their marks.
 pub(crate) fn after_command(step: &mut Step<'_>, op: &Op, reply: &mut Reply) -> Result<(), TableError> {
-    if !step.has(Feature::Dormancy) || matches!(op, Op::MakeDormant(_) | Op::LoadRows(_)) {
+    if !step.has(Feature::Dormancy) || matches!(op, Op::MakeDormant(_) | Op::LoadRows(_) | Op::FollowLog(_)) {
         return Ok(());
     }
     let (mut threads, mut previous) = (Vec::new(), None);

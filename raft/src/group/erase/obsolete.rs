@@ -95,7 +95,7 @@ impl Obsolete {
                 _ => {}
             }
         }
-        for (command, result) in commands.iter().zip(&applied.results) {
+        for (position, command) in commands.iter().enumerate() {
             match &command.op {
                 // These emit no event.
                 Op::ErasePreserved(ErasePreserved { thread })
@@ -106,7 +106,8 @@ impl Obsolete {
                 Op::EncryptTotp(_) => found.accounts = true,
                 // The log has the copies even if the shard has rejected them.
                 Op::StoreDormant(_) => is_in_log = true,
-                op => is_in_log |= says_again(op, result),
+                // The commands that a standby follows have no result here.
+                op => is_in_log |= applied.results.get(position).is_none_or(|result| says_again(op, result)),
             }
         }
         // A scheduled message has a copy of its text in its owner's shard. A write does not show whether it replaces a row.

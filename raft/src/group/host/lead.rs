@@ -83,6 +83,12 @@ impl Host {
         self.inner.parts.jobs.names()
     }
 
+    /// The time by the cluster's clocks.
+    #[must_use]
+    pub fn now(&self) -> Millis {
+        self.inner.parts.clock.agreed()
+    }
+
     /// How many jobs there are of each kind in the shards that this node leads, and by which time. Reads the disk.
     #[must_use]
     pub fn job_counts(&self) -> (Millis, Vec<JobCounts>) {

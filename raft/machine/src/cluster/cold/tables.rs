@@ -15,7 +15,7 @@ use crate::engine::rows::cold_numbers::ColdNumbersKey;
 use crate::engine::rows::cold_thread::ColdThreadKey;
 use crate::engine::rows::key::{Key, KeyRange, KeyWriter};
 use crate::engine::rows::message::MessageKey;
-use crate::engine::rows::shard::ShardKey;
+use crate::engine::rows::shard::{Followed, ShardKey, ShardRow};
 use crate::engine::tables::{Decoder, Direction, Found, TableError, Tables, Visit, Writes, scan_over};
 use bytes::Bytes;
 use messenger_proto::cold::ColdBlock;
@@ -93,7 +93,9 @@ impl<'a> ColdTables<'a> {
     /// # Errors
     /// [`TableError`] when the shard's row cannot be read.
     pub fn open(base: &'a dyn Tables, reads: &'a ColdReads<'a>) -> Result<Self, TableError> {
-        let has_cold = rows::get(base, &ShardKey)?.is_some_and(|shard| shard.has_cold);
+        let own = rows::get(base, &ShardKey)?;
+        let followed = own.as_ref().and_then(ShardRow::followed).map(Followed::shard).transpose()?.flatten();
+        let has_cold = followed.or(own).is_some_and(|shard| shard.has_cold);
         Ok(Self { has_cold, ..Self::new(base, reads) })
     }
 

@@ -17,7 +17,7 @@ pub(super) fn set(step: &mut Step<'_>, op: &SetReplicas) -> Result<Reply, Stop> 
     if !REPLICA_COUNTS.contains(&op.count) {
         return refuse_field("count", "must be 1, 3, 5, 7 or 9");
     }
-    if state.restore.is_some() {
+    if state.restore.is_some() && state.standby().is_none() {
         return refuse(ErrorCode::Conflict, "the number of replicas cannot change until the restore is complete");
     }
     if state.requested_replicas() == op.count {

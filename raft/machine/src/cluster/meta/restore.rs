@@ -24,6 +24,9 @@ pub(super) fn begin(step: &mut Step<'_>, op: &BeginRestore) -> Result<Reply, Sto
                 "the cluster already has data: a backup can only be restored into a new cluster",
             );
         }
+        Some(Some(_)) if state.standby().is_some() != op.standby.is_some() => {
+            return refuse(ErrorCode::Conflict, "a restore must be resumed with --standby exactly if it began with it");
+        }
         Some(Some(backup)) if backup == op.backup => return Ok(Reply { replayed: true, ..done() }),
         Some(Some(backup)) => {
             let why = format!(
@@ -44,6 +47,9 @@ pub(super) fn begin(step: &mut Step<'_>, op: &BeginRestore) -> Result<Reply, Sto
     if let Some(begin) = op.timeline.as_ref().filter(|_| state.version.has(Feature::Timelines)) {
         timeline::push(&mut state, begin, step.now);
     }
+    if let Some(standby) = op.standby.as_deref() {
+        state.history.get_or_insert_default().standby = Some(standby.clone());
+    }
     state.secret = op.secret.clone();
     state.shards.clone_from(&op.shards);
     state.replication = op.replication;
@@ -56,6 +62,9 @@ pub(super) fn end(step: &mut Step<'_>, op: &EndRestore) -> Result<Reply, Stop> {
     let mut state = record(step)?;
     match &state.restore {
         None => return Ok(Reply { replayed: true, ..done() }),
+        Some(_) if state.standby().is_some() => {
+            return refuse(ErrorCode::Conflict, "a standby serves clients only after `messenger cluster promote`");
+        }
         Some(restore) if restore.backup == Some(op.backup) => {}
         Some(_) => {
             return refuse(ErrorCode::Conflict, "a different backup is being restored, or no restore has started");

@@ -11,7 +11,7 @@ use crate::engine::step::{Step, Stop, refuse, refuse_field};
 use messenger_proto::command::Reply;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::ids::ShardId;
-use messenger_proto::meta::{BeginSplit, ChangeAutoSplit, EndSplit, SHARDS_MAX, ShardPlacement};
+use messenger_proto::meta::{BeginSplit, ChangeAutoSplit, ClusterState, EndSplit, SHARDS_MAX, ShardPlacement};
 use messenger_proto::split::Split;
 
 fn replayed() -> Reply {
@@ -20,13 +20,18 @@ fn replayed() -> Reply {
 
 /// Starts a split, unless the same one is in progress or complete.
 pub(super) fn begin(step: &mut Step<'_>, op: &BeginSplit) -> Result<Reply, Stop> {
-    let mut state = record(step)?;
+    let state = record(step)?;
+    if state.restore.is_some() && state.split_at(op.parent, op.at).is_none() {
+        return refuse(ErrorCode::Conflict, "shards cannot split until the restore is complete");
+    }
+    start(step, state, op)
+}
+
+/// The same, whether or not a restore is in progress.
+pub(super) fn start(step: &mut Step<'_>, mut state: ClusterState, op: &BeginSplit) -> Result<Reply, Stop> {
     let BeginSplit { parent, at, automatic } = *op;
     if state.split_at(parent, at).is_some() {
         return Ok(replayed());
-    }
-    if state.restore.is_some() {
-        return refuse(ErrorCode::Conflict, "shards cannot split until the restore is complete");
     }
     if automatic && !state.auto_split {
         return refuse(ErrorCode::Conflict, "automatic splitting is off");

@@ -16,6 +16,7 @@ pub mod cold_reference;
 pub mod cold_segment;
 pub mod cold_shard;
 pub mod cold_thread;
+pub mod escrowed_secrets;
 pub mod run_gaps;
 pub mod scrub_state;
 pub mod storage_inventory;

@@ -6,6 +6,7 @@ mod restore_confirmation;
 mod scale;
 mod signing;
 mod splits;
+mod standby;
 mod timelines;
 
 use crate::cluster::meta;
@@ -123,7 +124,15 @@ fn a_cluster_that_was_made_for_it_takes_one_backup_in() {
     let begin = |backup: u128| {
         let (secret, shards) = (Bytes::from(vec![9; 32]), vec![placement(0, &[2])]);
         let (backup, splits) = (BackupId(backup), Vec::new());
-        MetaCommand::BeginRestore(BeginRestore { backup, secret, shards, replication: 1, splits, timeline: None })
+        MetaCommand::BeginRestore(BeginRestore {
+            backup,
+            secret,
+            shards,
+            replication: 1,
+            splits,
+            timeline: None,
+            standby: None,
+        })
     };
     let end = |backup: u128| MetaCommand::EndRestore(EndRestore { backup: BackupId(backup) });
     let waits = ClusterState { shards: vec![], restore: Some(Restore { backup: None }), ..cluster(1) };

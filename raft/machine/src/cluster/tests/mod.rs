@@ -6,3 +6,4 @@ pub(crate) mod restore;
 pub(crate) mod restore_confirmation;
 pub(crate) mod split;
 pub(crate) mod split_model;
+mod standby;

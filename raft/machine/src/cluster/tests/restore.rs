@@ -23,7 +23,7 @@ const NAMES: [&str; 4] = ["ann", "bob", "cy", "dee"];
 const BACKUP: BackupId = BackupId(7);
 
 /// The rows of a shard, a few in each part, and what they are together.
-fn parts(tables: &MemoryTables, rows: usize) -> (Vec<Bytes>, Whole) {
+pub(super) fn parts(tables: &MemoryTables, rows: usize) -> (Vec<Bytes>, Whole) {
     let all: Vec<_> = tables.0.iter().collect();
     let digest = all.iter().fold(0, |digest, (key, value)| chain(digest, key, value));
     let part = |part: &[(&Vec<u8>, &Bytes)]| {
@@ -36,7 +36,7 @@ fn parts(tables: &MemoryTables, rows: usize) -> (Vec<Bytes>, Whole) {
     (all.chunks(rows).map(part).collect(), Whole { rows: all.len() as u64, digest })
 }
 
-fn load(after: u64, rows: Bytes, whole: Option<Whole>) -> Op {
+pub(super) fn load(after: u64, rows: Bytes, whole: Option<Whole>) -> Op {
     Op::LoadRows(LoadRows { backup: BACKUP, made_at: Millis(1_000_000), after, rows, whole, settled: false })
 }
 
@@ -72,7 +72,7 @@ pub(crate) fn restored_into(empty: Shard, tables: &MemoryTables, now: u64) -> Sh
     shard
 }
 
-fn keys(registration: u64, ids: impl IntoIterator<Item = u64>) -> PublishedKeys {
+pub(super) fn keys(registration: u64, ids: impl IntoIterator<Item = u64>) -> PublishedKeys {
     let key = |id| Prekey { id: KeyId(id), public_key: Bytes::from(format!("{registration} {id}")), signature: None };
     PublishedKeys {
         registration: RegistrationId(registration),
@@ -86,7 +86,7 @@ fn keys(registration: u64, ids: impl IntoIterator<Item = u64>) -> PublishedKeys 
     }
 }
 
-fn publish(name: &str, keys: PublishedKeys) -> Op {
+pub(super) fn publish(name: &str, keys: PublishedKeys) -> Op {
     let keys = Box::new(keys);
     Op::PublishKeys(PublishKeys { user: user(name), device: device("phone"), issued_at: Millis(u64::MAX), keys })
 }

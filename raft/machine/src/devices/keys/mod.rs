@@ -24,6 +24,7 @@ pub(crate) use delete::{delete, may_have_been_used, revoke_tokens};
 use super::rows::device::{DeviceKey, DeviceRow};
 use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
+use crate::engine::rows::shard::{ShardKey, ShardRow};
 use crate::engine::step::Step;
 use crate::engine::tables::{Direction, TableError, Tables};
 use messenger_proto::event::Event;
@@ -35,6 +36,17 @@ use messenger_proto::limits::USER_DEVICES_MAX;
 pub(crate) fn devices(tables: &dyn Tables, user: &UserId) -> Result<Vec<(DeviceKey, DeviceRow)>, TableError> {
     let mut all = KeyWriter::of::<DeviceKey>();
     rows::collect::<DeviceKey>(tables, &all.slotted_user(user).range(), Direction::Forward, USER_DEVICES_MAX + 1)
+}
+
+/// Whether a failover has left it unknown which of the device's one-time keys were handed out.
+fn has_stale_keys(shard: &ShardRow, row: &DeviceRow) -> bool {
+    shard.load.as_ref().and_then(|load| load.keys_stale_until).is_some_and(|until| row.updated_at <= until)
+}
+
+/// The device without its stale keys. Their rows remain until it publishes a new registration.
+fn without_stale_keys(tables: &dyn Tables, row: DeviceRow) -> Result<DeviceRow, TableError> {
+    let is_stale = rows::get_shared(tables, &ShardKey)?.is_some_and(|shard| has_stale_keys(&shard, &row));
+    Ok(if is_stale { crate::cluster::restore::without_keys(row) } else { row })
 }
 
 fn counts(row: &DeviceRow) -> KeyCounts {

@@ -5,7 +5,7 @@
 //! Invariants: a publication is carried out whole or not at all; done again it changes nothing but its time.
 
 use super::query;
-use super::{backup_device, connected, counts, pool, tell};
+use super::{backup_device, connected, counts, has_stale_keys, pool, tell};
 use crate::devices::rows::device::{DeviceKey, DeviceRow, Pool};
 use crate::devices::rows::device_past::{DevicePastKey, DevicePastRow};
 use crate::devices::rows::devices::DevicesKey;
@@ -59,7 +59,8 @@ fn publish(step: &mut Step<'_>, op: &PublishKeys, command: CommandId) -> Result<
     }
     let key = DeviceKey { user: op.user.clone(), device: op.device.clone() };
     let known = step.get(&key)?;
-    if !is_backup && known.as_ref().is_some_and(|row| row.given_up && row.registration == op.keys.registration) {
+    let same = known.as_ref().filter(|row| !is_backup && row.registration == op.keys.registration);
+    if same.is_some_and(|row| row.given_up || has_stale_keys(&step.shard, row)) {
         return stale(
             "the cluster was restored from a backup and cannot determine which keys are unused; the device needs a new \
              registration_id",

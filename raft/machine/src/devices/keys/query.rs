@@ -4,7 +4,7 @@
 //! Must not know: who asks.
 //! Invariants: a question takes no keys.
 
-use super::{connected, counts, devices, take};
+use super::{connected, counts, devices, take, without_stale_keys};
 use crate::devices::rows::device::DeviceKey;
 use crate::devices::rows::device_past::DevicePastKey;
 use crate::engine::rows;
@@ -51,7 +51,7 @@ impl Lookup for KeyCountsQuery {
 pub(crate) fn in_store(tables: &dyn Tables, query: &KeyCountsQuery) -> Result<KeyCounts, Stop> {
     let key = DeviceKey { user: query.user.clone(), device: query.device.clone() };
     match rows::get(tables, &key)? {
-        Some(row) => Ok(counts(&row)),
+        Some(row) => Ok(counts(&without_stale_keys(tables, row)?)),
         None => refuse(ErrorCode::NotFound, "the device has published no keys"),
     }
 }
@@ -72,7 +72,7 @@ pub(crate) fn status(tables: &dyn Tables, query: &DeviceStatusQuery) -> Result<D
     let revoked_at = past.and_then(|past| past.revoked_at).max(suspension.revoked_at);
     let row = rows::get(tables, &DeviceKey { user: user.clone(), device: device.clone() })?;
     let unlisted = row.is_none() && !connected::is_listed(tables, user, device)?;
-    let low = row.as_ref().and_then(take::low);
+    let low = row.map(|row| without_stale_keys(tables, row)).transpose()?.as_ref().and_then(take::low);
     let profile = profiles::of(tables, user)?;
     let (unknown, role) = (profile.is_none(), profile.and_then(|profile| profile.role));
     let guest = crate::organization::guests::is_guest(tables, user)?;

@@ -5,7 +5,7 @@
 //! Invariants: a device gives one key of each kind or, where none is left, its last resort of that kind; one that can
 //! give neither of either kind is exhausted, and loses nothing; when all are, nothing happens at all.
 
-use super::{devices, pool};
+use super::{devices, pool, without_stale_keys};
 use crate::devices::rows::bundles::BundlesKey;
 use crate::devices::rows::device::{DeviceKey, DeviceRow};
 use crate::engine::apply::Outcome;
@@ -54,6 +54,7 @@ fn take(step: &mut Step<'_>, op: &TakePrekeys, command: &Command) -> Result<Outc
         if (&key.user, &key.device) == (&op.taker, &op.taker_device) {
             continue;
         }
+        let row = without_stale_keys(&step.rows, row)?;
         match from_device(step, &key, row)? {
             Some(bundle) => bundles.devices.push(bundle),
             None => bundles.exhausted.push(key.device),

@@ -10,7 +10,8 @@ use super::key::row_key;
 use bytes::Bytes;
 use messenger_proto::asset_repair::AssetReference;
 use messenger_proto::ids::{BackupId, CommandId, Millis};
-use messenger_proto::split::Extent;
+use messenger_proto::split::{Extent, Split};
+use messenger_proto::standby::FileChange;
 use messenger_proto::timeline::HistoryStamp;
 use messenger_proto::version::Version;
 
@@ -70,6 +71,8 @@ messenger_proto::wire_struct! {
         95 => ahead: u64,
         /// The backup that the shard began with, if it did.
         96 => load: Option<Load>,
+        /// The cluster was demoted, and the shard rejects all changes.
+        2850 [Standby] => is_sealed: bool,
     }
 }
 
@@ -89,6 +92,44 @@ messenger_proto::wire_struct! {
         6 => assets_checked: Option<AssetReference>,
         /// Deletions are postponed; see [`crate::cluster::confirmation`].
         7 => unconfirmed: bool,
+        /// Set in a standby's shard, which is not `whole` until its promotion.
+        2850 [Standby] => followed: Option<Box<Followed>>,
+        /// One-time keys that were published up to this time may have been handed out on an earlier timeline.
+        2851 [Standby] => keys_stale_until: Option<Millis>,
+    }
+}
+
+impl Load {
+    /// The state before the first row.
+    pub(crate) fn new(backup: BackupId) -> Self {
+        Self {
+            backup,
+            rows: 0,
+            digest: 0,
+            skip: 0,
+            whole: false,
+            assets_checked: None,
+            unconfirmed: false,
+            followed: None,
+            keys_stale_until: None,
+        }
+    }
+}
+
+messenger_proto::wire_struct! {
+    /// How far a standby's shard has followed the primary's.
+    #[derive(Default)]
+    pub struct Followed {
+        /// The last applied entry of the primary's shard.
+        1 => applied: u64,
+        /// The encoded [`ShardRow`] of that shard. Empty if it has none.
+        2 => row: Bytes,
+        /// All rows of the backup are stored.
+        3 => is_loaded: bool,
+        /// The split that the last entry committed, until this shard has split too.
+        4 => split: Option<Split>,
+        /// The changes that file storage still needs.
+        5 => files: Vec<FileChange>,
     }
 }
 
@@ -115,7 +156,8 @@ mod tests {
             let assets_checked = swept.map(|(ms, id)| AssetReference { thread: ThreadId(id), asset: AssetId(ms.into()) });
             let load = rows.map(|rows| Load {
                 backup: BackupId(1), rows, digest: last, skip: 7, whole: rows % 2 == 0, assets_checked,
-                unconfirmed: rows % 3 == 0,
+                unconfirmed: rows % 3 == 0, keys_stale_until: Some(Millis(last)),
+                followed: (rows % 5 == 0).then(|| Box::new(Followed { applied: rows, ..Followed::default() })),
             });
             let (last, sweep_at, version) = (Millis(last), Millis(sweep_at), Version(counter.max(1)));
             let access_from = Bytes::from(vec![0x36; rows.map_or(0, |rows| (rows % 4) as usize)]);
@@ -129,7 +171,7 @@ mod tests {
                 last, counter, swept_to, sweep_at, version, access_from, names_from, has_webhooks, extent, child_to,
                 members_from: usernames_from.clone(), usernames_from, terms_from, ahead, load, digest_window_ms: ahead,
                 keyed_bucket: bucket.clone(), minted_bucket: bucket, last_bucket: ahead, has_cold: ahead > 9,
-                summaries_from: has_webhooks.then_some(ALL_INDEXED),
+                summaries_from: has_webhooks.then_some(ALL_INDEXED), is_sealed: has_webhooks,
                 history: has_webhooks.then_some(HistoryStamp { run: last, timeline: last, confirmed: last }),
             });
         }
