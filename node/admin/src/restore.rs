@@ -7,6 +7,7 @@
 
 mod confirm;
 pub(super) mod histories;
+pub(super) mod standby;
 
 use super::AdminContext;
 use super::answer::{Asked, Problem, json};
@@ -123,8 +124,12 @@ pub(super) async fn begin(
         ));
     }
     let record = record(&context).await?;
-    if record.restored == Some(backup) {
+    if record.restored == Some(backup) && !asked.standby {
         return json(&begun(backup, &record));
+    }
+    // Loading again would copy files that the primary has deleted since.
+    if asked.standby && record.standby().is_some_and(|standby| standby.progress.target.0 > 0) {
+        return json(&RestoreBegun { restored: true, ..begun(backup, &record) });
     }
     let readable = Versions::READABLE.oldest.0..=record.version.0;
     if !readable.contains(&asked.store_format) {
@@ -147,18 +152,36 @@ pub(super) async fn begin(
         .map(|id| id.parse())
         .transpose()
         .map_err(|_| ApiError::field("timeline", "must be a timeline id"))?;
-    let timeline = record.version.has(Feature::Timelines).then(|| BeginTimeline {
+    let mut begin =
+        BeginRestore { backup, secret: secret.into(), shards, replication, splits, timeline: None, standby: None };
+    if asked.standby {
+        return Box::pin(begin_standby(&context, record, begin)).await;
+    }
+    begin.timeline = record.version.has(Feature::Timelines).then(|| BeginTimeline {
         id: TimelineId(rand::random()),
         parent,
         cause: if asked.recovered { TimelineCause::Recovery } else { TimelineCause::Restore },
         branched_at: asked.made_at.0,
         after: asked.made_at.0,
     });
-    let begin = BeginRestore { backup, secret: secret.into(), shards, replication, splits, timeline };
     context.meta.decide(MetaCommand::BeginRestore(begin), AdminContext::deadline()).await?;
     let record = self::record(&context).await?;
     let warnings = timelines::fence_old_cluster(&context.locations, &record, context.now()).await?;
     json(&RestoreBegun { warnings, ..begun(backup, &record) })
+}
+
+/// A standby begins no timeline, and fences nothing.
+async fn begin_standby(context: &AdminContext, record: ClusterState, begin: BeginRestore) -> Result<Response, Problem> {
+    record.version.require(Feature::Standby)?;
+    if record.restore.is_none() {
+        return Err(conflict("the cluster already has data: only a new cluster can become a standby".into()));
+    }
+    let (backup, record) = (begin.backup, ClusterState { secret: begin.secret.clone(), ..record });
+    let (base, standby) = messenger_backup::standby::read_base(&context.locations, &record, backup).await?;
+    let begin = BeginRestore { standby: Some(Box::new(standby)), ..begin };
+    context.meta.decide(MetaCommand::BeginRestore(begin), AdminContext::deadline()).await?;
+    messenger_backup::standby::begin_following(&context.router, &base, AdminContext::deadline()).await?;
+    json(&begun(backup, &record))
 }
 
 fn begun(backup: BackupId, record: &ClusterState) -> RestoreBegun {

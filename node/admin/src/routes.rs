@@ -83,6 +83,7 @@ const FEATURES: &[&[Route]] = &[
     super::status::scrub::ROUTES,
     restore::ROUTES,
     restore::histories::ROUTES,
+    restore::standby::ROUTES,
     certificate::ROUTES,
     super::signing_secret::ROUTES,
 ];

@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use messenger_backup::scrub::Scrubber;
 use messenger_base::operator_api::{
     ClusterStatus, ContradictionRow, MetaRow, MissingSections, MoveRow, MovesRow, NodeRow, NodeStanding, RegionsRow,
-    ReplicaRow, Role, SettingsRow, ShardRow, TimelineRow,
+    ReplicaRow, Role, SettingsRow, ShardRow, StandbyRow, TimelineRow,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::NodeHandler;
@@ -83,7 +83,11 @@ impl StatusSource {
     pub fn troubles(&self) -> Vec<String> {
         let host = self.handler.host();
         let led = host.replicas().iter().filter(|replica| replica.group().shard().is_some() && replica.leads()).count();
-        told(host.troubles(), led)
+        let mut lines = told(host.troubles(), led);
+        lines.extend(
+            self.readiness.is_standby().then(|| "its cluster is a standby, so it serves no clients".to_owned()),
+        );
+        lines
     }
 
     /// Asks every node and puts the answers together.
@@ -118,7 +122,8 @@ impl StatusSource {
         let host = self.handler.host();
         let round_trip_ms = host.round_trip().as_millis() as u64;
         let regions = RegionsRow { round_trip_ms, leader_zones: host.leader_zones() };
-        ClusterStatus { pending_max_ages, regions, ..status }
+        let standby = record.standby().map(|standby| StandbyRow::of(standby, host.now()));
+        ClusterStatus { standby, pending_max_ages, regions, ..status }
     }
 
     /// [`Self::collect`], with the results of recent email.
@@ -193,6 +198,8 @@ fn assemble(
         contradictions: answers.values().flat_map(contradictions).collect(),
         timeline: (record.epoch > 0).then(|| TimelineRow::of(record)),
         restore_unconfirmed: record.restore_unconfirmed,
+        standby: None,
+        demoted: record.is_demoted(),
         backup_location: None,
         settings: SettingsRow::default(),
         pending_max_ages: None,

@@ -34,6 +34,7 @@ pub mod scrub;
 mod selection;
 mod space;
 mod spool;
+pub mod standby;
 mod store;
 #[cfg(test)]
 mod tests;

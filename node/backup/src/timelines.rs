@@ -146,6 +146,16 @@ impl Location {
     }
 }
 
+/// The backup location among a node's locations.
+pub(crate) async fn backup_store(locations: &[Location]) -> Result<BackupStore, crate::BackupStoreError> {
+    for location in locations {
+        if let Location::Backups(backups) = location {
+            return Location::backups(backups).await.cloned().map_err(crate::BackupStoreError::Unusable);
+        }
+    }
+    Err(crate::BackupStoreError::Unusable("the node has no [backup] section with a continuous backup".into()))
+}
+
 fn undecided(location: &Location) -> Refusal {
     Refusal::new(ErrorCode::Unavailable, format!("Checking whether the old cluster still uses {location}."))
 }
@@ -178,6 +188,9 @@ pub async fn fence_old_cluster(
 /// # Errors
 /// `conflict`.
 pub fn check_restore_complete(record: &ClusterState) -> Result<(), Refusal> {
+    if record.standby().is_some() {
+        return Err(Refusal::new(ErrorCode::Conflict, "The cluster is a standby: run `messenger cluster promote`."));
+    }
     if record.restore.is_some() {
         return Err(Refusal::new(ErrorCode::Conflict, "The restore is not complete: run `messenger restore` first."));
     }

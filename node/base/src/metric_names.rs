@@ -117,6 +117,14 @@ pub const REPLICAS_CONTRADICTED: &str = "messenger_replicas_contradicted";
 pub const HISTORY_LOST: &str = "messenger_history_lost_total";
 /// 1 while the timeline waits for an operator's confirmation.
 pub const RESTORE_UNCONFIRMED: &str = "messenger_restore_unconfirmed";
+/// 1 while the cluster is a standby.
+pub const STANDBY: &str = "messenger_standby";
+/// The age of a standby's latest consistent state; 0 on other clusters.
+pub const STANDBY_LAG_SECONDS: &str = "messenger_standby_lag_seconds";
+/// 1 while a standby cannot follow its primary.
+pub const STANDBY_STOPPED: &str = "messenger_standby_stopped";
+/// 1 while the cluster is demoted.
+pub const DEMOTED: &str = "messenger_demoted";
 /// The number of shards in the cluster. It grows by one with each split.
 pub const CLUSTER_SHARDS: &str = "messenger_cluster_shards";
 /// For how long this node has seen the current split in progress; 0 if there is none.
@@ -378,6 +386,10 @@ fn describe_placement() {
     describe_gauge!(SPLIT_AGE_SECONDS, Unit::Seconds, "How long the current split has been in progress, or 0");
     describe_counter!(SPLITS, Unit::Count, "Shard splits that this node completed");
     describe_gauge!(MOVES_PAUSED, Unit::Count, "1 while shard moves are paused by an operator");
+    describe_gauge!(STANDBY, Unit::Count, "1 while the cluster is a standby");
+    describe_gauge!(STANDBY_LAG_SECONDS, Unit::Seconds, "Age of a standby's latest consistent state");
+    describe_gauge!(STANDBY_STOPPED, Unit::Count, "1 while a standby cannot follow its primary");
+    describe_gauge!(DEMOTED, Unit::Count, "1 while the cluster is demoted and rejects changes");
     describe_gauge!(
         RESTORE_UNCONFIRMED,
         Unit::Count,

@@ -14,6 +14,8 @@ use tokio::sync::watch;
 pub enum Phase {
     /// Not yet.
     Starting,
+    /// It has started, but its cluster is a standby, which serves no clients.
+    Standby,
     /// It does.
     Ready,
     /// It does, but can do little with them: no shard that it has a replica of has a leader.
@@ -70,10 +72,24 @@ impl Readiness {
         self.0.waits_for.send_replace(what);
     }
 
+    /// Records that a node of a standby has started.
+    pub fn standby(&self) {
+        self.0.phase.send_if_modified(|phase| {
+            let next = if *phase == Phase::Starting { Phase::Standby } else { *phase };
+            std::mem::replace(phase, next) != next
+        });
+    }
+
+    /// Whether it has started as a node of a standby.
+    #[must_use]
+    pub fn is_standby(&self) -> bool {
+        *self.0.phase.borrow() == Phase::Standby
+    }
+
     /// Ready, unless it drains already.
     pub fn ready(&self) {
         self.0.phase.send_if_modified(|phase| {
-            let starting = *phase == Phase::Starting;
+            let starting = matches!(*phase, Phase::Starting | Phase::Standby);
             if starting {
                 *phase = Phase::Ready;
             }
@@ -162,12 +178,12 @@ impl Readiness {
         matches!(*self.0.phase.borrow(), Phase::Misconfigured(_))
     }
 
-    /// Why requests should go elsewhere, if so.
+    /// Why the node is not in working order, if so. A standby's node is, although it serves no clients.
     #[must_use]
     pub fn why_not(&self) -> Option<String> {
         match *self.0.phase.borrow() {
             Phase::Starting => Some((*self.0.waits_for.borrow()).into()),
-            Phase::Ready => None,
+            Phase::Ready | Phase::Standby => None,
             Phase::Leaderless => Some(LEADERLESS.into()),
             Phase::CutOff => Some(CUT_OFF.into()),
             Phase::Misconfigured(missing) => Some(misconfigured(missing)),

@@ -11,6 +11,7 @@ use messenger_admin::status::BackupLocation;
 use messenger_backup::log::CopyBeforeDeletion;
 use messenger_backup::{BackupStoreError, DataDisk};
 use messenger_base::config::{BackupConfig, Config};
+use messenger_identity::accounts::Accounts;
 use messenger_raft::clock::HybridClock;
 use messenger_storage::media::Media;
 use tokio_util::task::AbortOnDropHandle;
@@ -43,6 +44,13 @@ pub(super) fn start(
         )
     };
     (schedule, config.backup.clone().filter(BackupConfig::is_continuous).map(ship))
+}
+
+/// Keeps a copy of the signing secrets in the continuous backup, for a standby. It runs until its handle is dropped.
+pub(super) fn escrow(config: &Config, node: &Node, accounts: Option<Accounts>) -> Option<AbortOnDropHandle<()>> {
+    let accounts = accounts.filter(|_| config.backup.as_ref().is_some_and(BackupConfig::is_continuous))?;
+    let follow = crate::control::escrow::follow(node.host.clone(), node.router.clone(), accounts);
+    Some(AbortOnDropHandle::new(messenger_erased::spawn(follow)))
 }
 
 /// The location that the cluster status reports.

@@ -219,6 +219,7 @@ async fn live(
     let _claimed =
         AbortOnDropHandle::new(messenger_erased::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
     let (_scheduled, shipping) = backups::start(config, checked.backup, &node);
+    let _escrowed = backups::escrow(config, &node, serving.in_force().accounts.clone());
     let ended = tokio::select! {
         lived = node.live((checked.first, stored), config) => match lived {
             // One that is removed still has clients.

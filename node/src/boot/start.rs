@@ -119,7 +119,8 @@ impl Node {
         let led = self.led(&expected).await;
         self.readiness.waiting("a replica is behind its leader");
         behind::catch_up(&self.host, &self.transport, &led).await;
-        self.wait_for_record("a backup is being restored", |state| state.restore.is_none()).await;
+        let has_data = |state: &Arc<ClusterState>| state.restore.is_none() || state.standby().is_some();
+        self.wait_for_record("a backup is being restored", has_data).await;
         Ok(())
     }
 

@@ -87,6 +87,7 @@ fn lines(phase: Phase, why_not: Option<&str>, restarts: bool) -> String {
     let status = why_not.unwrap_or("ready");
     match phase {
         Phase::Starting => format!("STATUS=starting: {status}"),
+        Phase::Standby => "READY=1\nSTATUS=standby".to_owned(),
         // A misconfigured node has started: systemd reloads a service only after that.
         Phase::Ready | Phase::Leaderless | Phase::CutOff | Phase::Misconfigured(_) => {
             format!("READY=1\nSTATUS={status}")

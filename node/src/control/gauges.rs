@@ -5,10 +5,11 @@
 
 use super::sessions::NodeSessions;
 use messenger_base::metric_names::{
-    ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, CLUSTER_SHARDS, DIFFERING, DISK_FREE_BYTES, DISK_STALLED,
-    ENTRIES_BEHIND_MAX, FRAMES_REFUSED, HISTORY_LOST, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS, JOBS_WAITING, KIND,
-    LEADERLESS, MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS,
-    REPLICAS_CONTRADICTED, RESTORE_UNCONFIRMED, RESULT, ROLE, SHORT_OF_DISK, SPLIT_AGE_SECONDS, SPLITS,
+    ACKS_WRITTEN, AUDIT_LOST, CLOCK_OFF, CLUSTER_NODES, CLUSTER_SHARDS, DEMOTED, DIFFERING, DISK_FREE_BYTES,
+    DISK_STALLED, ENTRIES_BEHIND_MAX, FRAMES_REFUSED, HISTORY_LOST, JOBS_DEAD, JOBS_DUE, JOBS_OLDEST_SECONDS,
+    JOBS_WAITING, KIND, LEADERLESS, MOVES_PAUSED, NOT_SPREAD, PLATFORM, PUSHES, READY, REGISTERED_SESSIONS, REPLICAS,
+    REPLICAS_CONTRADICTED, RESTORE_UNCONFIRMED, RESULT, ROLE, SHORT_OF_DISK, SPLIT_AGE_SECONDS, SPLITS, STANDBY,
+    STANDBY_LAG_SECONDS, STANDBY_STOPPED,
 };
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::handler::Sessions;
@@ -88,6 +89,12 @@ fn show(host: &Host, sessions: &NodeSessions, readiness: &Readiness) {
     gauge!(NOT_SPREAD).set(not_spread(&record).len() as u32);
     gauge!(MOVES_PAUSED).set(u8::from(record.moves_paused));
     gauge!(RESTORE_UNCONFIRMED).set(u8::from(record.restore_unconfirmed));
+    let standby = record.standby();
+    let lag_ms = standby.map_or(0, |standby| host.now().0.saturating_sub(standby.complete_until().0));
+    gauge!(STANDBY).set(u8::from(standby.is_some()));
+    gauge!(STANDBY_LAG_SECONDS).set(Duration::from_millis(lag_ms).as_secs_f64());
+    gauge!(STANDBY_STOPPED).set(u8::from(standby.is_some_and(|standby| standby.progress.problem.is_some())));
+    gauge!(DEMOTED).set(u8::from(record.is_demoted()));
 }
 
 /// Looks for as long as its task runs.
@@ -148,6 +155,10 @@ async fn follow_jobs(host: &Host) {
     let mut shown: BTreeSet<JobKind> = host.job_kinds().cloned().collect();
     loop {
         tick.tick().await;
+        // A standby's jobs are those of its primary, which runs them.
+        if host.record().borrow().standby().is_some() {
+            continue;
+        }
         let looked = host.clone();
         let Ok((now, counts)) = blocking::run(move || looked.job_counts()).await else { continue };
         // Of kinds that are gone nothing is left: they stay, at 0.

@@ -95,6 +95,10 @@ async fn owner_of(location: &Location, record: &ClusterState) -> Result<Option<O
 
 /// Fails if a restore has replaced the cluster. Call it before the node connects to peers, which may belong to the new cluster.
 pub(crate) async fn check_not_replaced(locations: &[Location], record: &ClusterState) -> Result<(), String> {
+    // The locations of a standby belong to its primary.
+    if record.standby().is_some() {
+        return Ok(());
+    }
     let owners = join_all(locations.iter().map(|location| owner_of(location, record))).await;
     for (location, owner) in locations.iter().zip(owners) {
         if let Some(owner) = owner.ok().flatten().filter(|owner| !owner.is_of(record) && owner.supersedes(record)) {
@@ -233,8 +237,8 @@ impl HistoryWatch {
 
     async fn try_renew(&self, location: &Location, progress: &mut Progress) -> Result<(), Interrupted> {
         let mut record = ClusterState::clone(&self.host.record().borrow());
-        // A cluster that waits for a backup has neither its secret nor its timeline yet.
-        if record.shards.is_empty() {
+        // A cluster that waits for a backup has neither its secret nor its timeline yet, and a standby only reads.
+        if record.shards.is_empty() || record.standby().is_some() {
             return Ok(());
         }
         if !progress.is_compared {

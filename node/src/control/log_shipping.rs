@@ -20,13 +20,15 @@ use metrics::{counter, gauge};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, OnceCell};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 /// The time limit of one shipment. It allows a full segment on the slowest link that an upload tolerates.
 const SHIP_WITHIN: Duration = Duration::from_mins(15);
 /// The time limit of the last shipment, when the node stops.
 const FINISH_WITHIN: Duration = Duration::from_secs(5);
+/// The time between two shipments of a demoted cluster.
+const DEMOTED_EVERY: Duration = Duration::from_secs(1);
 /// The number of intervals after which followers ship the entries that their leader has not.
 const LEADER_INTERVALS: u32 = 2;
 
@@ -95,7 +97,19 @@ impl Worker {
                 Ok(false) => {}
                 Err(why) => self.report(&why),
             }
-            sleep_until(next).await;
+            tokio::select! {
+                () = sleep_until(next) => {}
+                () = self.demoted() => {}
+            }
+        }
+    }
+
+    /// Resolves soon if the cluster is demoted, because a switchover waits for its last shipments.
+    async fn demoted(&self) {
+        let mut record = self.host.record();
+        sleep(DEMOTED_EVERY).await;
+        if record.wait_for(|record| record.is_demoted()).await.is_err() {
+            std::future::pending::<()>().await;
         }
     }
 
@@ -118,6 +132,12 @@ impl Worker {
     /// Returns whether more entries are waiting.
     async fn ship(&self, replicas: &[Replica], patience: Duration) -> Result<bool, String> {
         let record = self.host.record().borrow().clone();
+        if record.standby().is_some() {
+            // Its first backup follows the promotion, so no earlier entry is needed.
+            for replica in replicas {
+                replica.mark_shipped(replica.applied_index());
+            }
+        }
         if record.shards.is_empty() || record.is_unconfirmed() {
             return Ok(false);
         }

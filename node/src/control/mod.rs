@@ -8,6 +8,7 @@
 pub(crate) mod backups;
 pub(crate) mod cut_off;
 pub(crate) mod digest_window;
+pub(crate) mod escrow;
 pub(crate) mod failure_detector;
 pub(crate) mod file_claim;
 pub(crate) mod free_addresses;

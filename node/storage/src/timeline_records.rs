@@ -82,6 +82,12 @@ impl Owner {
         self.began_at > record.timeline().began_at.0
     }
 
+    /// Whether it began after the timeline that a standby follows.
+    #[must_use]
+    pub fn has_superseded(&self, standby: &messenger_proto::standby::StandbyState) -> bool {
+        self.began_at > standby.base_began_at.0 && self.timeline != standby.timeline.to_string()
+    }
+
     /// Whether the cluster must not delete anything in the location: it is superseded, or has not taken the location over yet.
     #[must_use]
     pub fn excludes(&self, record: &ClusterState) -> bool {

@@ -47,6 +47,11 @@ pub(super) fn troubles(cluster: &ClusterStatus, now: &Sample, live: &Live, at: M
         .chain(files(live))
         .chain(cluster.scrub.iter().flat_map(ScrubStatus::troubles))
         .chain(cluster.history_troubles())
+        .chain(cluster.standby.iter().map(|standby| Trouble {
+            level: Level::Note,
+            what: format!("The cluster is a standby: {standby}"),
+            advice: "It serves no clients until `messenger cluster promote`.".into(),
+        }))
         .chain(cluster.pending_max_ages.as_ref().and_then(PendingAgesRow::trouble))
         .chain(cluster.mail.iter().flat_map(messenger_base::operator_api::MailStatus::troubles))
         .chain(cluster.backup_location.iter().flat_map(BackupsRow::troubles))
@@ -338,6 +343,8 @@ mod tests {
             timeline: None,
             backup_location: None,
             restore_unconfirmed: false,
+            standby: None,
+            demoted: false,
             pending_max_ages: None,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: (0..12).map(shard).collect(),

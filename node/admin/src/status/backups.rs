@@ -48,7 +48,8 @@ impl BackupLocation {
 
     pub(super) async fn row(&self, record: &ClusterState, nodes: &[NodeRow]) -> BackupsRow {
         let mut unshared_nodes = Vec::new();
-        if !self.place.contains("://") && record.version.has(Feature::Timelines) {
+        // The nodes of a standby write no records.
+        if !self.place.contains("://") && record.version.has(Feature::Timelines) && record.standby().is_none() {
             unshared_nodes = timeout(READ_WITHIN, self.unshared_nodes(record, nodes)).await.unwrap_or_default();
         }
         let (shares_data_disk, shares_file_storage) = self.shares.get().copied().unwrap_or_default();

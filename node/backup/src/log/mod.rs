@@ -17,6 +17,7 @@
 //! | `damaged` | The id of the last backup that the scrubber found damaged while it was the newest |
 
 mod audit;
+mod follow;
 mod history;
 mod idle;
 mod parts;
@@ -33,6 +34,7 @@ mod tests;
 mod timeline;
 
 pub(super) use audit::{CopyState, Uploads, audit, shipped_after};
+pub use follow::{Follower, PrimaryState, is_shipped_after, observe_primary};
 pub use history::{History, Window, has_gap};
 pub use idle::IdleRounds;
 pub use parts::CopyBeforeDeletion;

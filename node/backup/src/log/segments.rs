@@ -17,6 +17,7 @@ use messenger_proto::split::Split;
 use messenger_proto::wire::Wire;
 use messenger_proto::wire_struct;
 use object_store::path::Path as Place;
+use std::collections::BTreeSet;
 use xxhash_rust::xxh3::xxh3_64;
 
 wire_struct! {
@@ -95,6 +96,16 @@ impl Downloads {
         let older = self.places.len().saturating_sub(count);
         self.places.by_ref().take(older).for_each(drop);
         self
+    }
+
+    /// The segments that have not been read yet, in order.
+    pub(super) fn remaining(&self) -> &[Place] {
+        self.places.as_slice()
+    }
+
+    pub(super) fn without(self, skipped: &BTreeSet<Place>) -> Self {
+        let places: Vec<Place> = self.places.filter(|place| !skipped.contains(place)).collect();
+        Self { store: self.store, places: places.into_iter(), damaged: self.damaged }
     }
 
     /// The intact ones among the next few segments.

@@ -44,6 +44,9 @@ impl RestorableCache {
 impl Scrubber {
     pub(super) async fn newest_restorable(&self) -> Option<RestorableRow> {
         let (config, clock) = (self.backup.clone()?, Arc::clone(&self.clock));
+        if self.host.record().borrow().standby().is_some() {
+            return None;
+        }
         if self.host.record().borrow().epoch == 0 {
             // A starting node does not know yet which backups belong to its cluster.
             return Some(RestorableRow::default());

@@ -99,6 +99,9 @@ pub struct RestoreRequest {
     /// Whether `messenger recover` wrote it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub recovered: bool,
+    /// Whether the cluster becomes a standby, which follows the log after the backup.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub standby: bool,
 }
 
 /// What it is answered with.

@@ -69,8 +69,8 @@ pub use signing_secret::{RotationRequest, SecretRotated};
 pub use slack_apps::{SavedSlackApp, SlackAppCredentials, SlackAppList, SlackAppRow};
 pub use splits::{AutoSplitChanged, SplitRow, SplitState, Splits, SplitsRow};
 pub use status::{
-    ClusterStatus, MetaRow, NodeRow, NodeStanding, PendingAgeRow, PendingAgesRow, ReplicaRow, ReplicaRows, Role,
-    ShardRow,
+    ClusterStatus, Demoted, DemotionShipped, MetaRow, NodeRow, NodeStanding, PendingAgeRow, PendingAgesRow, Promoted,
+    ReplicaRow, ReplicaRows, Role, ShardRow, StandbyRow,
 };
 pub use timelines::{
     ConfirmationPreview, ContradictionRow, HistoryChoice, HistoryGroups, HistoryMessages, PostponedJobs,

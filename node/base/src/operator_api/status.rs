@@ -4,8 +4,10 @@
 //! Must not know: where it comes from, how it is shown to people.
 
 mod pending_ages;
+mod standby;
 
 pub use pending_ages::{PendingAgeRow, PendingAgesRow};
+pub use standby::{Demoted, DemotionShipped, Promoted, StandbyRow};
 
 use super::{
     BackupsRow, ContradictionRow, MovesRow, RedundancyRow, RegionsRow, ScrubStatus, SettingsRow, SplitsRow, TimelineRow,
@@ -47,6 +49,12 @@ pub struct ClusterStatus {
     /// Whether the timeline waits for an operator's confirmation.
     #[serde(default)]
     pub restore_unconfirmed: bool,
+    /// Present if the cluster is a standby.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standby: Option<StandbyRow>,
+    /// Whether the cluster rejects changes, so that its standby can take over.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub demoted: bool,
     /// The backup location. It is omitted if the responding node makes no backups, and by earlier releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_location: Option<BackupsRow>,

@@ -18,7 +18,7 @@ pub struct TimelineRow {
     pub id: String,
     /// The timeline that it branched from.
     pub parent: Option<String>,
-    /// `bootstrap`, `restore`, `recovery`, `rollback` or `contradiction`.
+    /// `bootstrap`, `restore`, `recovery`, `rollback`, `contradiction` or `promotion`.
     pub cause: String,
     /// `None` for a cluster's first timeline.
     pub began_at: Option<Rfc3339>,
@@ -71,7 +71,7 @@ impl ClusterStatus {
                      (docs/troubleshooting/unconfirmed-restore.md)."
                 .into(),
         });
-        contradiction.into_iter().chain(unconfirmed).collect()
+        contradiction.into_iter().chain(unconfirmed).chain(self.standby_trouble()).collect()
     }
 }
 

@@ -327,7 +327,7 @@ impl NodeHandler {
         let Troubles { short_of_disk, disk_stalled, clock_off } = self.host.troubles();
         NodeStatus {
             node: self.host.node(),
-            ready: self.readiness.is_serving(),
+            ready: self.readiness.is_serving() || self.readiness.is_standby(),
             replicas,
             short_of_disk,
             draining: self.readiness.is_draining(),

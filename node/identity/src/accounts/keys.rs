@@ -5,13 +5,16 @@
 //! Invariants: every node retires secrets, so a grace period ends even if the node that began it is down.
 
 use super::tokens::Secrets;
+use super::two_factor::encryption::TotpKeys;
 use bytes::Bytes;
 use messenger_base::auth::{Authenticator, Clock};
 use messenger_base::rpc::meta::MetaClient;
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::ids::Millis;
-use messenger_proto::meta::{AddSigningSecret, ClusterState, MetaCommand, SecretBytes};
+use messenger_proto::meta::{AddSigningSecret, ClusterState, MetaCommand, SecretBytes, SigningSecret};
+use messenger_proto::request::CommandHeader;
 use messenger_proto::secret_rotation::{RetireSigningSecrets, TicketKeys};
+use messenger_proto::standby::{EscrowSecrets, EscrowedSecrets, EscrowedSecretsQuery};
 use messenger_router::Router;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,6 +32,34 @@ const RECHECK_EVERY: Duration = Duration::from_mins(1);
 #[must_use]
 pub fn new_secret() -> SecretBytes {
     SecretBytes(Bytes::copy_from_slice(&rand::random::<[u8; 32]>()))
+}
+
+/// Stores an encrypted copy of the record's signing secrets in a shard, from which a standby receives it.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn escrow_secrets(
+    router: &Router,
+    keys: &TotpKeys,
+    record: &ClusterState,
+    deadline: Instant,
+) -> Result<(), Refusal> {
+    let encrypted = keys.escrow(&record.signing_secrets);
+    let escrow = EscrowedSecrets { timeline: record.timeline().began_at, epoch: record.epoch, ..encrypted };
+    router.run(CommandHeader::INTERNAL, EscrowSecrets { escrow }, deadline).await.map(drop)
+}
+
+/// The secrets that [`escrow_secrets`] stored. There are none if no key of this node decrypts them.
+///
+/// # Errors
+/// The shard's refusal.
+pub async fn escrowed_secrets(
+    router: &Router,
+    keys: &TotpKeys,
+    deadline: Instant,
+) -> Result<Vec<SigningSecret>, Refusal> {
+    let escrow = router.ask(EscrowedSecretsQuery {}, deadline).await?;
+    Ok(keys.open_escrow(&escrow).unwrap_or_default())
 }
 
 /// The keys of tickets.

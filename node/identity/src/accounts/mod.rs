@@ -21,7 +21,7 @@ pub mod two_factor;
 pub mod unsubscribe;
 
 pub use attempts::Attempt;
-pub use keys::{follow, new_secret, retire_secrets, ticket_keys};
+pub use keys::{escrow_secrets, escrowed_secrets, follow, new_secret, retire_secrets, ticket_keys};
 pub use passwords::Passwords;
 pub(crate) use providers::provider_identity;
 pub use providers::saml::{Asserted, LogoutMessage, Relay, Saml, SamlCertificate, SamlStatus, Verdict};

@@ -143,8 +143,10 @@ mod tests {
             branched_at: Millis(branched_at),
         };
         let timelines = vec![timeline(1, 0), timeline(2, 30), timeline(3, 20), timeline(4, 40)];
-        let record =
-            ClusterState { history: Some(Box::new(ClusterHistory { timelines, run: Millis(0) })), ..cluster_state() };
+        let record = ClusterState {
+            history: Some(Box::new(ClusterHistory { timelines, ..ClusterHistory::default() })),
+            ..cluster_state()
+        };
         let points = [0, 1, 2, 3, 9].map(|ancestor| branch_point(&record, id(ancestor)).map(|time| time.0));
         assert_eq!(points, [None, Some(20), Some(20), Some(40), None]);
     }

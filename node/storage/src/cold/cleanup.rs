@@ -28,7 +28,10 @@ use tokio::time::Instant;
 const CHECKED_AT_ONCE: usize = 512;
 
 /// The bytes of a segment that all shards together reference; `None` if no shard has a record of it.
-pub(crate) async fn referenced_bytes(router: &Router, segment: SegmentId) -> Result<Option<u64>, Refusal> {
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn referenced_bytes(router: &Router, segment: SegmentId) -> Result<Option<u64>, Refusal> {
     let (mut next, mut total) = (u32::from(segment.first_slot().get()), None);
     while next <= u32::from(segment.last_slot().get()) {
         let slot = Slot::from_low_bits(next as u16);

@@ -10,7 +10,7 @@ mod discard;
 mod offload;
 mod pause;
 
-pub(crate) use cleanup::referenced_bytes;
+pub use cleanup::referenced_bytes;
 pub use damage::{
     CheckedSegment, DamagedBlocks, SegmentCursor, cursors_before, damaged_blocks, next_referenced, next_segment,
 };

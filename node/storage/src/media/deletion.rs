@@ -3,12 +3,13 @@
 //! Owns: whether this cluster may delete anything, and the only calls that delete such objects.
 //! Must not know: which objects are still needed.
 //! Invariants: a node deletes nothing while its timeline is unconfirmed or superseded, or before it has compared its disk with the
-//! store.
+//! store. A standby deletes only what its primary has deleted.
 
 use super::inventory::unavailable;
 use super::{Media, refused};
 use crate::timeline_records::TimelineRecords;
 use messenger_proto::asset::AssetId;
+use messenger_proto::cold::SegmentId;
 use messenger_proto::error::{ErrorCode, Refusal};
 use object_store::path::Path as Place;
 use object_store::{Error, ObjectStore, ObjectStoreExt};
@@ -17,7 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Permission to delete objects, which only [`Media::deleter`] grants.
+/// Permission to delete objects, which only this module grants.
 pub(super) struct Deleter<'a>(&'a dyn ObjectStore);
 
 impl Deleter<'_> {
@@ -89,6 +90,19 @@ impl Media {
             )),
             Some(_) => Ok(()),
         }
+    }
+
+    /// Deletes a part or a segment that the primary of this standby has deleted. The caller must not pass a part of a file if the
+    /// primary uses this store.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn delete_followed(&self, file: AssetId, part: u64) -> Result<(), Refusal> {
+        let place = match SegmentId::of_part(file, part) {
+            Some(segment) => super::segments::place(&self.history_root()?, segment),
+            None => Self::place(file, part),
+        };
+        Deleter(&*self.0.store).delete(&place).await.map(drop)
     }
 
     pub(super) async fn deleter(&self) -> Result<Deleter<'_>, Refusal> {

@@ -52,7 +52,7 @@ impl SegmentObject {
     }
 }
 
-fn place(root: &str, segment: SegmentId) -> Place {
+pub(super) fn place(root: &str, segment: SegmentId) -> Place {
     Place::from(format!("{root}/{:04}/{segment}", segment.folder()))
 }
 

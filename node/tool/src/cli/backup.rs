@@ -13,6 +13,7 @@ mod moment;
 pub mod recover;
 pub mod restore;
 mod source;
+mod standby;
 mod storage;
 mod totp_keys;
 mod verify;

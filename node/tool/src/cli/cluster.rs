@@ -16,6 +16,7 @@ mod resolve;
 mod rotate_secret;
 pub(super) mod scrub;
 mod split;
+mod standby;
 mod status;
 
 use super::operators::{AdminArgs, Query};
@@ -135,6 +136,12 @@ enum ClusterCommand {
     /// Confirm the new timeline after a restore, a recovery or a rollback, and admit users again
     #[command(after_help = confirm_restore::EXAMPLES)]
     ConfirmRestore(confirm_restore::ConfirmArgs),
+    /// Make a standby the primary, and fence the old one
+    #[command(after_help = standby::PROMOTE_EXAMPLES)]
+    Promote(standby::PromoteArgs),
+    /// Reject all changes, so that the standby can take over without loss
+    #[command(after_help = standby::DEMOTE_EXAMPLES)]
+    Demote(standby::DemoteArgs),
     /// Compare the two histories of contradicted replicas, and continue with one
     #[command(after_help = resolve::EXAMPLES)]
     Resolve(resolve::ResolveArgs),
@@ -220,6 +227,8 @@ pub async fn run(args: ClusterArgs) -> Result<(), CliError> {
         ClusterCommand::AutoSplit(args) => split::auto_split(&args).await,
         ClusterCommand::RotateSecret(args) => rotate_secret::run(&args).await,
         ClusterCommand::ConfirmRestore(args) => confirm_restore::run(&args).await,
+        ClusterCommand::Promote(args) => standby::promote(&args).await,
+        ClusterCommand::Demote(args) => standby::demote(&args).await,
         ClusterCommand::Resolve(args) => resolve::run(&args).await,
         ClusterCommand::Pause(args) => change_moves(&args, "/admin/moves/pause").await,
         ClusterCommand::Resume(args) => change_moves(&args, "/admin/moves/resume").await,

@@ -68,6 +68,7 @@ pub(crate) fn check(phase: Phase) -> Result<(), ApiError> {
         // A request reports best what it cannot do, and a node without leaders continues as soon as there is one.
         Phase::Ready | Phase::Leaderless | Phase::CutOff | Phase::Misconfigured(_) => return Ok(()),
         Phase::Starting => "The node is starting. Retry, or use another node.",
+        Phase::Standby => "The cluster is a standby, and serves no clients until it is promoted.",
         Phase::Draining => "The node is draining. Use another node.",
     };
     Err(ApiError::new(ErrorCode::Unavailable, detail))

@@ -1,4 +1,4 @@
-//! Encryption of the secrets of authenticator apps.
+//! Encryption of the secrets of authenticator apps, and of the copy of the signing secrets that a standby receives.
 //!
 //! Owns: the node's current keys, and the format of a ciphertext: a random nonce, then XChaCha20-Poly1305.
 //! Must not know: where the keys are configured, or when stored secrets are encrypted again.
@@ -9,8 +9,10 @@ use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use messenger_base::auth::EncryptionKey;
 use messenger_proto::ids::UserId;
-use messenger_proto::meta::SecretBytes;
+use messenger_proto::meta::{SecretBytes, SigningSecret};
+use messenger_proto::standby::{EscrowedSecrets, SigningSecretList};
 use messenger_proto::two_factor::{Credential, EncryptedTotpKey, Factor, FactorId};
+use messenger_proto::wire::Wire;
 use std::sync::Arc;
 
 /// The size of the cipher's nonce in bytes.
@@ -22,6 +24,10 @@ pub struct TotpKeys(ArcSwap<Vec<EncryptionKey>>);
 
 fn cipher(key: &EncryptionKey) -> XChaCha20Poly1305 {
     XChaCha20Poly1305::new(&key.derive("totp secret").into())
+}
+
+fn escrow_cipher(key: &EncryptionKey) -> XChaCha20Poly1305 {
+    XChaCha20Poly1305::new(&key.derive("signing secrets").into())
 }
 
 fn owner(user: &UserId, factor: FactorId) -> Vec<u8> {
@@ -64,6 +70,27 @@ impl TotpKeys {
         let secret = cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg, aad: &owner(user, factor.id) });
         Some(SecretBytes(secret.ok()?.into()))
     }
+
+    /// Encrypts signing secrets. The result is empty if the node has no key.
+    pub(crate) fn escrow(&self, secrets: &[SigningSecret]) -> EscrowedSecrets {
+        let (keys, nonce) = (self.0.load(), rand::random::<[u8; NONCE]>());
+        let Some(key) = keys.first() else { return EscrowedSecrets::default() };
+        let plain = SigningSecretList { secrets: secrets.to_vec() }.to_wire();
+        let payload = Payload { msg: &plain, aad: &[] };
+        let encrypted =
+            escrow_cipher(key).encrypt(&XNonce::from(nonce), payload).expect("secrets are far below the limit");
+        let ciphertext = [&nonce[..], &encrypted].concat().into();
+        EscrowedSecrets { key_id: key.id(), ciphertext, ..EscrowedSecrets::default() }
+    }
+
+    /// The inverse of [`Self::escrow`]. Returns `None` if no key of this node decrypts it.
+    pub(crate) fn open_escrow(&self, escrow: &EscrowedSecrets) -> Option<Vec<SigningSecret>> {
+        let keys = self.0.load();
+        let key = keys.iter().find(|key| key.id() == escrow.key_id)?;
+        let (nonce, msg) = escrow.ciphertext.split_first_chunk::<NONCE>()?;
+        let plain = escrow_cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg, aad: &[] }).ok()?;
+        Some(SigningSecretList::from_wire(&plain).ok()?.secrets)
+    }
 }
 
 #[cfg(test)]
@@ -76,6 +103,16 @@ mod tests {
         let keys = TotpKeys::default();
         keys.replace(bytes.iter().map(|byte| EncryptionKey::new(vec![*byte; 32]).unwrap()).collect());
         keys
+    }
+
+    #[test]
+    fn signing_secrets_are_escrowed_only_under_a_key() {
+        let secrets = vec![SigningSecret::new(3, Millis(5), SecretBytes(vec![7; 32].into()))];
+        let escrow = keys(&[1, 2]).escrow(&secrets);
+        assert!(!escrow.ciphertext.windows(32).any(|bytes| bytes == [7; 32]));
+        assert_eq!(keys(&[2]).open_escrow(&escrow), None);
+        assert_eq!(keys(&[]).escrow(&secrets), EscrowedSecrets::default());
+        assert_eq!(keys(&[3, 1]).open_escrow(&escrow), Some(secrets));
     }
 
     proptest! {

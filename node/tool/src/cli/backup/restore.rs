@@ -31,6 +31,7 @@ const EXAMPLES: &str = "Examples:
   messenger restore s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger restore /var/backups/messenger --revoke-api-keys
   messenger restore s3://bucket/messenger --at '2026-05-30 17:42 UTC'
+  messenger restore s3://bucket/messenger --standby
 
 Without --backup or --at, it restores the latest state: the newest backup, the log that follows it, and their files.
 If files or changes are missing, the restore completes, and the command lists them and exits with status 14.
@@ -51,6 +52,7 @@ const AGREE_WITHIN: Duration = Duration::from_hours(1);
 /// Restore a backup into a new cluster
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[allow(clippy::struct_excessive_bools, reason = "each one is a flag")]
 pub struct RestoreArgs {
     #[command(flatten)]
     place: PlaceArgs,
@@ -61,6 +63,9 @@ pub struct RestoreArgs {
     /// --backup then only selects the cluster [default: latest]
     #[arg(long, value_name = "TIME")]
     at: Option<At>,
+    /// Make the cluster a standby: load the newest backup, and keep following the log until `messenger cluster promote`
+    #[arg(long, conflicts_with_all = ["at", "revoke_api_keys"])]
+    standby: bool,
     /// Revoke all API keys before the cluster serves clients, because the backup may contain keys that were revoked later
     #[arg(long)]
     revoke_api_keys: bool,
@@ -84,6 +89,9 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     stop_with_parent();
     // This only reports a mistyped location before the cluster is contacted.
     BackupStore::open(&args.place.place)?;
+    if args.standby {
+        return Box::pin(load_standby(&args)).await;
+    }
     let (admin, output) = (&args.admin, args.place.output);
     let at = args.at.clone().or_else(|| args.backup.is_none().then(At::latest));
     let (mut request, storage) = (Request::new(admin, at.as_ref(), args.backup).await?, ClusterFiles::new(admin));
@@ -94,7 +102,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     if at.is_none() {
         warn_of_later_changes(&store, &manifest).await;
     }
-    if begin(&store, &manifest, args.totp_keys, admin).await? {
+    if begin(&store, &manifest, args.totp_keys, admin, false).await? {
         return Box::pin(repeated(Summary::of(&manifest), &args, &request, &storage)).await;
     }
     let lost_messages =
@@ -113,6 +121,26 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     warn_of_undone_changes(&manifest, request.has_cutoff(), revoked.is_some());
     print_next_step(&ended);
     completeness(files.map_or(0, |files| files.damaged.len()), request.lacks_changes())
+}
+
+/// Loads a stored backup into a standby. The files come first, because the nodes follow the log as soon as they have all rows.
+async fn load_standby(args: &RestoreArgs) -> Result<(), CliError> {
+    let (admin, store, storage) = (&args.admin, args.place.open().await?, ClusterFiles::new(&args.admin));
+    let (manifest, mut damaged) = (super::standby::base(&store, args.backup, admin).await?, Vec::new());
+    if !begin(&store, &manifest, args.totp_keys, admin, true).await? {
+        restore_cold_history(Restorer::new(&store, &storage, false), &manifest, args.allow_missing_history).await?;
+        if !args.no_files {
+            let mut restorer = Restorer::new(&store, &storage, false);
+            copy_files_back(&mut restorer, &manifest).await.map_err(suggest_no_files)?;
+            damaged = restorer.restored.damaged;
+        }
+        load(&store, &manifest, admin).await?;
+    }
+    super::standby::report(&manifest, args.place.output);
+    for damage in &damaged {
+        eprintln!("warning: a file was not restored: {damage}");
+    }
+    completeness(damaged.len(), false)
 }
 
 /// The result of a completed restore.
@@ -264,6 +292,7 @@ async fn begin(
     manifest: &Manifest,
     totp_keys: TotpKeyArgs,
     admin: &AdminArgs,
+    standby: bool,
 ) -> Result<bool, CliError> {
     totp_keys
         .check(store, manifest, &insist(admin, &Call::new(Method::GET, "/admin/restore"), PATIENCE).await?)
@@ -280,6 +309,7 @@ async fn begin(
         secret: manifest.secret.clone(),
         timeline: Some(manifest.timeline_id().to_string()),
         recovered: manifest.recovered,
+        standby,
     };
     let request = serde_json::to_vec(&request).map_err(|error| CliError::Failed(error.to_string()))?;
     let call = Call::new(Method::POST, "/admin/restore").body(request);

@@ -224,5 +224,6 @@ fn review_text(preview: &ConfirmationPreview, restored: &[Restored]) -> String {
 pub(super) fn status_text(status: &ClusterStatus) -> String {
     let timeline = status.timeline.iter().filter(|it| it.parent.is_some()).map(|it| format!("timeline: {it}\n"));
     let troubles = status.history_troubles().into_iter().map(|it| format!("history: {}. {}\n", it.what, it.advice));
-    timeline.chain(troubles).collect()
+    let standby = status.standby.iter().map(|it| format!("standby: {it}\n"));
+    timeline.chain(standby).chain(troubles).collect()
 }

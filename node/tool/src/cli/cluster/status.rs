@@ -333,6 +333,8 @@ mod tests {
             timeline: None,
             backup_location: None,
             restore_unconfirmed: false,
+            standby: None,
+            demoted: false,
             pending_max_ages: None,
             regions: messenger_base::operator_api::RegionsRow::default(),
             shards: vec![

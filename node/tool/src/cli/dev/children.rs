@@ -169,10 +169,12 @@ impl Children {
     /// # Errors
     /// [`CliError`], with the node's own exit status, when one ends by itself; or when `within` passes first. Its log
     /// says why.
-    pub async fn ready(&mut self, layout: &Layout, within: Duration) -> Result<(), CliError> {
+    pub async fn ready(&mut self, layout: &Layout, within: Duration, is_standby: bool) -> Result<(), CliError> {
         let deadline = Instant::now() + within;
         for (node, config) in self.0.iter_mut().zip(&layout.nodes) {
-            let address = config.this_node().map_err(|error| CliError::Config(error.to_string()))?.client_addr;
+            let this = config.this_node().map_err(|error| CliError::Config(error.to_string()))?;
+            // A standby is not ready for clients.
+            let address = if is_standby { this.admin_addr } else { this.client_addr };
             let log = layout.log_path(node.id);
             loop {
                 // What answers may be another process that holds the port, so the child is looked at before and after.

@@ -1,6 +1,6 @@
 //! Isolation of a restored local cluster from the real users in its backup.
 //!
-//! Owns: the settings that stop such a cluster from sending push notifications, webhooks and mail.
+//! Owns: the settings that stop such a cluster from sending push notifications, webhooks and mail, and a standby's location.
 //! Must not know: how they are sent.
 //! Invariants: the settings are written to the nodes' files before every start, so they also apply to a node that is started by
 //! hand, and to a cluster that an earlier release restored.
@@ -21,6 +21,27 @@ fn failed(path: &Path, error: impl std::fmt::Display) -> CliError {
 fn read(path: &Path) -> Result<Table, CliError> {
     let text = files::text(path).map_err(|error| CliError::WrongData(error.to_string()))?;
     text.parse().map_err(|error| failed(path, error))
+}
+
+/// Gives the nodes of a standby the `[backup]` section through which they follow a location, unless they have one.
+pub(super) fn follow_backups(layout: &Layout, place: &str, key_file: Option<&Path>) -> Result<(), CliError> {
+    // A relative path in a configuration would start at the node's directory.
+    let absolute = |path: &Path| std::path::absolute(path).map(|path| Value::from(path.to_string_lossy().into_owned()));
+    let mut backup = Table::new();
+    backup.insert("place".into(), if place.contains("://") { place.into() } else { absolute(Path::new(place))? });
+    backup.insert("operator".into(), absolute(&messenger_base::auth::dev_operator_paths(layout.root()).1)?);
+    if let Some(file) = key_file {
+        backup.insert("key_file".into(), absolute(file)?);
+    }
+    for config in &layout.nodes {
+        let path = layout.config_path(config.node.id);
+        let mut table = read(&path)?;
+        if !table.contains_key("backup") {
+            table.insert("backup".into(), backup.clone().into());
+            std::fs::write(&path, table.to_string()).map_err(|error| failed(&path, error))?;
+        }
+    }
+    Ok(())
 }
 
 /// Disables push notifications and webhooks, and redirects mail to the terminal if the cluster was created from a backup.

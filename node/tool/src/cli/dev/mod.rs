@@ -70,6 +70,9 @@ pub struct DevArgs {
     /// Restore a continuous backup to this time, as with `messenger restore --at`
     #[arg(long, value_name = "TIME", requires = "restore")]
     at: Option<String>,
+    /// Make the cluster a standby of the one that backs up to that location; a promotion fences that cluster
+    #[arg(long, requires = "restore", conflicts_with = "at")]
+    standby: bool,
     /// Neither copy nor check photos and files
     #[arg(long, requires = "restore")]
     no_files: bool,
@@ -96,6 +99,9 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
     let layout = Layout::prepare(&args.data, args.nodes, args.shards, args.base_port, args.restore.is_some())?;
     layout.allow(&args.origins)?;
     args.media.as_deref().map_or(Ok(()), |place| layout.keep_files_in(place))?;
+    if let Some(place) = args.restore.as_deref().filter(|_| args.standby) {
+        isolation::follow_backups(&layout, place, args.key.key_file.as_deref())?;
+    }
     addresses_are_free(&layout)?;
     tokio::task::block_in_place(|| migrate(&layout))?;
     isolation::apply(&layout)?;
@@ -108,7 +114,7 @@ pub async fn run(args: DevArgs) -> Result<(), CliError> {
         if let Some(place) = &args.restore {
             restore(&layout, place, &args).await?;
         }
-        children.ready(&layout, READY_WITHIN).await?;
+        children.ready(&layout, READY_WITHIN, args.standby).await?;
         finalize(&layout).await
     };
     let ready = tokio::select! {
@@ -184,6 +190,9 @@ async fn restore(layout: &Layout, place: &str, args: &DevArgs) -> Result<(), Cli
     }
     if let Some(at) = at {
         command.args(["--at", at]);
+    }
+    if args.standby {
+        command.arg("--standby");
     }
     if no_files {
         command.arg("--no-files");
