@@ -344,6 +344,7 @@ groups:
         expr: >-
           time() - max(messenger_backup_last_timestamp_seconds{job="messenger"})
           > 2 * (max(messenger_backup_every_seconds{job="messenger"}) > 0 or vector(86400))
+          unless on () max(messenger_standby{job="messenger"}) == 1
         for: 1h
         labels:
           severity: critical
@@ -352,7 +353,9 @@ groups:
           description: "The node that runs backups logs the cause: `scheduled backup failed`. On Kubernetes, check the backup Jobs and kube-state-metrics. If no backup exists, the age is measured from 1970."
           runbook: docs/operating/restore.md
       - alert: MessengerBackupLogBehind
-        expr: time() - min(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60
+        expr: >-
+          time() - min(messenger_backup_log_timestamp_seconds{job="messenger"}) > 60
+          unless on () max(messenger_standby{job="messenger"}) == 1
         for: 3m
         labels:
           severity: critical
@@ -459,6 +462,34 @@ groups:
           summary: "A new timeline is waiting for confirmation"
           description: "After a restore or a rollback, users cannot connect. Review it with `messenger cluster confirm-restore --dry-run`."
           runbook: docs/troubleshooting/unconfirmed-restore.md
+      # An idle primary reports its progress only in every sixth shipment interval, which is up to two minutes.
+      - alert: MessengerStandbyBehind
+        expr: min(messenger_standby_lag_seconds{job="messenger"} and messenger_standby{job="messenger"} == 1) > 180
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The standby is {{ $value | humanizeDuration }} behind its primary"
+          description: "The primary is down or is not shipping its log, or the standby cannot keep up. A promotion loses the changes that are not shipped."
+          runbook: docs/operating/backups/standby.md
+      - alert: MessengerStandbyStopped
+        expr: max(messenger_standby_stopped{job="messenger"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The standby cannot follow its primary"
+          description: "`messenger cluster status` on the standby shows the cause and the remedy."
+          runbook: docs/operating/backups/standby.md
+      - alert: MessengerDemoted
+        expr: max(messenger_demoted{job="messenger"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster is demoted, and rejects all changes"
+          description: "Promote the standby, or run `messenger cluster demote --cancel`."
+          runbook: docs/operating/backups/standby.md
       - alert: MessengerMovesPaused
         expr: max(messenger_moves_paused{job="messenger"}) == 1
         for: 1d

@@ -465,3 +465,42 @@ tests:
       - eval_time: 35m
         expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*RestoreUnconfirmed"})
         exp_samples: []
+
+  - name: a standby makes no backups, and falls behind when it stops following
+    interval: 1m
+    input_series:
+      - series: 'messenger_standby{job="messenger", instance="a"}'
+        values: 1x140
+      - series: 'messenger_standby_lag_seconds{job="messenger", instance="a"}'
+        values: 120x119 120+60x20
+      - series: 'messenger_standby_stopped{job="messenger", instance="a"}'
+        values: 0x119 1x20
+      - series: 'messenger_backup_log_timestamp_seconds{job="messenger", instance="a"}'
+        values: 0x140
+      - series: 'messenger_backup_last_timestamp_seconds{job="messenger", instance="a"}'
+        values: 0x140
+      - series: 'messenger_backup_every_seconds{job="messenger", instance="a"}'
+        values: 60x140
+    promql_expr_test:
+      - eval_time: 119m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Standby|Backup).*"})
+        exp_samples: []
+      - eval_time: 130m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Standby|Backup).*"})
+        exp_samples:
+          - { labels: '{alertname="MessengerStandbyBehind"}', value: 1 }
+          - { labels: '{alertname="MessengerStandbyStopped"}', value: 1 }
+
+  - name: a demotion is not followed by a promotion
+    interval: 1m
+    input_series:
+      - series: 'messenger_demoted{job="messenger", instance="a"}'
+        values: 1x10
+    promql_expr_test:
+      - eval_time: 4m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname="MessengerDemoted"})
+        exp_samples: []
+      - eval_time: 6m
+        expr: count by (alertname) (ALERTS{alertstate="firing", alertname="MessengerDemoted"})
+        exp_samples:
+          - { labels: '{alertname="MessengerDemoted"}', value: 1 }
