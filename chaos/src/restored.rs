@@ -13,6 +13,7 @@ use crate::{oracle, run};
 use messenger_tests::cluster::Endpoints;
 use messenger_tests::device::{number, text, unique};
 use messenger_tests::wait;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -123,6 +124,24 @@ impl Traffic {
 }
 
 impl Sent {
+    /// Checks that each group of a new cluster has a prefix of the old cluster's history.
+    ///
+    /// # Panics
+    /// If an acknowledged message is missing although a later one is present, or has another position.
+    pub async fn check_prefixes(&self, cluster: &Endpoints) {
+        let reader = cluster.device(1, USERS[0], &unique("device"));
+        for thread in &self.threads {
+            let history = reader.history(thread).await;
+            let stored: BTreeMap<u64, String> = history.iter().map(|it| (number(it, "seq"), text(it, "id"))).collect();
+            let last = stored.keys().last().copied().unwrap_or(0);
+            for send in self.sends.iter().filter(|send| send.thread == *thread) {
+                if let Outcome::Accepted { id, seq } = &send.outcome {
+                    assert!(*seq > last || stored.get(seq) == Some(id), "{thread} has {last}, but not {send:?}");
+                }
+            }
+        }
+    }
+
     /// Checks a new cluster with the oracle. Then sends to every group, which must reuse no sequence number of the old cluster.
     /// The phone wakes before and after those sends.
     ///

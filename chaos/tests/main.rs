@@ -24,6 +24,7 @@ mod sim;
 mod split;
 #[cfg(feature = "idle-machine")]
 mod stalls;
+mod standby;
 
 use tokio::sync::Mutex;
 

@@ -147,6 +147,32 @@ impl Cluster {
         Self::launch(size, ports::free_base(size.nodes), &["--restore", place, "--at", time], |_, _| Environment::new())
     }
 
+    /// Starts a standby of this cluster, with the same token and encryption keys, and waits until it can be promoted.
+    ///
+    /// # Panics
+    /// If the standby does not start.
+    #[must_use]
+    pub fn standby(&self, size: Size, place: &str) -> Self {
+        let keys = fs::read(self.data().join("keys/dev.json")).expect("the cluster has keys");
+        let arguments = ["--restore", place, "--standby"];
+        let standby = Self::launch(size, ports::free_base(size.nodes), &arguments, |directory, _| {
+            fs::create_dir_all(directory.join("data/keys")).expect("the directory is writable");
+            fs::write(directory.join("data/keys/dev.json"), keys).expect("the directory is writable");
+            Environment::new()
+        });
+        let _following = standby.status_when(1, "it follows", |status| status["standby"]["state"] == "following");
+        standby
+    }
+
+    /// Waits until this standby has everything that its primary has acknowledged, with the files.
+    pub fn wait_followed(&self) {
+        let now = Timestamp::now();
+        let _followed = self.status_when(1, "the standby has caught up", |status| {
+            let until = status["standby"]["complete_until"].as_str().and_then(|time| time.parse::<Timestamp>().ok());
+            until > Some(now) && status["standby"]["pending_file_parts"] == 0
+        });
+    }
+
     /// Restores and confirms the end of an encrypted continuous backup.
     ///
     /// # Panics

@@ -163,7 +163,9 @@ impl Cluster {
         let endpoints = Arc::new(Endpoints::new(size, base_port, &directory.path().join("data")));
         let first = BTreeMap::new();
         let mut cluster = Self { endpoints, environment, directory, dev, first, restarted, _guard: guard };
-        cluster.wait_ready();
+        if !more.contains(&"--standby") {
+            cluster.wait_ready();
+        }
         // It asks the nodes itself, one by one: until it has said so, a node that a test kills is one that did not start.
         wait::until("messenger dev says so", READY_WITHIN, || {
             cluster.dev_output().contains("nodes are ready").then_some(())

@@ -1,0 +1,3 @@
+//! Tests of the ways to bring data back from a backup.
+
+mod standby;
