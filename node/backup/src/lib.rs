@@ -35,6 +35,7 @@ pub mod scrub;
 mod selection;
 mod space;
 mod spool;
+pub mod standby;
 mod store;
 #[cfg(test)]
 mod tests;

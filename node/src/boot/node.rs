@@ -220,6 +220,7 @@ async fn live(
         AbortOnDropHandle::new(messenger_erased::spawn(file_claim::follow(node.media.clone(), node.host.clone())));
     let (_scheduled, shipping) = backups::start(config, checked.backup, &node);
     let audit_shipping = backups::ship_audit_log(config, &node);
+    let _escrowed = backups::escrow(config, &node, serving.in_force().accounts.clone());
     let ended = tokio::select! {
         lived = node.live((checked.first, stored), config) => match lived {
             // One that is removed still has clients.

@@ -19,6 +19,7 @@
 
 mod audit;
 mod audit_records;
+mod follow;
 mod history;
 mod idle;
 mod parts;
@@ -36,6 +37,7 @@ mod timeline;
 
 pub(super) use audit::{CopyState, Uploads, audit, shipped_after};
 pub use audit_records::{AuditReader, AuditWriter};
+pub use follow::{Follower, PrimaryState, is_shipped_after, observe_primary};
 pub use history::{History, Window, has_gap};
 pub use idle::IdleRounds;
 pub use parts::CopyBeforeDeletion;

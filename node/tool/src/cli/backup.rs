@@ -15,6 +15,7 @@ mod moment;
 pub mod recover;
 pub mod restore;
 mod source;
+mod standby;
 mod storage;
 pub mod threads;
 mod totp_keys;

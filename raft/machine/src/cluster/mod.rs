@@ -13,5 +13,6 @@ pub(crate) mod rows;
 pub mod saved_threads;
 mod scrub;
 pub mod split;
+pub(crate) mod standby;
 #[cfg(test)]
 pub(crate) mod tests;

@@ -1,4 +1,5 @@
 //! Tests of the ways to restore from a backup.
 
 mod asof;
+mod standby;
 mod threads;
