@@ -66,7 +66,7 @@ pub struct RestoreArgs {
     #[arg(long, value_name = "TIME")]
     at: Option<At>,
     /// Make the cluster a standby: load the newest backup, and keep following the log until `messenger cluster promote`
-    #[arg(long, conflicts_with_all = ["at", "revoke_api_keys"])]
+    #[arg(long, conflicts_with_all = ["at", "as_of", "revoke_api_keys"])]
     standby: bool,
     /// Revoke all API keys before the cluster serves clients, because the backup may contain keys that were revoked later
     #[arg(long)]

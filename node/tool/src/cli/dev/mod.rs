@@ -74,7 +74,7 @@ pub struct DevArgs {
     #[arg(long, value_name = "TIME", requires = "restore", help = super::backup::AS_OF_HELP)]
     as_of: Option<super::backup::AsOf>,
     /// Make the cluster a standby of the one that backs up to that location; a promotion fences that cluster
-    #[arg(long, requires = "restore", conflicts_with = "at")]
+    #[arg(long, requires = "restore", conflicts_with_all = ["at", "as_of"])]
     standby: bool,
     /// Neither copy nor check photos and files
     #[arg(long, requires = "restore")]
