@@ -3,9 +3,11 @@
 //! Owns: their names, and listing, reading and writing them.
 //! Must not know: the objects that they reference.
 
+use super::encryption::{Decoded, Wanted};
 use super::manifest::{self, Manifest, Origin};
 use super::store::{BACKUPS, BackupStore, BackupStoreError, unless_damaged};
 use futures_util::future::join_all;
+use messenger_base::operator_api::Hidden;
 use messenger_proto::ids::BackupId;
 use object_store::ObjectMeta;
 use object_store::path::Path as Place;
@@ -20,10 +22,20 @@ pub struct Catalog {
     pub backups: Vec<Manifest>,
     /// The others, each with the reason.
     pub unreadable: Vec<(BackupId, String)>,
+    /// Those of the others that are not known to be damaged, because the key file lacks their key.
+    pub locked: Vec<BackupId>,
+}
+
+fn open(file: &Decoded) -> Result<Manifest, String> {
+    let mut manifest = manifest::open(&file.bytes)?;
+    for shard in &mut manifest.shards {
+        shard.generation = file.generation;
+    }
+    Ok(manifest)
 }
 
 impl BackupStore {
-    fn manifest_place(backup: BackupId) -> Place {
+    pub(super) fn manifest_place(backup: BackupId) -> Place {
         Place::from(format!("{BACKUPS}/{backup}.json"))
     }
 
@@ -42,18 +54,19 @@ impl BackupStore {
     /// The intact manifests that have a foreign name, and that neither exist under their own nor were deleted on purpose.
     pub(super) async fn renamed_manifests(&self) -> Result<Vec<(Place, Manifest)>, BackupStoreError> {
         let (existing, mut renamed) = (self.backups().await?, Vec::new());
-        for ObjectMeta { location, size, .. } in self.list_any(BACKUPS).await? {
+        for ObjectMeta { location, size, .. } in self.list_level(BACKUPS).await?.0 {
             if size > MANIFEST_BYTES_MAX || existing.iter().any(|id| Self::manifest_place(*id) == location) {
                 continue;
             }
             // An outage must not make a backup's data look unreferenced.
-            let file = self.get(&location).await;
+            let file = self.read(&location, Wanted::Either).await;
             let file = if location.as_ref().contains(".json") { unless_damaged(file)? } else { file.ok() };
             if let Some(file) = file
-                && let Ok(manifest) = manifest::open(&file)
+                && let Ok(manifest) = open(&file)
                 && !existing.contains(&manifest.backup_id)
                 && !self.deleted_backups().await?.contains(&manifest.backup_id)
             {
+                self.check_key_of(&manifest)?;
                 renamed.push((location, manifest));
             }
         }
@@ -65,8 +78,23 @@ impl BackupStore {
     /// # Errors
     /// [`BackupStoreError`].
     pub async fn manifest(&self, backup: BackupId) -> Result<Manifest, BackupStoreError> {
-        let file = self.get(&Self::manifest_place(backup)).await?;
-        manifest::open(&file).map_err(|why| BackupStoreError::Damaged(format!("backup {backup} in {self}: {why}")))
+        let file = self.read(&Self::manifest_place(backup), Wanted::Either).await?;
+        let damaged = |why: &str| BackupStoreError::Damaged(format!("backup {backup} in {self}: {why}"));
+        let manifest = open(&file).map_err(|why| damaged(&why))?;
+        // Pruning would otherwise delete the backup that a forged manifest names.
+        if manifest.backup_id != backup {
+            return Err(damaged("it is the manifest of another backup"));
+        }
+        self.check_key_of(&manifest).map(|()| manifest)
+    }
+
+    /// During a key change, a manifest's summary can be readable although its objects cannot be named.
+    fn check_key_of(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
+        let generation = manifest.generation();
+        if generation.key().is_none() || self.generations().contains(&generation) {
+            return Ok(());
+        }
+        Err(self.encryption.missing_key(&format!("backup {}", manifest.backup_id), generation.key()))
     }
 
     /// The newest readable backup of a cluster, except for those that a restore built from the log.
@@ -93,6 +121,10 @@ impl BackupStore {
                             catalog.unreadable.push((*id, why));
                         }
                     }
+                    Err(BackupStoreError::MissingKey(why)) => {
+                        catalog.unreadable.push((*id, why));
+                        catalog.locked.push(*id);
+                    }
                     read => catalog.backups.push(read?),
                 }
             }
@@ -108,7 +140,7 @@ impl BackupStore {
         for backup in self.backups().await?.into_iter().rev() {
             match self.manifest(backup).await {
                 Ok(manifest) if matches(&manifest) && !manifest.replayed => return Ok(Some(manifest)),
-                Ok(_) | Err(BackupStoreError::Damaged(_)) => {}
+                Ok(_) | Err(BackupStoreError::Damaged(_) | BackupStoreError::MissingKey(_)) => {}
                 Err(error) => return Err(error),
             }
         }
@@ -116,8 +148,9 @@ impl BackupStore {
     }
 
     pub(super) async fn put_manifest(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
-        let file = manifest::seal(manifest).map_err(|error| BackupStoreError::Unusable(error.to_string()))?;
-        self.put(&Self::manifest_place(manifest.backup_id), file.into()).await
+        let seal = |it: &Manifest| manifest::seal(it).map_err(|error| BackupStoreError::Unusable(error.to_string()));
+        let (file, summary) = (seal(manifest)?, seal(&Manifest { secret: Hidden(String::new()), ..manifest.clone() })?);
+        self.put_summarized(&Self::manifest_place(manifest.backup_id), file.into(), summary.into()).await
     }
 
     pub(super) async fn delete_manifest(&self, backup: BackupId) -> Result<(), BackupStoreError> {

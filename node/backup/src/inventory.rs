@@ -9,7 +9,7 @@
 //! a concurrent pruning is never reported as a loss.
 
 use super::manifest::Origin;
-use super::store::{BackupStore, BackupStoreError, modified, unless_damaged};
+use super::store::{BackupStore, BackupStoreError, if_readable, modified};
 use super::{begun_at, lease, log};
 use bytes::Bytes;
 use messenger_proto::ids::{BackupId, Millis};
@@ -94,8 +94,7 @@ impl Comparison<'_> {
         }
         for id in unknown.into_iter().rev() {
             let has_capacity = expected.len() < EXPECTED_MAX || expected.iter().any(|it| it.backup_id() < id);
-            if has_capacity
-                && unless_damaged(self.store.manifest(id).await)?.is_some_and(|it| it.origin() == self.origin)
+            if has_capacity && if_readable(self.store.manifest(id).await)?.is_some_and(|it| it.origin() == self.origin)
             {
                 expected.push(ExpectedBackup { id: id.0.to_be_bytes(), ..ExpectedBackup::default() });
             } else {

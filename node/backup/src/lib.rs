@@ -35,6 +35,8 @@ mod selection;
 mod space;
 mod spool;
 mod store;
+mod stored_chunks;
+mod summary;
 #[cfg(test)]
 mod tests;
 pub mod timelines;
@@ -45,15 +47,16 @@ pub use files::segments::by_segment;
 pub use files::{
     BackupFile, Condition, CopiedFiles, FileSink, FileSource, FileStorage, LocalFiles, RestoredFiles, Restorer, Spares,
 };
-pub use key::BackupKey;
+pub use key::{BackupKey, Generation, KeyId};
 pub use make::{MadeShard, MakeError, Making};
 pub use prune::{PrunePolicy, Pruned, prune};
 pub use read::{Part, parts};
 pub use selection::{Selected, Selection, Target, latest_of, select};
 pub use space::DataDisk;
 pub use store::{BackupStore, BackupStoreError};
+pub use summary::without_hidden_keys;
 pub use totp_keys::count_unreadable_totp;
-pub use verify::{Findings, Inspection, Scope, Verification, Verified};
+pub use verify::{Findings, Inspection, Scope, Verification, Verified, remove_damaged};
 
 use messenger_proto::ids::{BackupId, Millis};
 

@@ -3,17 +3,22 @@
 //! Owns: storing a shard's rows, and completing the backup.
 //! Must not know: how nodes are reached.
 //! Invariants: an existing chunk is reused only as [`Reuse`] permits, and is replaced if it is damaged. The manifest is written last,
-//! and remains only if everything that it lists exists. The next backup reuses what an interrupted one wrote.
+//! and only if everything that it lists exists. The next backup reuses what an interrupted one wrote.
 
 use super::chunks::ChunkName;
+use super::encryption::Wanted;
 use super::files::{self, Spares};
 use super::frames::{BadFrame, ShardEnd, ShardFrame};
-use super::lease::{Job, Lease};
+use super::lease::{Job, Lease, SAFE_FOR};
 use super::log;
 use super::manifest::{ChunkEntry, Manifest, ShardEntry};
 use super::reuse::Reuse;
 use super::store::{BackupStore, BackupStoreError, unless_damaged};
+use super::summary;
 use futures_util::{Stream, TryStreamExt};
+use messenger_machine::rows::asset::AssetKey;
+use messenger_machine::rows::cold_block::ColdBlockKey;
+use messenger_machine::rows::key::Key;
 use messenger_proto::ids::BackupId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -56,6 +61,8 @@ pub struct Making {
     pub(super) store: BackupStore,
     pub(super) spares: Spares,
     pub(super) copying_segments: tokio::sync::Mutex<()>,
+    /// Whether a wrong copy of a file could neither be deleted nor be recognized later, so that none may be written.
+    pub(super) verifies_first: bool,
     reuse: Mutex<Reuse>,
     /// There is none if the location is not modified.
     lease: Option<Lease>,
@@ -64,20 +71,23 @@ pub struct Making {
 impl Making {
     pub(super) fn new(store: &BackupStore, lease: Option<Lease>) -> Self {
         Self {
-            store: store.clone(),
+            store: store.of(store.generation()),
             spares: Spares::new(store),
             copying_segments: tokio::sync::Mutex::default(),
+            verifies_first: true,
             reuse: Mutex::default(),
             lease,
         }
     }
 
-    /// Starts a backup that verifies every object that it reuses.
+    /// Starts a backup that verifies every object that it reuses, as far as its keys allow.
     ///
     /// # Errors
     /// [`BackupStoreError::Busy`] during pruning, or the location's error.
     pub async fn begin(store: &BackupStore, backup: BackupId) -> Result<Self, BackupStoreError> {
-        Ok(Self::new(store, Some(Lease::begin(store, Job::Backup, backup).await?)))
+        let lease = Lease::begin(store, Job::Backup, backup).await?;
+        let verifies_first = !(store.reads_content() && store.may_delete().await.unwrap_or(false));
+        Ok(Self { verifies_first, ..Self::new(store, Some(lease)) })
     }
 
     pub(super) fn reuse(&self) -> MutexGuard<'_, Reuse> {
@@ -90,6 +100,7 @@ impl Making {
     /// The location's error.
     pub async fn build_on(&self, earlier: &Manifest) -> Result<(), BackupStoreError> {
         let is_sound = earlier.missing_segments() == 0
+            && earlier.generation() == self.store.generation()
             && log::marked_damaged(&self.store, earlier.origin()).await? != Some(earlier.backup_id);
         self.reuse().trusted_before = is_sound.then_some(earlier.made_at.0);
         Ok(())
@@ -140,11 +151,13 @@ impl Making {
             if rows != end.rows {
                 return Err(MakeError::Cut("rows are missing".into()));
             }
+            Box::pin(self.check_summaries(shard, &chunks)).await?;
             if chunks.iter().any(|chunk| self.reuse().chunks.get(&(shard, chunk.name)) == Some(&false)) {
                 return Err(MakeError::DamagedChunks);
             }
-            let list = serde_json::to_vec(&chunks).map_err(|error| MakeError::Cut(error.to_string()))?;
-            let list = self.store.put_chunk(shard, list.into()).await?;
+            let encode = |it: &[ChunkEntry]| serde_json::to_vec(it).map_err(|error| MakeError::Cut(error.to_string()));
+            let (list, summary) = (encode(&chunks)?, encode(&summary::of_list(&chunks))?);
+            let list = self.store.put_chunk_with(shard, list.into(), summary.into()).await?;
             let bytes: u64 = chunks.iter().map(|chunk| chunk.bytes).sum();
             let digest = Some(end.digest).filter(|_| end.unread == 0);
             let entry = ShardEntry {
@@ -157,15 +170,34 @@ impl Making {
                 files: None,
                 missing_segments: 0,
                 missing_messages: 0,
+                generation: self.store.generation(),
             };
             return Ok(MadeShard { entry, written, read: bytes.saturating_sub(end.unread), end_slot });
         }
         Err(MakeError::Cut("the end marker is missing".into()))
     }
 
+    /// Without the secret key, a reused chunk is judged by its size, and by its summary if the backup needs that.
+    async fn check_summaries(&self, shard: u32, chunks: &[ChunkEntry]) -> Result<(), BackupStoreError> {
+        if self.store.reads_content() {
+            return Ok(());
+        }
+        let sizes = self.store.chunks(shard).await?;
+        let short = chunks.iter().filter(|chunk| !self.store.has_size(sizes.get(&chunk.name), chunk.bytes));
+        self.reuse().chunks.extend(short.map(|chunk| ((shard, chunk.name), false)));
+        for chunk in [files::of_family(chunks, AssetKey::TAG), files::of_family(chunks, ColdBlockKey::TAG)].concat() {
+            let is_known = self.reuse().chunks.contains_key(&(shard, chunk.name));
+            if !is_known {
+                let summary = unless_damaged(self.store.read_chunk(shard, chunk.name, Wanted::Summary).await)?;
+                self.reuse().chunks.insert((shard, chunk.name), summary.is_some());
+            }
+        }
+        Ok(())
+    }
+
     async fn check_reused(&self, shard: u32, name: ChunkName, bytes: u64) -> Result<(), BackupStoreError> {
         let is_known = self.reuse().chunks.contains_key(&(shard, name));
-        if is_known || self.reuse().skips(bytes) {
+        if is_known || !self.store.reads_content() || self.reuse().skips(bytes) {
             return Ok(());
         }
         let is_intact = unless_damaged(self.store.chunk(shard, name).await)?.is_some();
@@ -199,20 +231,27 @@ impl Making {
     /// # Errors
     /// [`BackupStoreError`]; there is none then.
     pub async fn finish(self, manifest: &Manifest) -> Result<(), BackupStoreError> {
-        let whole = async {
-            self.store.put_manifest(manifest).await?;
-            // Whoever prunes from now on reads it first; whoever did before may have deleted what it counts on.
-            if let Some(lease) = &self.lease {
-                lease.alone().await?;
-            }
-            self.check(manifest).await
-        };
-        let mut outcome = whole.await;
-        if outcome.is_err() {
-            outcome = outcome.and(self.store.delete_manifest(manifest.backup_id).await);
-        }
+        let outcome = Box::pin(self.publish(manifest)).await;
         self.give_up().await;
         outcome
+    }
+
+    /// The check precedes the manifest, because the credentials may be unable to withdraw that.
+    async fn publish(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
+        let Some(lease) = &self.lease else { return self.store.put_manifest(manifest).await };
+        let renewed_at = lease.alone().await?;
+        self.check(manifest).await?;
+        self.store.put_manifest(manifest).await?;
+        if renewed_at.elapsed() < SAFE_FOR {
+            return Ok(());
+        }
+        // The lease may have expired during the check. A pruning that starts from now on reads the manifest.
+        lease.alone().await?;
+        let checked = self.check(manifest).await;
+        if matches!(checked, Err(BackupStoreError::Damaged(_))) {
+            self.store.discard(&BackupStore::manifest_place(manifest.backup_id)).await;
+        }
+        checked
     }
 
     /// Ends it without a backup.
@@ -234,7 +273,9 @@ impl Making {
                 .map(|chunk| chunk.name)
                 .collect();
             lacking += bad.len();
-            self.store.delete_chunks(entry.shard, bad.into_iter().collect()).await?;
+            for name in bad {
+                self.store.discard(&self.store.chunk_place(entry.shard, name)).await;
+            }
         }
         if lacking == 0 {
             return self.check_files(manifest).await;

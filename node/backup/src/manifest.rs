@@ -5,6 +5,7 @@
 //! Invariants: a manifest that was altered is not read; the cluster's secret is in it, and shown by nothing.
 
 use super::chunks::ChunkName;
+use super::key::Generation;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::{BackupSplit, Hidden};
@@ -22,6 +23,8 @@ const WITH_DIGESTS: u32 = 1;
 const WITHOUT_DIGESTS: u32 = 2;
 /// The format of a backup with splits. Earlier releases must reject it, because they would assign the wrong slots to its shards.
 const WITH_SPLITS: u32 = 3;
+/// The format of a backup whose objects are named after its key. Earlier releases would not find them.
+const WITH_KEY_NAMES: u32 = 4;
 
 /// Ids as they are written.
 mod text {
@@ -78,7 +81,9 @@ mod key {
 /// The form of a manifest of these shards.
 #[must_use]
 pub fn format_of(shards: &[ShardEntry], splits: &[BackupSplit]) -> u32 {
-    if !splits.is_empty() {
+    if shards.iter().any(|shard| matches!(shard.generation, Generation::Key(_))) {
+        WITH_KEY_NAMES
+    } else if !splits.is_empty() {
         WITH_SPLITS
     } else if shards.iter().all(|shard| shard.digest.is_some()) {
         WITH_DIGESTS
@@ -117,7 +122,7 @@ pub struct Manifest {
     /// The cluster's timeline, unless that was its first.
     #[serde(default, with = "optional_text", skip_serializing_if = "Option::is_none")]
     pub timeline: Option<TimelineId>,
-    /// That cluster's secret, base64: the ids of threads depend on it.
+    /// That cluster's secret, base64: the ids of threads depend on it. It is empty if it was read without the secret key.
     pub secret: Hidden,
     /// The format of the rows.
     pub store_format: u32,
@@ -163,6 +168,12 @@ impl Manifest {
     #[must_use]
     pub fn slot_table(&self) -> Option<SlotTable> {
         BackupSplit::table(self.shards.len() as u32, &self.splits)
+    }
+
+    /// How its objects are encrypted and named.
+    #[must_use]
+    pub fn generation(&self) -> Generation {
+        self.shards.first().map(|shard| shard.generation).unwrap_or_default()
     }
 
     /// The number of segments that could not be copied. Unless it is 0, the backup is incomplete.
@@ -211,6 +222,9 @@ pub struct ShardEntry {
     /// The number of messages that those segments lack. Release 0.4.0 did not record it.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub missing_messages: u64,
+    /// How its objects are encrypted and named, which is the same as for the manifest itself.
+    #[serde(skip)]
+    pub generation: Generation,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -289,8 +303,8 @@ pub fn open(file: &[u8]) -> Result<Manifest, String> {
     }
     let unreadable = |error: serde_json::Error| format!("it can't be read: {error}");
     let Any { format } = serde_json::from_str(manifest.get()).map_err(unreadable)?;
-    if !(WITH_DIGESTS..=WITH_SPLITS).contains(&format) {
-        return Err(format!("it has format {format}, but this release reads {WITH_DIGESTS} to {WITH_SPLITS}"));
+    if !(WITH_DIGESTS..=WITH_KEY_NAMES).contains(&format) {
+        return Err(format!("it has format {format}, but this release reads {WITH_DIGESTS} to {WITH_KEY_NAMES}"));
     }
     let manifest: Manifest = serde_json::from_str(manifest.get()).map_err(unreadable)?;
     if !manifest.splits.is_empty() && manifest.slot_table().is_none() {
@@ -334,7 +348,7 @@ pub(super) mod tests {
                 let digest = Some(digest).filter(|digest| !digest.is_multiple_of(3));
                 let list = ChunkName::of(b"x");
                 let files = digest.map(|count| FilesEntry { count, bytes: rows, missing: 1, missing_list: Some(list) });
-                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files, missing_segments: 0, missing_messages: 0 }
+                ShardEntry { shard, applied, rows, digest, bytes: rows, list, files, missing_segments: 0, missing_messages: 0, generation: Generation::Plain }
             };
             let manifest = manifest(9, (0u32..).zip(numbers).map(entry).collect());
             let mut file = seal(&manifest).unwrap();
@@ -362,8 +376,8 @@ pub(super) mod tests {
         let mut manifest = manifest(9, vec![]);
         assert!(!format!("{manifest:?}").contains("c2VjcmV0"));
         assert!(String::from_utf8(seal(&manifest).unwrap()).unwrap().contains("c2VjcmV0"));
-        manifest.format = 4;
-        assert!(open(&seal(&manifest).unwrap()).unwrap_err().contains("format 4"));
+        manifest.format = 5;
+        assert!(open(&seal(&manifest).unwrap()).unwrap_err().contains("format 5"));
     }
 
     #[test]
@@ -379,6 +393,7 @@ pub(super) mod tests {
             files: None,
             missing_segments: 0,
             missing_messages: 0,
+            generation: Generation::Plain,
         };
         let even = manifest(9, vec![entry(0), entry(1)]);
         assert_eq!(even.format, 1);

@@ -9,13 +9,13 @@ use super::frames::{KnownChunk, NewChunk, ShardEnd, ShardFrame};
 use super::make::{MadeShard, MakeError, Making};
 use super::manifest::{ChunkEntry, ShardEntry};
 use super::store::{BackupStore, BackupStoreError};
+use super::stored_chunks::decode_rows;
 use bytes::Bytes;
 use futures_util::stream;
 use lru::LruCache;
 use messenger_machine::tables::{Direction, TableError, Tables, Visit};
 use messenger_proto::ids::LogIndex;
-use messenger_proto::restore::{Row, Rows, chain};
-use messenger_proto::wire::Wire;
+use messenger_proto::restore::{Row, chain};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -37,8 +37,7 @@ pub struct BackupRows {
 }
 
 async fn read(store: &BackupStore, shard: u32, name: ChunkName) -> Result<Vec<Row>, BackupStoreError> {
-    let unreadable = |error| BackupStoreError::Damaged(format!("shard {shard}: cannot decode its rows: {error}"));
-    Ok(Rows::decode_from(store.chunk(shard, name).await?).map_err(unreadable)?.rows)
+    decode_rows(shard, store.chunk(shard, name).await?)
 }
 
 impl BackupRows {
@@ -47,6 +46,7 @@ impl BackupRows {
     /// # Errors
     /// [`BackupStoreError`].
     pub async fn open(store: &BackupStore, entry: &ShardEntry) -> Result<Self, BackupStoreError> {
+        let store = &store.of(entry.generation);
         let (shard, mut chunks) = (entry.shard, store.listed(entry).await?);
         for chunk in &mut chunks {
             // The first release did not record the first key of a chunk.

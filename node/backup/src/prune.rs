@@ -4,19 +4,21 @@
 //! Must not know: when pruning is due.
 //! Invariants: a cluster's backups and log are deleted only if a later backup, of that cluster or of the one that was restored in
 //! its place, is known to be complete. Manifests are deleted first, so an interruption leaves no backup that lacks objects. Nothing
-//! that an unreadable backup may reference is deleted.
+//! that an unreadable backup may reference is deleted. A compromised node can write any manifest, so a manifest never shortens the
+//! retention period of another, and one that was stored before its own date displaces none.
 
 use super::files::{self, segments};
 use super::lease::{Job, Lease};
-use super::log::{self, LOG};
+use super::log::{self, LOG, STORE_SKEW_MS};
 use super::make::names;
 use super::manifest::{Manifest, Origin, ShardEntry};
-use super::store::{BackupStore, BackupStoreError, CHUNKS, HISTORY, unless_damaged};
+use super::store::{BACKUPS, BackupStore, BackupStoreError, CHUNKS, HISTORY, modified, unless_damaged};
 use super::verify::has_all_messages;
 use futures_util::future::try_join_all;
 use messenger_proto::ids::{BackupId, Millis};
 use object_store::ObjectMeta;
-use std::collections::BTreeMap;
+use object_store::path::Path as Place;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of objects that are deleted concurrently.
 const CONCURRENCY: usize = 8;
@@ -61,16 +63,30 @@ pub struct Pruned {
 /// # Errors
 /// [`BackupStoreError`]; calling it again resumes.
 pub async fn prune(store: &BackupStore, policy: PrunePolicy, id: BackupId) -> Result<Pruned, BackupStoreError> {
+    store.require_secret_keys()?;
+    if !policy.is_dry_run && !store.may_delete().await? {
+        return Err(BackupStoreError::Unusable(format!("these credentials cannot delete objects in {store}")));
+    }
     let lease = if policy.is_dry_run { None } else { Some(Lease::begin(store, Job::Prune, id).await?) };
-    let mut pruner = Pruner { store, policy, lease, pruned: Pruned::default() };
+    let mut pruner = Pruner { store, policy, lease, postdated: BTreeSet::new(), pruned: Pruned::default() };
     let result = Box::pin(pruner.run(super::begun_at(id))).await;
     if let Some(lease) = pruner.lease {
         if let Err(error) = store.expire_deletions(super::begun_at(id)).await {
             tracing::debug!(%error, "failed to delete old records of deleted backups");
         }
         lease.end().await;
+        if let Err(error) = Box::pin(delete_superseded(store)).await {
+            pruner.pruned.warnings.push(format!("failed to delete superseded records: {error}"));
+        }
     }
     result.map(|()| pruner.pruned)
+}
+
+/// Deletes the progress objects and run records that nodes have not deleted themselves. It needs no lease.
+async fn delete_superseded(store: &BackupStore) -> Result<(), BackupStoreError> {
+    let runs = store.timeline_records().superseded_runs().await;
+    store.delete_all(runs.map_err(|source| BackupStoreError::Failed { what: store.to_string(), source })?).await?;
+    store.delete_all(log::superseded_progress(store).await?).await
 }
 
 /// Whether the cluster with this newest backup has stopped, and a restored cluster has taken its place for longer than the policy
@@ -95,22 +111,44 @@ struct Pruner<'a> {
     policy: PrunePolicy,
     /// A dry run has none.
     lease: Option<Lease>,
+    /// The backups whose manifests were stored before their own dates.
+    postdated: BTreeSet<BackupId>,
     pruned: Pruned,
 }
 
 impl Pruner<'_> {
-    async fn run(&mut self, now: Millis) -> Result<(), BackupStoreError> {
-        let store = self.store;
-        let catalog = store.catalog().await?;
-        if let Some((_, why)) = catalog.unreadable.first() {
-            return Err(BackupStoreError::Damaged(format!(
-                "{why}; nothing is pruned until you repair or delete that manifest (`messenger backup delete`)"
-            )));
+    /// The backups of each cluster, newest first.
+    async fn clusters(&mut self) -> Result<BTreeMap<Origin, Vec<Manifest>>, BackupStoreError> {
+        let catalog = self.store.catalog().await?;
+        if let Some((id, why)) = catalog.unreadable.first() {
+            return Err(if catalog.locked.contains(id) {
+                BackupStoreError::MissingKey(format!(
+                    "{why}; nothing is pruned until you add it, or delete that backup"
+                ))
+            } else {
+                BackupStoreError::Damaged(format!(
+                    "{why}; nothing is pruned until you repair or delete that manifest (`messenger backup delete`)"
+                ))
+            });
         }
+        let stored: BTreeMap<Place, Millis> =
+            self.store.list(BACKUPS).await?.iter().map(|it| (it.location.clone(), modified(it))).collect();
         let mut clusters: BTreeMap<Origin, Vec<Manifest>> = BTreeMap::new();
         for backup in catalog.backups.into_iter().rev() {
+            let (id, claimed) = (backup.backup_id, backup.made_at.0.max(super::begun_at(backup.backup_id)));
+            if stored.get(&BackupStore::manifest_place(id)).is_none_or(|time| claimed.0 > time.0 + STORE_SKEW_MS) {
+                self.postdated.insert(id);
+                self.pruned.warnings.push(format!(
+                    "backup {id} was stored before its own date, so it is forged or a clock is wrong; it replaces no other"
+                ));
+            }
             clusters.entry(backup.origin()).or_default().push(backup);
         }
+        Ok(clusters)
+    }
+
+    async fn run(&mut self, now: Millis) -> Result<(), BackupStoreError> {
+        let (store, mut clusters) = (self.store, self.clusters().await?);
         let (mut expired, mut log_starts) = (Vec::new(), BTreeMap::new());
         for (&origin, backups) in &mut clusters {
             let oldest = if self.policy.only.is_none_or(|only| only == origin) {
@@ -118,14 +156,18 @@ impl Pruner<'_> {
             } else {
                 None
             };
-            log_starts.insert(origin, oldest.map_or(Millis(0), |oldest| backups[oldest].made_at.0));
+            let start = oldest.and_then(|oldest| backups[..=oldest].iter().map(|backup| backup.made_at.0).min());
+            log_starts.insert(origin, start.unwrap_or(Millis(0)));
             if let Some(oldest) = oldest {
                 expired.extend(backups.drain(oldest + 1..));
             }
         }
+        let successors: Vec<Manifest> =
+            expired.iter().filter(|backup| !self.postdated.contains(&backup.backup_id)).cloned().collect();
         let (mut kept, mut pruned_logs) = (Vec::new(), vec![self.policy.only]);
         for (origin, backups) in clusters {
-            if is_replaced(store, &backups[0], &expired, now).await? {
+            let newest = backups.iter().max_by_key(|backup| backup.made_at.0).unwrap_or(&backups[0]);
+            if is_replaced(store, newest, &successors, now).await? {
                 log_starts.remove(&origin);
                 pruned_logs.extend(self.policy.only.map(|_| Some(origin)));
                 self.pruned.backups.extend(backups.iter().map(|backup| backup.backup_id));
@@ -168,7 +210,7 @@ impl Pruner<'_> {
             let mut is_whole = true;
             for entry in &manifest.shards {
                 let needed = unless_damaged(names(self.store, entry).await)?;
-                let stored = self.store.chunks(entry.shard).await?;
+                let stored = self.store.of(entry.generation).chunks(entry.shard).await?;
                 is_whole &= needed.is_some_and(|needed| needed.iter().all(|name| stored.contains_key(name)));
             }
             if is_whole {
@@ -186,10 +228,10 @@ impl Pruner<'_> {
     async fn oldest_kept(&mut self, backups: &[Manifest]) -> Result<Option<usize>, BackupStoreError> {
         let PrunePolicy { keep, since, .. } = self.policy;
         // Restores by 0.4.0 stored their results, which must not displace the backups that the log starts from.
-        let counted: Vec<usize> = (0..backups.len()).filter(|index| !backups[*index].replayed).collect();
-        let recent =
-            counted.iter().filter(|index| since.is_some_and(|since| backups[**index].made_at.0 >= since)).count();
-        let Some(&by_policy) = counted.iter().take(keep.max(recent).max(1)).next_back() else { return Ok(None) };
+        let counts = |backup: &Manifest| !backup.replayed && !self.postdated.contains(&backup.backup_id);
+        let counted: Vec<usize> = (0..backups.len()).filter(|index| counts(&backups[*index])).collect();
+        let recent = counted.iter().rfind(|index| since.is_some_and(|since| backups[**index].made_at.0 >= since));
+        let Some(&by_policy) = counted.iter().take(keep.max(1)).next_back().max(recent) else { return Ok(None) };
         for index in counted {
             let backup = &backups[index];
             if has_all_messages(self.store, backup, backups[index + 1..].last()).await? {
@@ -212,11 +254,17 @@ impl Pruner<'_> {
         kept: &[ShardEntry],
         of_log: Vec<ObjectMeta>,
     ) -> Result<Vec<ObjectMeta>, BackupStoreError> {
-        let mut copies = segments::copies(self.store, HISTORY).await?;
+        let mut copies: BTreeMap<Place, ObjectMeta> = BTreeMap::new();
+        for folder in self.store.own_subfolders(HISTORY).await? {
+            // File storage in the same location has its segments in deeper folders.
+            let listed =
+                self.store.list(folder.as_ref()).await?.into_iter().filter(|it| it.location.parts().count() == 3);
+            copies.extend(listed.map(|object| (object.location.clone(), object)));
+        }
         for entry in kept {
             if !copies.is_empty() {
                 for (segment, _) in segments::referenced(self.store, entry).await? {
-                    copies.remove(&segment);
+                    copies.remove(&segments::place(entry.generation, segment));
                 }
             }
         }
@@ -226,19 +274,26 @@ impl Pruner<'_> {
     }
 
     async fn delete_chunks(&mut self, kept: &[ShardEntry]) -> Result<(), BackupStoreError> {
-        for shard in self.store.shards(CHUNKS).await? {
-            let mut unused = self.store.chunks(shard).await?;
+        let stores: Vec<BackupStore> = self.store.generations().into_iter().map(|it| self.store.of(it)).collect();
+        for folder in self.store.subfolders(CHUNKS).await? {
+            let Some(shard) = folder.filename().and_then(|name| name.parse::<u32>().ok()) else { continue };
+            let (mut unused, mut needed) = (self.store.list(folder.as_ref()).await?, BTreeSet::new());
             for entry in kept {
                 if entry.shard == shard {
-                    let needed = names(self.store, entry).await?;
-                    unused.retain(|name, _| !needed.contains(name));
+                    needed.extend(names(self.store, entry).await?.into_iter().map(|name| (entry.generation, name)));
                 }
             }
+            // The chunks of a key that the key file lacks have no recognizable name, and remain.
+            unused.retain(|object| {
+                let chunk =
+                    stores.iter().find_map(|store| Some((store.generation(), store.chunk_at(&object.location)?)));
+                chunk.is_some_and(|chunk| !needed.contains(&chunk))
+            });
             self.pruned.chunks += unused.len() as u64;
-            self.pruned.bytes += unused.values().sum::<u64>();
+            self.pruned.bytes += unused.iter().map(|object| object.size).sum::<u64>();
             if let Some(lease) = &self.lease {
                 lease.check()?;
-                self.store.delete_chunks(shard, unused.into_keys().collect()).await?;
+                self.store.delete_all(unused.into_iter().map(|object| object.location).collect()).await?;
             }
         }
         Ok(())

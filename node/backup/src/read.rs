@@ -42,7 +42,7 @@ pub async fn parts(
     known: u64,
 ) -> Result<impl Stream<Item = Result<Part, BackupStoreError>> + use<>, BackupStoreError> {
     let chunks = beyond(store.listed(entry).await?, known);
-    let (store, shard) = (store.clone(), entry.shard);
+    let (store, shard) = (store.of(entry.generation), entry.shard);
     let read = move |(after, chunk): (u64, ChunkEntry)| {
         let store = store.clone();
         async move { Ok(Part { after, rows: store.chunk(shard, chunk.name).await? }) }

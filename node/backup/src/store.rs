@@ -2,24 +2,25 @@
 //!
 //! Owns: what lies where, and the way there.
 //! Must not know: what a shard is made of.
-//! Invariants: what is there is there whole; a chunk that is read is what it is called.
+//! Invariants: what is there is there whole; an object is overwritten only if it is damaged, and nothing but pruning depends
+//! on a deletion.
 //!
 //! | object | what |
 //! |---|---|
 //! | `backups/ID.json` | a backup; written last, so that all it names is there |
 //! | `chunks/SHARD/NAME` | rows of a shard, or the list of its chunks; shared by all backups that have them |
 //! | `files/SHARD/FILE.PART` | a part of a file; shared by all backups that include the file |
+//! | `history/NNNN/ID` | a segment of cold history. With a key, the folders of files and segments end in `-KEY` |
 //! | `deleted/ID` | records that a backup was deleted on purpose: see [`super::inventory`] |
-//! | `encryption.age` | present if all objects are encrypted: see [`super::encryption`] |
+//! | `encryption.age`, `keys/KEY` | present if all objects are encrypted: see [`super::encryption`] |
 //! | `log/CLUSTER/…` | a continuous backup: see [`super::log`] |
 //! | `timelines/` | see [`messenger_storage::timeline_records`] |
 //! | `running/WHAT-ID` | a backup that is being made, or a pruning: see [`super::lease`] |
 
 use super::chunks::ChunkName;
-use super::encryption::Encryption;
-use super::key::BackupKey;
+use super::encryption::{Decoded, Encryption, Wanted};
+use super::key::{BackupKey, Generation};
 use super::log::LOG;
-use super::manifest::{ChunkEntry, ShardEntry};
 use super::space::DataDisk;
 use super::spool::Spool;
 use bytes::Bytes;
@@ -28,14 +29,14 @@ use messenger_base::config::BackupConfig;
 use messenger_proto::error::Refusal;
 use messenger_proto::ids::Millis;
 use messenger_storage::media::Pace;
-use messenger_storage::objects::{self, Kept, Unusable};
+use messenger_storage::objects::{self, Creator, Kept, Unusable};
 use messenger_storage::timeline_records::TimelineRecords;
 use object_store::path::Path as Place;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 pub(super) const BACKUPS: &str = "backups";
@@ -63,6 +64,9 @@ pub enum BackupStoreError {
     /// What is there is not what was put there, or something is not there.
     #[error("{0}")]
     Damaged(String),
+    /// The key file lacks a secret key, which implies nothing about the object.
+    #[error("{0}")]
+    MissingKey(String),
 }
 
 /// Backups and what they are made of; cheap to clone.
@@ -70,21 +74,34 @@ pub enum BackupStoreError {
 pub struct BackupStore {
     store: Arc<dyn ObjectStore>,
     name: Arc<str>,
-    encryption: Arc<Encryption>,
+    pub(super) encryption: Arc<Encryption>,
+    /// If it is set, shared objects are read and written only in this generation.
+    pub(super) pinned: Option<Generation>,
+    creator: Arc<Creator>,
+    /// Whether a deletion has been denied, so that optional ones are no longer tried.
+    is_append_only: Arc<AtomicBool>,
     pace: Pace,
     /// If it is set, new chunks are stored here instead of in the location.
-    scratch: Option<Arc<Mutex<ChunkSpool>>>,
+    pub(super) scratch: Option<Arc<Mutex<ChunkSpool>>>,
     /// If it is set, writes stop before they fill that disk.
     spared: Option<Arc<DataDisk>>,
 }
 
-type ChunkSpool = Spool<(u32, ChunkName)>;
+pub(super) type ChunkSpool = Spool<(u32, ChunkName)>;
 
 /// Converts damage to `None`, and keeps the errors of an outage.
 pub(super) fn unless_damaged<T>(result: Result<T, BackupStoreError>) -> Result<Option<T>, BackupStoreError> {
     match result {
         Err(BackupStoreError::Damaged(_)) => Ok(None),
         result => result.map(Some),
+    }
+}
+
+/// Also converts the lack of a key to `None`.
+pub(super) fn if_readable<T>(result: Result<T, BackupStoreError>) -> Result<Option<T>, BackupStoreError> {
+    match result {
+        Err(BackupStoreError::MissingKey(_)) => Ok(None),
+        result => unless_damaged(result),
     }
 }
 
@@ -115,7 +132,13 @@ impl From<Unusable> for BackupStoreError {
 impl BackupStore {
     pub(super) fn new(store: Arc<dyn ObjectStore>, name: Arc<str>, key: Option<BackupKey>) -> Self {
         let encryption = Arc::new(Encryption::new(Arc::clone(&store), Arc::clone(&name), key));
-        Self { store, name, encryption, pace: Pace::default(), scratch: None, spared: None }
+        let (creator, is_append_only, pace) = (Arc::default(), Arc::default(), Pace::default());
+        Self { store, name, encryption, pinned: None, creator, is_append_only, pace, scratch: None, spared: None }
+    }
+
+    /// The same location, with only the chunks, files and segments of one generation.
+    pub(super) fn of(&self, generation: Generation) -> Self {
+        Self { pinned: Some(generation), ..self.clone() }
     }
 
     /// The records of the timeline that this location belongs to.
@@ -175,7 +198,7 @@ impl BackupStore {
         Self::make(&config.place)?.with_key_file(config.key_file.as_deref())
     }
 
-    /// Encrypts and decrypts all objects with the key in a file, if one is given.
+    /// Encrypts and decrypts all objects with the keys in a file, if one is given.
     ///
     /// # Errors
     /// [`BackupStoreError::Unusable`] if the file is invalid.
@@ -194,7 +217,8 @@ impl BackupStore {
     /// Whether the listed size of an object matches content of `bytes`. An encrypted object is larger than its content.
     #[must_use]
     pub fn has_size(&self, listed: Option<&u64>, bytes: u64) -> bool {
-        listed.is_some_and(|listed| self.encryption.key().map_or(*listed == bytes, |key| key.fits(*listed, bytes)))
+        let size_min = self.encryption.key().map(|key| key.size_min(self.generation(), bytes));
+        listed.is_some_and(|listed| size_min.map_or(*listed == bytes, |size_min| *listed >= size_min))
     }
 
     fn failed(&self, what: &Place) -> impl FnOnce(object_store::Error) -> BackupStoreError {
@@ -205,12 +229,59 @@ impl BackupStore {
         }
     }
 
-    /// Writes an object, whole or not at all.
+    /// Creates an object whose content only the secret key reads. If the name is in use, that object is left unchanged.
     pub(super) async fn put(&self, place: &Place, content: Bytes) -> Result<(), BackupStoreError> {
+        self.put_summarized(place, content, Bytes::new()).await
+    }
+
+    /// The same with a summary, which the public key reads. An unencrypted location does not store it.
+    pub(super) async fn put_summarized(
+        &self,
+        place: &Place,
+        content: Bytes,
+        summary: Bytes,
+    ) -> Result<(), BackupStoreError> {
+        self.create(place, self.encode(content, summary).await?).await.map(drop)
+    }
+
+    /// Stores an object whose name determines its content. An existing one is overwritten only if it is found to differ.
+    ///
+    /// Fails with [`BackupStoreError::Damaged`] if that is necessary, and the credentials do not permit it.
+    pub(super) async fn put_shared(
+        &self,
+        place: &Place,
+        content: Bytes,
+        summary: Bytes,
+    ) -> Result<(), BackupStoreError> {
+        let object = self.encode(content.clone(), summary).await?;
+        if self.create(place, object.clone()).await? || Box::pin(self.holds(place, &content)).await? {
+            return Ok(());
+        }
+        match self.store.put(place, object.into()).await {
+            Err(error) if objects::is_denied(&error) => Err(BackupStoreError::Damaged(format!(
+                "{place} in {self} is damaged, and these credentials cannot replace it: delete it, or run `messenger \
+                 backup verify --remove-damaged` where you prune"
+            ))),
+            written => written.map(drop).map_err(self.failed(place)),
+        }
+    }
+
+    /// Whether an object has this content. Without the secret key, only its size and its summary are checked.
+    async fn holds(&self, place: &Place, content: &Bytes) -> Result<bool, BackupStoreError> {
+        let Some(found) = if_readable(self.read(place, Wanted::Either).await)? else { return Ok(false) };
+        if found.is_summary {
+            return Ok(self.has_size(self.size(place).await?.as_ref(), content.len() as u64));
+        }
+        Ok(found.bytes == *content)
+    }
+
+    async fn encode(&self, content: Bytes, summary: Bytes) -> Result<Bytes, BackupStoreError> {
         self.check_space(content.len() as u64).await?;
-        let content = self.encryption.encode(content).await?;
-        let written = self.store.put(place, content.into()).await;
-        written.map(drop).map_err(|error| match error {
+        self.encryption.encode(self.generation(), content, summary).await
+    }
+
+    async fn create(&self, place: &Place, object: Bytes) -> Result<bool, BackupStoreError> {
+        Box::pin(self.creator.create(&*self.store, place, object)).await.map_err(|error| match error {
             // Of a bucket: whoever writes into one that is there misses nothing.
             object_store::Error::NotFound { .. } => BackupStoreError::Unusable(format!("{self} does not exist")),
             error => self.failed(place)(error),
@@ -218,6 +289,10 @@ impl BackupStore {
     }
 
     pub(super) async fn get(&self, place: &Place) -> Result<Bytes, BackupStoreError> {
+        Ok(self.read(place, Wanted::Content).await?.bytes)
+    }
+
+    pub(super) async fn read(&self, place: &Place, wanted: Wanted) -> Result<Decoded, BackupStoreError> {
         self.check_key().await?;
         let read = async { self.store.get(place).await?.bytes().await };
         let object = match read.await {
@@ -229,16 +304,28 @@ impl BackupStore {
             read => read.map_err(self.failed(place))?,
         };
         self.pace.charge(object.len()).await;
-        self.encryption.decode(place, object).await
+        self.encryption.decode(place, object, wanted).await
     }
 
-    /// Reads an object; `None` if it is missing, or cannot be read or decrypted.
+    /// Reads an object; `None` if it is missing, damaged or archived.
     pub(super) async fn find(&self, place: &Place) -> Result<Option<Bytes>, BackupStoreError> {
         unless_damaged(Box::pin(self.get(place)).await)
     }
 
+    /// The same for one of several copies, which is skipped if its secret key is missing.
+    pub(super) async fn find_copy(&self, place: &Place) -> Result<Option<Bytes>, BackupStoreError> {
+        if self.encryption.key().is_some_and(|keys| !keys.ids().into_iter().any(|key| keys.has_secret(key))) {
+            return Ok(None);
+        }
+        if_readable(Box::pin(self.get(place)).await)
+    }
+
+    pub(super) async fn size(&self, place: &Place) -> Result<Option<u64>, BackupStoreError> {
+        Ok(unless_damaged(self.store.head(place).await.map_err(self.failed(place)))?.map(|object| object.size))
+    }
+
     pub(super) async fn exists(&self, place: &Place) -> Result<bool, BackupStoreError> {
-        Ok(unless_damaged(self.store.head(place).await.map_err(self.failed(place)))?.is_some())
+        Ok(self.size(place).await?.is_some())
     }
 
     /// Whether an object may exist, but cannot be read now.
@@ -261,6 +348,29 @@ impl BackupStore {
         }
     }
 
+    /// Deletes an object that pruning would otherwise delete, and returns whether that succeeded.
+    pub(super) async fn discard(&self, place: &Place) -> bool {
+        if self.is_append_only.load(Relaxed) {
+            return false;
+        }
+        let Err(error) = self.delete(place).await else { return true };
+        tracing::debug!(%error, "left an object for pruning to delete");
+        let is_denied = matches!(&error, BackupStoreError::Failed { source, .. } if objects::is_denied(source));
+        self.is_append_only.fetch_or(is_denied, Relaxed);
+        false
+    }
+
+    /// Whether the credentials permit deletions. It deletes an object that never exists.
+    ///
+    /// # Errors
+    /// The location's error.
+    pub async fn may_delete(&self) -> Result<bool, BackupStoreError> {
+        match self.delete(&Place::from("running/probe")).await {
+            Err(BackupStoreError::Failed { source, .. }) if objects::is_denied(&source) => Ok(false),
+            deleted => deleted.map(|()| true),
+        }
+    }
+
     /// What lies under a name.
     pub(super) async fn list(&self, under: &str) -> Result<Vec<ObjectMeta>, BackupStoreError> {
         let place = Place::from(under);
@@ -268,62 +378,13 @@ impl BackupStore {
         found.map_err(self.failed(&place))
     }
 
-    pub(super) fn chunk_place(&self, shard: u32, name: ChunkName) -> Place {
-        let name = self.encryption.key().map_or_else(|| name.to_string(), |key| key.object_name(name));
-        Place::from(format!("{CHUNKS}/{shard:04}/{name}"))
-    }
-
-    /// The chunks of a shard, each with its stored size, whichever backup they are of.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`].
-    pub async fn chunks(&self, shard: u32) -> Result<BTreeMap<ChunkName, u64>, BackupStoreError> {
-        let found = self.list(&format!("{CHUNKS}/{shard:04}")).await?;
-        let name = |text: &str| self.encryption.key().map_or_else(|| text.parse().ok(), |key| key.chunk_name(text));
-        let chunk = |meta: ObjectMeta| Some((name(meta.location.filename()?)?, meta.size));
-        Ok(found.into_iter().filter_map(chunk).collect())
-    }
-
-    /// Keeps a chunk.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`].
-    pub async fn put_chunk(&self, shard: u32, content: Bytes) -> Result<ChunkName, BackupStoreError> {
-        let name = ChunkName::of(&content);
-        match &self.scratch {
-            Some(scratch) => scratch.lock().unwrap_or_else(PoisonError::into_inner).put((shard, name), &content)?,
-            None => self.put(&self.chunk_place(shard, name), content).await?,
-        }
-        Ok(name)
-    }
-
-    /// A chunk's content.
-    ///
-    /// # Errors
-    /// [`BackupStoreError::Damaged`] when it is missing, or something else by now.
-    pub async fn chunk(&self, shard: u32, name: ChunkName) -> Result<Bytes, BackupStoreError> {
-        if let Some(scratch) = &self.scratch
-            && let Some(content) = scratch.lock().unwrap_or_else(PoisonError::into_inner).get(&(shard, name))?
-        {
-            return Ok(content);
-        }
-        let place = self.chunk_place(shard, name);
-        let content = self.get(&place).await?;
-        if ChunkName::of(&content) == name {
-            return Ok(content);
-        }
-        Err(BackupStoreError::Damaged(format!("{} in {self} is damaged", place.as_ref())))
-    }
-
-    /// Deletes chunks of a shard.
-    pub(super) async fn delete_chunks(&self, shard: u32, names: Vec<ChunkName>) -> Result<(), BackupStoreError> {
-        let store = self.clone();
-        let places = futures_util::stream::iter(names).map(move |name| Ok(store.chunk_place(shard, name))).boxed();
-        let mut deleted = self.store.delete_stream(places);
+    /// Deletes objects concurrently.
+    pub(super) async fn delete_all(&self, places: Vec<Place>) -> Result<(), BackupStoreError> {
+        let mut deleted = self.store.delete_stream(futures_util::stream::iter(places).map(Ok).boxed());
         while let Some(one) = deleted.next().await {
             match one {
                 Ok(_) | Err(object_store::Error::NotFound { .. }) => {}
-                Err(error) => return Err(self.failed(&Place::from(CHUNKS))(error)),
+                Err(source) => return Err(BackupStoreError::Failed { what: self.to_string(), source }),
             }
         }
         Ok(())
@@ -342,31 +403,14 @@ impl BackupStore {
         objects::delete_interrupted_writes(root, LOG, Some(SystemTime::now() - Duration::from_hours(1)))
     }
 
-    /// The objects directly in a folder, including those with foreign names.
-    pub(super) async fn list_any(&self, folder: &str) -> Result<Vec<ObjectMeta>, BackupStoreError> {
+    /// The objects directly in a folder, including those with foreign names, and its subfolders.
+    pub(super) async fn list_level(&self, folder: &str) -> Result<(Vec<ObjectMeta>, Vec<Place>), BackupStoreError> {
         let place = Place::from(folder);
-        Ok(self.store.list_with_delimiter(Some(&place)).await.map_err(self.failed(&place))?.objects)
-    }
-
-    /// The shards that have objects under [`CHUNKS`] or [`FILES`].
-    pub(super) async fn shards(&self, folder: &str) -> Result<Vec<u32>, BackupStoreError> {
-        Ok(self.subfolders(folder).await?.iter().filter_map(|prefix| prefix.filename()?.parse().ok()).collect())
+        let found = self.store.list_with_delimiter(Some(&place)).await.map_err(self.failed(&place))?;
+        Ok((found.objects, found.common_prefixes))
     }
 
     pub(super) async fn subfolders(&self, folder: &str) -> Result<Vec<Place>, BackupStoreError> {
-        let place = Place::from(folder);
-        let found = self.store.list_with_delimiter(Some(&place)).await.map_err(self.failed(&place))?;
-        Ok(found.common_prefixes)
-    }
-
-    /// The chunks of a shard of a backup, in the order of their rows.
-    ///
-    /// # Errors
-    /// [`BackupStoreError`].
-    pub async fn listed(&self, entry: &ShardEntry) -> Result<Vec<ChunkEntry>, BackupStoreError> {
-        let list = self.chunk(entry.shard, entry.list).await?;
-        let unreadable =
-            |error| BackupStoreError::Damaged(format!("the list of chunks {} can't be read: {error}", entry.list));
-        serde_json::from_slice(&list).map_err(unreadable)
+        Ok(self.list_level(folder).await?.1)
     }
 }

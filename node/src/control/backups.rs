@@ -232,6 +232,12 @@ impl Backups {
         self.history.check_owns_backups().await?;
         let now = self.clock.agreed();
         let Some(policy) = kept(&self.config, cluster, now) else { return Ok(()) };
+        if store.require_secret_keys().is_err() || store.may_delete().await.is_ok_and(|may_delete| !may_delete) {
+            tracing::info!(
+                "this node lacks the secret key or the right to delete, so another host must prune the backups"
+            );
+            return Ok(());
+        }
         match prune(store, policy, fresh_id(now)).await {
             Ok(pruned) => {
                 for warning in &pruned.warnings {

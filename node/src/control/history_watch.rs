@@ -1,7 +1,7 @@
 //! The comparison of a node's disk and timeline with file storage and the backup location.
 //!
 //! A single server starts on last week's disk. File storage has the record of a run that this disk lacks, so the node begins a new
-//! timeline before it starts any shard. Only then does it overwrite the record, and allow deletions.
+//! timeline before it starts any shard. Only then does it supersede the record, and allow deletions.
 //!
 //! Owns: when the locations are read and written, and when this node must stop or begin a timeline.
 //! Must not know: the format of the records, or what waits for a confirmation.
@@ -21,7 +21,7 @@ use messenger_proto::timeline::{BeginTimeline, TimelineCause, TimelineId};
 use messenger_raft::clock::HybridClock;
 use messenger_raft::group::host::{Host, HostError};
 use messenger_raft::transport::Runs;
-use messenger_storage::timeline_records::{Owner, RENEW_EVERY, RunRecord, SILENT_AFTER, TimelineRecords};
+use messenger_storage::timeline_records::{Owner, RENEW_EVERY, RunRecord, SILENT_AFTER, TimelineRecords, WrittenRuns};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
@@ -63,7 +63,7 @@ struct Progress {
     /// Whether the disk is known to be no older than the location.
     is_compared: bool,
     is_failing: bool,
-    written: Option<RunRecord>,
+    written: Option<WrittenRuns>,
 }
 
 /// The locations of one node.
@@ -81,11 +81,11 @@ pub(crate) struct HistoryWatch {
 fn superseded(location: &Location, owner: &Owner, record: &ClusterState) -> String {
     format!(
         "{location} belongs to timeline {}, which began with a {} at {} and has superseded this node's timeline. To return \
-         to this cluster instead, stop the other one, and delete {} there; see docs/troubleshooting/copies.md",
+         to this cluster instead, stop the other one, and delete the folder {} there; see docs/troubleshooting/copies.md",
         owner.timeline,
         owner.cause,
         Rfc3339(Millis(owner.began_at)),
-        TimelineRecords::owner_object(record)
+        TimelineRecords::owner_folder(record)
     )
 }
 
@@ -286,11 +286,9 @@ impl HistoryWatch {
         is_serving: bool,
     ) -> Result<(), LocationError> {
         let (run, previous) = (RunRecord::new(self.runs.progress(), self.clock.agreed(), is_serving), progress.written);
-        let write = |records: TimelineRecords| async move {
-            records.record_run((record, self.node()), &run, previous.as_ref()).await
-        };
-        location.with_records(write).await?;
-        progress.written = Some(run);
+        let write =
+            |records: TimelineRecords| async move { records.record_run((record, self.node()), &run, previous).await };
+        progress.written = Some(location.with_records(write).await?);
         Ok(())
     }
 }

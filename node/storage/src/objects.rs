@@ -5,6 +5,7 @@
 //! Invariants: an object is written completely or not at all. Credentials come from the environment, and are never printed.
 
 mod bucket;
+mod create;
 mod directory;
 mod listing;
 mod marker;
@@ -13,6 +14,7 @@ mod names;
 mod settings;
 mod transport;
 
+pub use create::Creator;
 pub use listing::delete_interrupted_writes;
 pub use marker::{create_marker, read_if_exists, read_settled_marker};
 pub use medium::is_same_medium;
@@ -122,6 +124,14 @@ pub fn is_unreadable(error: &Error) -> bool {
     };
     causes(error).filter_map(|cause| cause.downcast_ref()).any(is_of_file)
         && file.is_none_or(|(path, _)| Path::new(path).exists())
+}
+
+/// Whether a request failed because the credentials, or the process's user, lack the permission.
+#[must_use]
+pub fn is_denied(error: &Error) -> bool {
+    let is_forbidden = |cause: &io::Error| cause.kind() == io::ErrorKind::PermissionDenied;
+    matches!(error, Error::PermissionDenied { .. })
+        || causes(error).filter_map(|cause| cause.downcast_ref()).any(is_forbidden)
 }
 
 /// An error and its sources, outermost first.

@@ -2,14 +2,15 @@
 //!
 //! Owns: the objects under `timelines/`.
 //! Must not know: when they are written, or what a node does about them.
-//! Invariants: clusters that do not descend from the same bootstrap use different folders, and never affect each other.
+//! Invariants: clusters that do not descend from the same bootstrap use different folders, and never affect each other. No object
+//! is overwritten, and none needs to be deleted, so the credentials of a node need neither permission.
 //!
 //! | Object | Contents |
 //! |---|---|
-//! | `timelines/LINEAGE/current` | The newest timeline of a cluster and of those that were restored from it |
-//! | `timelines/LINEAGE/runs/CLUSTER/NODE/PERIOD` | How far a node's data directory has come; only that node writes it |
+//! | `timelines/LINEAGE/owner/BEGAN-RANDOM` | A timeline of a cluster, or of one that was restored from it; the newest owns the location |
+//! | `timelines/LINEAGE/runs/CLUSTER/NODE/hour-HOUR/TIME` | How far a node's data directory has come; only that node writes it |
 
-use crate::objects::read_if_exists;
+use crate::objects::{Creator, is_denied, read_if_exists};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -21,6 +22,7 @@ use object_store::{Error, ObjectStore, ObjectStoreExt};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,8 +31,10 @@ const TIMELINES: &str = "timelines";
 pub const RENEW_EVERY: Duration = Duration::from_secs(10);
 /// A node that has not renewed its record for this long counts as stopped.
 pub const SILENT_AFTER: Duration = Duration::from_secs(22);
-/// A record gets a new name after this time, because some versioned buckets refuse a key after 10,000 writes.
-const PERIOD_MS: u64 = 12 * 3_600_000;
+/// The records of each hour have a separate folder, so that finding the newest takes two short listings.
+const HOUR_MS: u64 = 3_600_000;
+/// A node keeps its previous record too, for a reader that has just listed it.
+const KEPT_RUNS: usize = 2;
 /// The number of records that are read concurrently.
 const CONCURRENCY: usize = 8;
 
@@ -127,12 +131,30 @@ impl RunRecord {
     }
 }
 
+/// The records that a node has written last, and has not deleted.
+#[derive(Debug, Clone, Copy)]
+pub struct WrittenRuns {
+    last: u64,
+    previous: Option<u64>,
+    may_delete: bool,
+}
+
+/// The result of decrypting a record.
+pub enum Opened {
+    /// Its content.
+    Content(Bytes),
+    /// It is damaged.
+    Damaged,
+    /// It needs a key that this node does not have.
+    OtherKey,
+}
+
 /// The encryption of a location's objects.
 pub trait Cipher: Send + Sync {
     /// The object to store.
     fn seal(&self, content: Bytes) -> BoxFuture<'_, Result<Bytes, String>>;
-    /// The content of an object, or `None` if it is damaged. A key that does not match the location is an error.
-    fn open<'a>(&'a self, place: &'a Place, object: Bytes) -> BoxFuture<'a, Result<Option<Bytes>, String>>;
+    /// Decrypts an object. A key that does not match the location is an error.
+    fn open<'a>(&'a self, place: &'a Place, object: Bytes) -> BoxFuture<'a, Result<Opened, String>>;
 }
 
 fn failed(why: String) -> Error {
@@ -156,25 +178,46 @@ fn runs_of(record: &ClusterState, node: NodeId) -> String {
     format!("{}/runs/{}/{node}", lineage(record), cluster_name(record))
 }
 
+fn run_place(folder: &str, time: u64) -> Place {
+    format!("{folder}/hour-{}/{time}", time / HOUR_MS).into()
+}
+
+/// The first number in the last component of a path.
+fn number_in(place: &Place) -> Option<u64> {
+    place.filename()?.split('-').find_map(|word| word.parse().ok())
+}
+
+fn newest_first(mut places: Vec<Place>) -> Vec<Place> {
+    places.sort_unstable_by_key(|place| std::cmp::Reverse(number_in(place)));
+    places
+}
+
+fn parse<T: DeserializeOwned>(place: &Place, opened: Option<Opened>) -> Option<T> {
+    let content = match opened? {
+        Opened::Content(content) => content,
+        Opened::Damaged => Bytes::new(),
+        Opened::OtherKey => return None,
+    };
+    let parsed = serde_json::from_slice(&content);
+    parsed.inspect_err(|error| tracing::warn!(%error, %place, "ignoring a damaged timeline record")).ok()
+}
+
 impl TimelineRecords {
     /// The records in a store, which are encrypted if there is a cipher.
     pub fn new(store: Arc<dyn ObjectStore>, cipher: Option<Arc<dyn Cipher>>) -> Self {
         Self { store, cipher }
     }
 
-    /// The object that [`Self::owner`] reads.
+    /// The folder that [`Self::owner`] reads.
     #[must_use]
-    pub fn owner_object(record: &ClusterState) -> String {
-        format!("{}/current", lineage(record))
+    pub fn owner_folder(record: &ClusterState) -> String {
+        format!("{}/owner", lineage(record))
     }
 
-    async fn read<T: DeserializeOwned>(&self, place: &Place) -> Result<Option<T>, Error> {
-        let Some(mut content) = read_if_exists(&*self.store, place).await? else { return Ok(None) };
-        if let Some(cipher) = &self.cipher {
-            content = cipher.open(place, content).await.map_err(failed)?.unwrap_or_default();
-        }
-        let parsed = serde_json::from_slice(&content);
-        Ok(parsed.inspect_err(|error| tracing::warn!(%error, %place, "ignoring a damaged timeline record")).ok())
+    async fn read(&self, place: &Place) -> Result<Option<Opened>, Error> {
+        let Some(object) = read_if_exists(&*self.store, place).await? else { return Ok(None) };
+        let Some(cipher) = &self.cipher else { return Ok(Some(Opened::Content(object))) };
+        cipher.open(place, object).await.map(Some).map_err(failed)
     }
 
     async fn write(&self, place: &Place, value: &impl Serialize) -> Result<(), Error> {
@@ -182,16 +225,37 @@ impl TimelineRecords {
         if let Some(cipher) = &self.cipher {
             content = cipher.seal(content).await.map_err(failed)?;
         }
-        self.store.put(place, content.into()).await.map(drop)
+        Creator::default().create(&*self.store, place, content).await.map(drop)
     }
 
     async fn list(&self, folder: &str) -> Result<Vec<Place>, Error> {
         self.store.list(Some(&folder.into())).map_ok(|object| object.location).try_collect().await
     }
 
-    async fn read_runs(&self, places: Vec<Place>) -> Result<Vec<RunRecord>, Error> {
-        let reads = stream::iter(places).map(|place| async move { self.read(&place).await });
-        Ok(reads.buffer_unordered(CONCURRENCY).try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
+    async fn subfolders(&self, folder: &str) -> Result<Vec<Place>, Error> {
+        Ok(self.store.list_with_delimiter(Some(&folder.into())).await?.common_prefixes)
+    }
+
+    /// The last records in a node's folder, newest first.
+    async fn last_places(&self, folder: &str) -> Result<Vec<Place>, Error> {
+        let mut places = Vec::new();
+        for hour in newest_first(self.subfolders(folder).await?) {
+            places.extend(newest_first(self.list(hour.as_ref()).await?));
+            if places.len() >= KEPT_RUNS {
+                break;
+            }
+        }
+        places.truncate(KEPT_RUNS);
+        Ok(places)
+    }
+
+    async fn last_in(&self, folder: &str) -> Result<Option<RunRecord>, Error> {
+        for place in self.last_places(folder).await? {
+            if let Some(run) = parse(&place, self.read(&place).await?) {
+                return Ok(Some(run));
+            }
+        }
+        Ok(None)
     }
 
     /// The newest timeline that has used this location.
@@ -199,7 +263,17 @@ impl TimelineRecords {
     /// # Errors
     /// The store's error.
     pub async fn owner(&self, record: &ClusterState) -> Result<Option<Owner>, Error> {
-        self.read(&Self::owner_object(record).into()).await
+        for place in newest_first(self.list(&Self::owner_folder(record)).await?) {
+            let opened = self.read(&place).await?;
+            // A cluster that has replaced this one may have changed the key.
+            if matches!(opened, Some(Opened::OtherKey)) && number_in(&place) > Some(record.timeline().began_at.0) {
+                return Err(failed(format!("{place} is of a later timeline, and is encrypted with another key")));
+            }
+            if let Some(owner) = parse(&place, opened) {
+                return Ok(Some(owner));
+            }
+        }
+        Ok(None)
     }
 
     /// Records the cluster's timeline as the newest.
@@ -207,7 +281,9 @@ impl TimelineRecords {
     /// # Errors
     /// The store's error.
     pub async fn set_owner(&self, record: &ClusterState) -> Result<(), Error> {
-        self.write(&Self::owner_object(record).into(), &Owner::of(record)).await
+        let owner = Owner::of(record);
+        let place = format!("{}/{}-{:016x}", Self::owner_folder(record), owner.began_at, rand::random::<u64>());
+        self.write(&place.into(), &owner).await
     }
 
     /// The last record of one of the cluster's nodes.
@@ -215,8 +291,7 @@ impl TimelineRecords {
     /// # Errors
     /// The store's error.
     pub async fn last_run(&self, record: &ClusterState, node: NodeId) -> Result<Option<RunRecord>, Error> {
-        let runs = self.read_runs(self.list(&runs_of(record, node)).await?).await?;
-        Ok(runs.into_iter().max_by_key(|run| run.at))
+        self.last_in(&runs_of(record, node)).await
     }
 
     /// The records of the nodes of the other clusters in the lineage.
@@ -224,12 +299,17 @@ impl TimelineRecords {
     /// # Errors
     /// The store's error.
     pub async fn other_runs(&self, record: &ClusterState) -> Result<Vec<RunRecord>, Error> {
-        let (mut places, own) = (self.list(&format!("{}/runs", lineage(record))).await?, cluster_name(record));
-        places.retain(|place| place.parts().all(|part| part.as_ref() != own));
-        self.read_runs(places).await
+        let (mut nodes, own) = (Vec::new(), cluster_name(record));
+        for cluster in self.subfolders(&format!("{}/runs", lineage(record))).await? {
+            if cluster.filename() != Some(own.as_str()) {
+                nodes.extend(self.subfolders(cluster.as_ref()).await?);
+            }
+        }
+        let reads = stream::iter(nodes).map(|node| async move { self.last_in(node.as_ref()).await });
+        Ok(reads.buffer_unordered(CONCURRENCY).try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
     }
 
-    /// Writes a node's record. `previous` is the last one that this process has written.
+    /// Writes a node's record. `written` is the result of this process's last successful call.
     ///
     /// # Errors
     /// The store's error.
@@ -237,19 +317,39 @@ impl TimelineRecords {
         &self,
         (record, node): (&ClusterState, NodeId),
         run: &RunRecord,
-        previous: Option<&RunRecord>,
-    ) -> Result<(), Error> {
-        let (folder, period) = (runs_of(record, node), run.at / PERIOD_MS);
-        let place = Place::from(format!("{folder}/{period}"));
-        self.write(&place, run).await?;
-        if previous.is_none_or(|previous| previous.at / PERIOD_MS != period) {
-            for old in self.list(&folder).await?.iter().filter(|old| **old != place) {
-                if let Err(error) = self.store.delete(old).await {
-                    tracing::debug!(%error, "failed to delete an old run record");
-                }
+        written: Option<WrittenRuns>,
+    ) -> Result<WrittenRuns, Error> {
+        let folder = runs_of(record, node);
+        let (previous, superseded, mut may_delete) = if let Some(written) = written {
+            (Some(written.last), written.previous, written.may_delete)
+        } else {
+            let places = self.last_places(&folder).await?;
+            (places.first().and_then(number_in), places.get(1).and_then(number_in), true)
+        };
+        // The record must be the newest even if the clock has gone back.
+        let last = run.at.max(previous.map_or(0, |time| time.saturating_add(1)));
+        self.write(&run_place(&folder, last), run).await?;
+        if let Some(time) = superseded.filter(|_| may_delete)
+            && let Err(error) = self.store.delete(&run_place(&folder, time)).await
+        {
+            tracing::debug!(%error, "failed to delete an old run record");
+            may_delete = !is_denied(&error);
+        }
+        Ok(WrittenRuns { last, previous, may_delete })
+    }
+
+    /// The run records of all clusters that later ones have superseded.
+    ///
+    /// # Errors
+    /// The store's error.
+    pub async fn superseded_runs(&self) -> Result<Vec<Place>, Error> {
+        let mut nodes: BTreeMap<String, Vec<Place>> = BTreeMap::new();
+        for place in self.list(TIMELINES).await? {
+            if let Some(node) = place.as_ref().split_once("/hour-").map(|(node, _)| node.to_owned()) {
+                nodes.entry(node).or_default().push(place);
             }
         }
-        Ok(())
+        Ok(nodes.into_values().flat_map(|places| newest_first(places).into_iter().skip(KEPT_RUNS)).collect())
     }
 
     /// Whether a cluster with this id has used the location.
@@ -259,7 +359,10 @@ impl TimelineRecords {
     pub async fn has_cluster(&self, cluster: ClusterId) -> Result<bool, Error> {
         let id = cluster.to_string();
         // Clusters of earlier releases have left only their claims in file storage.
-        let places = [self.list(TIMELINES).await?, self.list("clusters").await?].concat();
+        let mut places = self.list("clusters").await?;
+        for lineage in self.subfolders(TIMELINES).await? {
+            places.extend(self.subfolders(&format!("{lineage}/runs")).await?);
+        }
         Ok(places.iter().any(|place| place.parts().any(|part| part.as_ref().starts_with(&id))))
     }
 }

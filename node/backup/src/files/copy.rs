@@ -11,6 +11,7 @@ use super::{
     BackupFile, CONCURRENCY, Condition, Copies, FileSource, Folders, copies, file_chunks, files_in, folder, omitted,
     place,
 };
+use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use messenger_proto::asset::AssetId;
 use std::collections::BTreeSet;
@@ -57,7 +58,8 @@ impl Making {
         if !copied.missing.is_empty() {
             let list: Vec<String> = copied.missing.iter().map(ToString::to_string).collect();
             copied.entry.missing = list.len() as u64;
-            copied.entry.missing_list = Some(store.put_chunk(shard, list.join("\n").into()).await?);
+            let list = Bytes::from(list.join("\n"));
+            copied.entry.missing_list = Some(store.put_chunk_with(shard, list.clone(), list).await?);
         }
         Ok(copied)
     }
@@ -70,14 +72,17 @@ impl Making {
         existing: &Copies,
         storage: &S,
     ) -> Result<Option<u64>, S::Error> {
-        let own = Folders(&self.store, vec![folder(shard)]);
+        let generation = self.store.generation();
+        let own = Folders(&self.store, vec![folder(generation, shard)]);
         if file.is_in(&self.store, existing) {
-            if self.reuse().skips(file.size) || file.condition(&own).await? == Condition::Intact {
+            let is_trusted = !self.store.reads_content() || self.reuse().skips(file.size);
+            if is_trusted || file.condition(&own).await? == Condition::Intact {
                 return Ok(Some(0));
             }
             self.reuse().found_damage();
         }
-        let mut is_copied = if file.parts.iter().any(|part| existing.contains_key(&(file.id, *part))) {
+        let has_parts = file.parts.iter().any(|part| existing.contains_key(&(file.id, *part)));
+        let mut is_copied = if has_parts || self.verifies_first {
             file.replace::<S, Folders<'_>, S::Error>(storage, &own).await?
         } else {
             let condition =
@@ -85,7 +90,7 @@ impl Making {
             // If a part is only absent, a concurrent backup may have copied the whole file before it was deleted.
             if condition == Condition::Damaged {
                 for part in file.parts.iter().rev().skip(1) {
-                    self.store.delete(&place(shard, file.id, *part)).await?;
+                    self.store.discard(&place(generation, shard, file.id, *part)).await;
                 }
             }
             condition == Condition::Intact
@@ -103,7 +108,7 @@ pub(in super::super) async fn count(
     entry: &ShardEntry,
     matches: impl Fn(&BackupFile) -> bool,
 ) -> Result<FilesEntry, BackupStoreError> {
-    let mut total = FilesEntry::default();
+    let (store, mut total) = (&store.of(entry.generation), FilesEntry::default());
     for chunk in file_chunks(store, entry).await? {
         for file in
             files_in(store, entry.shard, &chunk).await?.iter().filter(|file| file.sha256.is_some() && matches(file))
@@ -119,6 +124,7 @@ pub(in super::super) async fn count_absent(store: &BackupStore, entry: &ShardEnt
     if entry.files.is_none() {
         return Ok(0);
     }
+    let store = &store.of(entry.generation);
     let (copies, omitted) = (copies(store, entry.shard).await?, omitted(store, entry).await?);
     Ok(count(store, entry, |file| !omitted.contains(&file.id) && !file.is_in(store, &copies)).await?.count)
 }

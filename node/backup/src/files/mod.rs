@@ -2,8 +2,8 @@
 //!
 //! Owns: which files a backup's rows reference, and where their copies are stored.
 //! Must not know: how a cluster's file storage is reached.
-//! Invariants: the rows are the only index of the copies. A part never changes and its name is never reused, so all backups that
-//! reference a part share one copy. Memory holds one chunk of rows, a few parts, and the names of one shard's parts.
+//! Invariants: the rows are the only index of the copies. A part never changes and its name is never reused, so all backups of a
+//! generation share one copy. Memory holds one chunk of rows, a few parts, and the names of one shard's parts.
 
 mod copy;
 mod prune;
@@ -24,13 +24,16 @@ pub use surviving::SurvivingFiles;
 pub(super) use transfer::Folders;
 pub use transfer::{Condition, LocalFiles};
 
+use super::encryption::Wanted;
+use super::key::Generation;
 use super::manifest::{ChunkEntry, ShardEntry};
 use super::store::{BackupStore, BackupStoreError, FILES};
+use super::stored_chunks::decode_rows;
 use bytes::Bytes;
 use messenger_machine::rows::asset::AssetKey;
 use messenger_machine::rows::key::Key;
 use messenger_proto::asset::{Asset, AssetId};
-use messenger_proto::restore::{Row, Rows};
+use messenger_proto::restore::Row;
 use messenger_proto::wire::Wire;
 use messenger_storage::media::sized_parts;
 use object_store::path::Path as Place;
@@ -114,12 +117,12 @@ impl BackupFile {
 /// The sizes of the copies of a shard's parts, by file and part.
 pub(super) type Copies = BTreeMap<(AssetId, u64), u64>;
 
-pub(super) fn place(shard: u32, file: AssetId, part: u64) -> Place {
-    place_in(&folder(shard), file, part)
+pub(super) fn place(generation: Generation, shard: u32, file: AssetId, part: u64) -> Place {
+    place_in(&folder(generation, shard), file, part)
 }
 
-pub(super) fn folder(shard: u32) -> String {
-    format!("{FILES}/{shard:04}")
+pub(super) fn folder(generation: Generation, shard: u32) -> String {
+    format!("{FILES}/{}", generation.folder(shard))
 }
 
 pub(super) fn place_in(folder: &str, file: AssetId, part: u64) -> Place {
@@ -134,10 +137,10 @@ pub(super) fn part_at(place: &Place) -> Option<(AssetId, u64)> {
     (place_in(folder, file, part) == *place).then_some((file, part))
 }
 
-/// Lists the copies of a shard's parts, whichever backups reference them.
+/// Lists the copies of a shard's parts in the store's generation, whichever backups reference them.
 pub(super) async fn copies(store: &BackupStore, shard: u32) -> Result<Copies, BackupStoreError> {
     Ok(store
-        .list(&folder(shard))
+        .list(&folder(store.generation(), shard))
         .await?
         .iter()
         .filter_map(|object| Some((part_at(&object.location)?, object.size)))
@@ -169,19 +172,17 @@ pub(super) fn of_family(chunks: &[ChunkEntry], wanted: u8) -> Vec<ChunkEntry> {
 }
 
 async fn files_in(store: &BackupStore, shard: u32, chunk: &ChunkEntry) -> Result<Vec<BackupFile>, BackupStoreError> {
-    Ok(rows_in(store, shard, chunk).await?.into_iter().filter_map(BackupFile::in_row).collect())
+    Ok(store.references(shard, chunk).await?.into_iter().filter_map(BackupFile::in_row).collect())
 }
 
 pub(super) async fn rows_in(store: &BackupStore, shard: u32, chunk: &ChunkEntry) -> Result<Vec<Row>, BackupStoreError> {
-    let unreadable = |error| BackupStoreError::Damaged(format!("shard {shard}: cannot decode its rows: {error}"));
-    let Rows { rows } = Rows::decode_from(store.chunk(shard, chunk.name).await?).map_err(unreadable)?;
-    Ok(rows)
+    decode_rows(shard, store.chunk(shard, chunk.name).await?)
 }
 
 /// The files that a backup does not include, because file storage had lost them when the backup was made.
 pub(super) async fn omitted(store: &BackupStore, entry: &ShardEntry) -> Result<BTreeSet<AssetId>, BackupStoreError> {
     let Some(name) = entry.files.as_ref().and_then(|files| files.missing_list) else { return Ok(BTreeSet::new()) };
-    match store.chunk(entry.shard, name).await {
+    match store.of(entry.generation).read_chunk(entry.shard, name, Wanted::Either).await {
         Ok(list) => Ok(String::from_utf8_lossy(&list).lines().filter_map(|id| id.parse().ok()).collect()),
         // Pruning by an earlier release deletes the list. Its files are then reported as absent from the backup.
         Err(BackupStoreError::Damaged(_)) => Ok(BTreeSet::new()),

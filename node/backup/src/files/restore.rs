@@ -51,10 +51,11 @@ impl<'a, S: FileStorage> Restorer<'a, S> {
     /// The error of either store; calling it again resumes.
     pub async fn files_of(&mut self, manifest: &Manifest, progress: impl Fn(u64)) -> Result<(), S::Error> {
         for entry in &manifest.shards {
-            for chunk in file_chunks(&self.spares.store, entry).await? {
-                let files = files_in(&self.spares.store, entry.shard, &chunk).await?;
+            let (store, folder) = (self.spares.store.of(entry.generation), folder(entry.generation, entry.shard));
+            for chunk in file_chunks(&store, entry).await? {
+                let files = files_in(&store, entry.shard, &chunk).await?;
                 // Storage that is backed up by other means can be too large to read before a restore.
-                self.files(Some(&folder(entry.shard)), &files, self.is_running || entry.files.is_some()).await?;
+                self.files(Some(&folder), &files, self.is_running || entry.files.is_some()).await?;
                 progress(files.iter().filter(|file| file.sha256.is_some()).count() as u64);
             }
         }
@@ -169,7 +170,8 @@ impl<'a, S: FileStorage> Restorer<'a, S> {
             for ((segment, _), (written, lost)) in batch.iter().zip(results) {
                 if lost > 0 {
                     self.restored.lost_messages += lost;
-                    self.restored.damaged.push(segments::damage(&self.spares.store, &segments::place(*segment)));
+                    let store = &self.spares.store;
+                    self.restored.damaged.push(segments::damage(store, &segments::place(store.generation(), *segment)));
                 } else if written > 0 {
                     self.count(written);
                 }

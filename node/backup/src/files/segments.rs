@@ -1,14 +1,16 @@
 //! Segments of cold history in backups. They hold messages, so every backup includes them, even one without files.
 //!
-//! Owns: the objects `history/NNNN/ID`, which all shards and backups of a location share.
+//! Owns: the objects `history/NNNN/ID`, which all shards and backups of a generation share.
 //! Must not know: how a cluster's file storage is reached.
 //! Invariants: the rows are the only index of the copies. A copy is judged by the checksums of the blocks that those rows
-//! reference, never by its name.
+//! reference, never by its name. A writer without the secret key can judge it only by its size, so it stores no incomplete copy.
 
+use super::super::key::Generation;
 use super::super::make::Making;
 use super::super::manifest::ShardEntry;
-use super::super::store::{BackupStore, BackupStoreError, HISTORY, modified};
-use super::{CONCURRENCY, FileSource, chunks_of_family, rows_in};
+use super::super::store::{BackupStore, BackupStoreError, HISTORY, modified, unless_damaged};
+use super::{CONCURRENCY, FileSource, chunks_of_family};
+use bytes::Bytes;
 use futures_util::future::try_join_all;
 use messenger_machine::cold::codec;
 use messenger_machine::cold::salvage::Salvage;
@@ -21,8 +23,19 @@ use object_store::ObjectMeta;
 use object_store::path::Path as Place;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(in super::super) fn place(segment: SegmentId) -> Place {
-    Place::from(format!("{HISTORY}/{:04}/{segment}", segment.folder()))
+fn folder(generation: Generation, number: u32) -> String {
+    format!("{HISTORY}/{}", generation.folder(number))
+}
+
+pub(in super::super) fn place(generation: Generation, segment: SegmentId) -> Place {
+    Place::from(format!("{}/{segment}", folder(generation, segment.folder())))
+}
+
+/// Where the backups of any generation have a copy.
+pub(in super::super) fn places(store: &BackupStore, segment: SegmentId) -> Vec<Place> {
+    let mut places: Vec<Place> = store.generations().into_iter().map(|generation| place(generation, segment)).collect();
+    places.dedup();
+    places
 }
 
 pub(in super::super) fn damage(store: &BackupStore, place: &Place) -> String {
@@ -39,23 +52,22 @@ pub(in super::super) async fn referenced(
     store: &BackupStore,
     entry: &ShardEntry,
 ) -> Result<NeededBlocks, BackupStoreError> {
-    let mut blocks = Vec::new();
+    let (store, mut blocks) = (&store.of(entry.generation), Vec::new());
     for chunk in chunks_of_family(store, entry, ColdBlockKey::TAG).await? {
-        blocks.extend(
-            rows_in(store, entry.shard, &chunk).await?.iter().filter_map(|row| block_in_row(&row.key, &row.value)),
-        );
+        let rows = store.references(entry.shard, &chunk).await?;
+        blocks.extend(rows.iter().filter_map(|row| block_in_row(&row.key, &row.value)));
     }
     Ok(by_segment(blocks))
 }
 
-/// The copies under a folder.
+/// The copies in one folder of the store's generation.
 pub(in super::super) async fn copies(
     store: &BackupStore,
-    folder: &str,
+    number: u32,
 ) -> Result<BTreeMap<SegmentId, ObjectMeta>, BackupStoreError> {
-    let copies = store.list(folder).await?.into_iter().filter_map(|object| {
+    let copies = store.list(&folder(store.generation(), number)).await?.into_iter().filter_map(|object| {
         let segment = object.location.filename().and_then(SegmentId::parse)?;
-        (object.location == place(segment)).then_some((segment, object))
+        (object.location == place(store.generation(), segment)).then_some((segment, object))
     });
     Ok(copies.collect())
 }
@@ -67,7 +79,7 @@ async fn copies_of(
     let (folders, mut found): (BTreeSet<u32>, _) =
         (needed.iter().map(|(segment, _)| segment.folder()).collect(), BTreeMap::new());
     for folder in folders {
-        found.extend(copies(store, &format!("{HISTORY}/{folder:04}")).await?);
+        found.extend(copies(store, folder).await?);
     }
     Ok(found)
 }
@@ -75,7 +87,7 @@ async fn copies_of(
 /// Counts the segments that a shard's rows reference, and that have no copy.
 pub(in super::super) async fn count_absent(store: &BackupStore, entry: &ShardEntry) -> Result<u64, BackupStoreError> {
     let needed = referenced(store, entry).await?;
-    let copies = copies_of(store, &needed).await?;
+    let copies = copies_of(&store.of(entry.generation), &needed).await?;
     Ok(needed.iter().filter(|(segment, _)| !copies.contains_key(segment)).count() as u64)
 }
 
@@ -96,11 +108,14 @@ pub(in super::super) async fn store_repaired(
     salvage: &Salvage,
 ) -> Result<Option<u64>, BackupStoreError> {
     let Some(object) = salvage.repaired() else { return Ok(None) };
+    if !store.reads_content() && !salvage.is_complete() {
+        return Ok(None);
+    }
     if !codec::is_original(salvage.segment(), &object) && store.is_unreadable(place).await {
         return Ok(None);
     }
     let bytes = object.len() as u64;
-    store.put(place, object).await.map(|()| Some(bytes))
+    unless_damaged(store.put_shared(place, object, Bytes::new()).await.map(|()| bytes))
 }
 
 impl Making {
@@ -135,14 +150,19 @@ impl Making {
         listed: Option<&ObjectMeta>,
         source: &S,
     ) -> Result<(u64, u64), S::Error> {
-        let (place, mut existing) = (place(segment), None);
+        let (place, mut existing) = (place(self.store.generation(), segment), None);
         if let Some(listed) = listed {
-            let is_plausible = Some(modified(listed)) < self.reuse().trusted_before
-                && blocks.iter().all(|it| it.block.location.range().end < listed.size);
-            if is_plausible && self.reuse().skips(listed.size) {
+            let end = blocks.iter().map(|it| it.block.location.range().end).max().unwrap_or(0);
+            let is_trusted = if self.store.reads_content() {
+                let is_plausible = Some(modified(listed)) < self.reuse().trusted_before && end < listed.size;
+                is_plausible && self.reuse().skips(listed.size)
+            } else {
+                self.store.has_size(Some(&listed.size), end)
+            };
+            if is_trusted {
                 return Ok((0, 0));
             }
-            existing = self.store.find(&place).await?;
+            existing = self.store.find_copy(&place).await?;
         }
         let mut salvage = Salvage::new(segment, blocks, existing);
         if listed.is_some() && !salvage.is_sound() {

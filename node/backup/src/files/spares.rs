@@ -2,7 +2,8 @@
 //!
 //! Owns: where copies can be, and the order in which they are tried. Backups, restores, pruning and the scrubber all use it.
 //! Must not know: why a copy is needed.
-//! Invariants: the location is only read. Its listings are fetched when a search first needs them.
+//! Invariants: the location is only read. Its listings are fetched when a search first needs them. Copies whose secret key is
+//! missing are skipped.
 
 use super::super::log;
 use super::super::manifest::Manifest;
@@ -35,6 +36,7 @@ impl Spares {
     async fn backups(&self) -> Result<&Vec<(Manifest, SlotTable)>, BackupStoreError> {
         let read = || async {
             let backups = self.store.catalog().await?.backups.into_iter().rev();
+            let backups = backups.filter(|backup| self.store.of(backup.generation()).reads_content());
             Ok(backups.filter_map(|backup| backup.slot_table().map(|table| (backup, table))).collect())
         };
         self.backups.get_or_try_init(read).await
@@ -46,9 +48,13 @@ impl Spares {
 
     /// The ways to read a file. Each prefers another folder, because a damaged part is noticed only in the hash of the whole file.
     pub(super) async fn sources_of(&self, file: &BackupFile) -> Result<Vec<Folders<'_>>, BackupStoreError> {
-        let shards: BTreeSet<u32> =
-            self.backups().await?.iter().map(|(_, table)| table.shard_of(file.id.slot()).0).collect();
-        let mut folders: Vec<String> = shards.into_iter().rev().map(folder).collect();
+        let mut folders: Vec<String> = Vec::new();
+        for (backup, table) in self.backups().await? {
+            let folder = folder(backup.generation(), table.shard_of(file.id.slot()).0);
+            if !folders.contains(&folder) {
+                folders.push(folder);
+            }
+        }
         folders.extend_from_slice(self.logs().await?);
         Ok(Folders::rotations(&self.store, &folders))
     }
@@ -84,11 +90,11 @@ impl Spares {
             return Ok(());
         }
         let (file, part) = salvage.segment().as_part();
-        let mut copies = vec![segments::place(salvage.segment())];
+        let mut copies = segments::places(&self.store, salvage.segment());
         copies.extend(self.logs().await?.iter().map(|folder| place_in(folder, file, part)));
         for place in copies {
             if !salvage.is_settled() {
-                salvage.offer_copy(self.store.find(&place).await?);
+                salvage.offer_copy(self.store.find_copy(&place).await?);
             }
         }
         if salvage.is_complete() {
@@ -96,7 +102,7 @@ impl Spares {
         }
         let index = self.segments.get_or_try_init(|| Box::pin(self.list_segments())).await?;
         for candidate in index.candidates(salvage) {
-            if index.offer(candidate, self.store.find(&candidate.1).await?, salvage) {
+            if index.offer(candidate, self.store.find_copy(&candidate.1).await?, salvage) {
                 return Ok(());
             }
         }

@@ -145,8 +145,8 @@ async fn a_damaged_copy_is_reported_and_never_restored_as_a_complete_file() {
     storage.upload(&mut rows, 1, PART + 1, true);
     storage.upload(&mut rows, 2, 10, true);
     let backup = back_up(&store, 1, &rows, &storage).await;
-    store.put(&place(0, AssetId(1), 2), vec![9].into()).await.unwrap();
-    let damaged = vec![damage(&store, &folder(0), AssetId(1))];
+    store.put_shared(&place(Generation::Plain, 0, AssetId(1), 2), vec![9].into(), Bytes::new()).await.unwrap();
+    let damaged = vec![damage(&store, &folder(Generation::Plain, 0), AssetId(1))];
     assert_eq!(verify(&store, backup.backup_id).await.damaged_files, damaged);
     let target = Storage::default();
     for count in [1, 0] {
@@ -157,7 +157,7 @@ async fn a_damaged_copy_is_reported_and_never_restored_as_a_complete_file() {
 
     // A backup does not complete if a copy that it relies on disappears.
     let (making, manifest) = start(&store, 2, &rows, &storage).await;
-    store.delete(&place(0, AssetId(2), 1)).await.unwrap();
+    store.delete(&place(Generation::Plain, 0, AssetId(2), 1)).await.unwrap();
     assert!(matches!(making.finish(&manifest).await, Err(BackupStoreError::Damaged(_))));
     assert_eq!(store.backups().await.unwrap(), [BackupId(1)]);
 }
@@ -167,7 +167,7 @@ async fn a_damaged_copy_overwrites_no_part_that_storage_still_has() {
     let ((_directory, store), mut rows, storage) = (directory(), Table::new(), Storage::default());
     storage.upload(&mut rows, 1, PART + 1, true);
     let backup = back_up(&store, 1, &rows, &storage).await;
-    store.put(&place(0, AssetId(1), 2), vec![9].into()).await.unwrap();
+    store.put_shared(&place(Generation::Plain, 0, AssetId(1), 2), vec![9].into(), Bytes::new()).await.unwrap();
     storage.parts.lock().unwrap().remove(&(AssetId(1), 1));
     assert_eq!(restore_files(&store, &backup, &storage).await.damaged.len(), 1);
     assert_eq!(storage.contents()[&(AssetId(1), 2)], [1][..]);

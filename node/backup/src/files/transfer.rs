@@ -31,7 +31,7 @@ impl FileSource for Folders<'_> {
 
     async fn read(&self, file: AssetId, part: u64) -> Result<Option<Bytes>, BackupStoreError> {
         for folder in &self.1 {
-            if let Some(bytes) = self.0.find(&place_in(folder, file, part)).await? {
+            if let Some(bytes) = self.0.find_copy(&place_in(folder, file, part)).await? {
                 return Ok(Some(bytes));
             }
         }
@@ -41,7 +41,7 @@ impl FileSource for Folders<'_> {
 
 impl FileSink for Folders<'_> {
     async fn write(&self, file: AssetId, part: u64, bytes: Bytes) -> Result<(), BackupStoreError> {
-        self.0.put(&place_in(&self.1[0], file, part), bytes).await
+        self.0.put_shared(&place_in(&self.1[0], file, part), bytes, Bytes::new()).await
     }
 }
 

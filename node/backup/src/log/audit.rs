@@ -10,7 +10,7 @@ use super::super::store::{BackupStore, BackupStoreError};
 use super::history::History;
 use super::plan::Plan;
 use super::progress::Progress;
-use super::records::{REBUILT, RecordName};
+use super::records::Records;
 use super::scan::{Position, Scan};
 use super::segments::Downloads;
 use messenger_proto::asset::{AssetId, WholeAsset};
@@ -77,12 +77,8 @@ pub(in super::super) async fn audit(
     }
     let mut damaged = scan.damaged;
     for name in &recorded.damaged {
-        if repairs {
-            let rebuilt = Progress { pending_parts: Vec::new(), ..history.timelines[&name.timeline].clone() };
-            RecordName { node: REBUILT, hour: 0, ..*name }.write(store, origin, &rebuilt).await?;
-            if name.node != REBUILT {
-                store.delete(&name.place(origin)).await?;
-            }
+        let rebuilt = Progress { pending_parts: Vec::new(), ..history.timelines[&name.timeline].clone() };
+        if repairs && Box::pin(Records::rebuild(store, origin, *name, &rebuilt)).await? {
             audit.repaired += 1;
         } else {
             damaged.push(name.place(origin));

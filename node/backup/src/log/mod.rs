@@ -12,9 +12,9 @@
 //! | Object | Contents |
 //! |---|---|
 //! | `segments/TIME-RANDOM` | Entries of several shards, which one node read before `TIME` |
-//! | `progress/NODE-TIMELINE-HOUR` | The ranges that a node has shipped; only that node writes it |
+//! | `progress/…` | The ranges that each node has shipped; see `records.rs` |
 //! | `files/FILE.PART` | A part of a new file, or a new segment of cold history |
-//! | `damaged` | The id of the last backup that the scrubber found damaged while it was the newest |
+//! | `damaged-ID` | The scrubber found this backup damaged while it was the newest. Up to release 0.5.0, `damaged` held the id. |
 
 mod audit;
 mod history;
@@ -37,13 +37,14 @@ pub use history::{History, Window, has_gap};
 pub use idle::IdleRounds;
 pub use parts::CopyBeforeDeletion;
 pub use plan::{Plan, SavedPlan};
+pub(super) use records::superseded_progress;
 pub use replay::replay;
 pub use ship::{IDLE_ROUNDS, Shipment, Shipper};
 pub use source::ShardLog;
 
 use super::files::part_at;
 use super::manifest::{Manifest, Origin};
-use super::store::{BackupStore, BackupStoreError};
+use super::store::{BackupStore, BackupStoreError, if_readable, modified};
 use messenger_proto::cold::SegmentId;
 use messenger_proto::ids::{BackupId, ClusterId, Millis};
 use object_store::ObjectMeta;
@@ -51,7 +52,7 @@ use object_store::path::Path as Place;
 use std::collections::BTreeMap;
 
 pub(super) const LOG: &str = "log";
-const SEGMENTS: &str = "segments";
+pub(super) const SEGMENTS: &str = "segments";
 const PROGRESS: &str = "progress";
 const FILES: &str = "files";
 const DAMAGED: &str = "damaged";
@@ -59,7 +60,7 @@ const DAMAGED: &str = "damaged";
 /// The tolerated difference between the clocks of two nodes.
 const NODE_SKEW_MS: u64 = 60_000;
 /// The tolerated difference between the clocks of the cluster and the backup location.
-const STORE_SKEW_MS: u64 = 3_600_000;
+pub(super) const STORE_SKEW_MS: u64 = 3_600_000;
 /// Objects that are transferred or deleted concurrently.
 const CONCURRENCY: usize = 8;
 
@@ -140,7 +141,12 @@ pub(super) async fn stored_objects(
 /// # Errors
 /// The location's error.
 pub async fn mark_damaged(store: &BackupStore, newest: &Manifest) -> Result<(), BackupStoreError> {
-    store.put(&folder(newest.origin(), DAMAGED).into(), newest.backup_id.to_string().into()).await
+    let id = newest.backup_id;
+    store.put(&folder(newest.origin(), &format!("{DAMAGED}-{id}")).into(), id.to_string().into()).await
+}
+
+fn marked_by(name: &str) -> Option<BackupId> {
+    name.strip_prefix(DAMAGED)?.strip_prefix('-')?.parse().ok()
 }
 
 /// The backup of the last call to [`mark_damaged`].
@@ -148,7 +154,13 @@ pub async fn mark_damaged(store: &BackupStore, newest: &Manifest) -> Result<(), 
 /// # Errors
 /// The location's error.
 pub async fn marked_damaged(store: &BackupStore, origin: Origin) -> Result<Option<BackupId>, BackupStoreError> {
-    Ok(store.find(&folder(origin, DAMAGED).into()).await?.and_then(|id| String::from_utf8_lossy(&id).parse().ok()))
+    let (mut marks, _) = store.list_level(&folder(origin, "")).await?;
+    marks.retain(|mark| mark.location.filename().is_some_and(|name| name == DAMAGED || marked_by(name).is_some()));
+    let Some(last) = marks.into_iter().max_by_key(modified) else { return Ok(None) };
+    if let Some(backup) = last.location.filename().and_then(marked_by) {
+        return Ok(Some(backup));
+    }
+    Ok(if_readable(store.get(&last.location).await)?.and_then(|id| String::from_utf8_lossy(&id).parse().ok()))
 }
 
 /// The segments and the files that precede the given start of each cluster's log. A cluster without a backup needs none of them:
@@ -171,6 +183,7 @@ fn is_obsolete(object: &ObjectMeta, oldest: &BTreeMap<String, u64>) -> bool {
     let (cluster, written, skew) = match path[..] {
         [_, cluster, SEGMENTS, _] => (cluster, segments::time_of(&object.location), NODE_SKEW_MS),
         [_, cluster, FILES, _] => (cluster, u64::try_from(object.last_modified.timestamp_millis()).ok(), STORE_SKEW_MS),
+        [_, cluster, mark] => (cluster, marked_by(mark).map(|backup| super::begun_at(backup).0), NODE_SKEW_MS),
         _ => return false,
     };
     written.is_some_and(|written| oldest.get(cluster).is_none_or(|oldest| written.saturating_add(skew) < *oldest))

@@ -54,7 +54,7 @@ pub async fn replay(
 ) -> Result<(BackupStore, Manifest), BackupStoreError> {
     let version = Version(plan.base.store_format);
     check_version(Versions::READABLE, version)?;
-    let (store, log) = (store.with_scratch()?, LogReader::open(store, plan).await?);
+    let (store, log) = (store.of(plan.base.generation()).with_scratch()?, LogReader::open(store, plan).await?);
     let making = Making::new(&store, None);
     for entry in &plan.base.shards {
         // The replay reads these chunks before it reuses them.

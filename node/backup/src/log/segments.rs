@@ -5,10 +5,12 @@
 //! Invariants: a damaged segment is never used. A reader downloads each segment once, and keeps the entries in a temporary file
 //! that has no name, because a segment mixes shards and a replay handles one shard at a time.
 
+use super::super::encryption::Wanted;
 use super::super::manifest::Origin;
 use super::super::spool::{self, Spool};
-use super::super::store::{BackupStore, BackupStoreError};
+use super::super::store::{BackupStore, BackupStoreError, if_readable};
 use super::plan::Plan;
+use super::progress::{Progress, Timelines};
 use super::{CONCURRENCY, NODE_SKEW_MS, SEGMENTS, folder};
 use bytes::Bytes;
 use futures_util::future::try_join_all;
@@ -73,6 +75,7 @@ pub(super) fn time_of(place: &Place) -> Option<u64> {
 }
 
 /// Segments to read, oldest first.
+#[derive(Clone)]
 pub(super) struct Downloads {
     store: BackupStore,
     places: std::vec::IntoIter<Place>,
@@ -95,6 +98,19 @@ impl Downloads {
         let older = self.places.len().saturating_sub(count);
         self.places.by_ref().take(older).for_each(drop);
         self
+    }
+
+    /// The entries that the summaries of encrypted segments list.
+    pub(super) async fn summaries(self) -> Result<Timelines, BackupStoreError> {
+        let mut timelines = Timelines::new();
+        for place in self.places {
+            let summary = if_readable(self.store.read(&place, Wanted::Summary).await)?;
+            let summary = summary.and_then(|summary| serde_json::from_slice::<(u64, Progress)>(&summary.bytes).ok());
+            if let Some((timeline, entries)) = summary {
+                timelines.entry(timeline).or_default().merge(&entries);
+            }
+        }
+        Ok(timelines)
     }
 
     /// The intact ones among the next few segments.

@@ -11,7 +11,7 @@ use super::super::store::{BackupStore, BackupStoreError};
 use super::idle::IdleRounds;
 use super::parts::{PartQueue, is_cold};
 use super::progress::{Progress, Span};
-use super::records::{RecordName, Records};
+use super::records::{KEPT_VERSIONS, Records};
 use super::scan::{Contents, inspect, parts_of};
 use super::segments::{LogRun, LogSegment, new_place, seal};
 use super::source::{ShardLog, unreadable};
@@ -26,7 +26,8 @@ use messenger_proto::wire::Wire;
 use messenger_raft::blocking;
 use messenger_raft::clock::HybridClock;
 use messenger_storage::media::Media;
-use std::collections::{BTreeMap, BTreeSet};
+use object_store::path::Path as Place;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
@@ -35,7 +36,6 @@ use tokio::time::timeout;
 const SEGMENT_BYTES: usize = 4 << 20;
 /// An idle node contacts the location in one of this many rounds.
 pub const IDLE_ROUNDS: u32 = 6;
-const HOUR_MS: u64 = 3_600_000;
 /// How long a shipment waits for its segments of cold history.
 const COLD_WITHIN: Duration = Duration::from_secs(30);
 
@@ -58,6 +58,16 @@ impl State {
         let (known, began_at) = (self.evidence.clone().unwrap_or_default(), record.timeline().began_at.0);
         if known.timeline >= began_at { known } else { Evidence::none(began_at) }
     }
+
+    /// Remembers a new version of this node's progress, and deletes the oldest.
+    async fn add_version(&mut self, store: &BackupStore, place: Place) {
+        self.versions.push_back(place);
+        if self.versions.len() > KEPT_VERSIONS
+            && let Some(oldest) = self.versions.pop_front()
+        {
+            store.discard(&oldest).await;
+        }
+    }
 }
 
 /// Ships the log of one node.
@@ -73,8 +83,10 @@ pub struct Shipper {
 struct State {
     /// `None` until the location has been read.
     evidence: Option<Evidence>,
-    /// The last object that this node wrote, and its timeline. It replaces a damaged one.
-    written: Option<(u64, Progress)>,
+    /// The progress objects after the last shipment, if that succeeded, and when it began to read them.
+    records: Option<(Records, u64)>,
+    /// The versions that this process has written, and has yet to delete.
+    versions: VecDeque<Place>,
     /// The last shipped entry of each shard, if the last shipment succeeded and left no part to copy.
     shipped: Option<BTreeMap<u32, u64>>,
     rounds: IdleRounds,
@@ -86,6 +98,8 @@ struct Draft {
     /// The progress of this node and its peers, once this shipment is stored.
     progress: Progress,
     segment: LogSegment,
+    /// The entries in the segment, which are its summary.
+    added: Progress,
     bytes: usize,
     /// The segments of cold history that the runs reference.
     cold: BTreeSet<(AssetId, u64)>,
@@ -150,25 +164,28 @@ impl Shipper {
             });
         }
         state.shipped = None;
-        let records = self.read_progress(store, Origin::of(record), &self.peers(record, replicas), state).await?;
-        Box::pin(self.ship_next(store, record, shards, &records, patience, state)).await
+        let (peers, Millis(now)) = (self.peers(record, replicas), self.clock.agreed());
+        let mut records = Box::pin(self.read_progress(store, record, &peers, now, state)).await?;
+        let shipment = Box::pin(self.ship_next(store, record, shards, &mut records, patience, state)).await?;
+        state.records = Some((records, now));
+        Ok(shipment)
     }
 
     /// Reads the progress of `peers`, and follows them to a later timeline.
     async fn read_progress(
         &self,
         store: &BackupStore,
-        origin: Origin,
+        record: &ClusterState,
         peers: &BTreeSet<u64>,
+        now: u64,
         state: &mut State,
     ) -> Result<Records, BackupStoreError> {
-        let mut records = Records::read(store, origin, Some(peers)).await?;
+        let (origin, earlier) = (Origin::of(record), state.records.take());
+        // Nodes of earlier releases write no versions, so only a full listing shows their progress.
+        let read_at = earlier.as_ref().map(|(_, time)| *time).filter(|_| record.version.has(Feature::Timelines));
+        let earlier = earlier.map(|(records, _)| records).unwrap_or_default();
+        let records = earlier.read_again(store, origin, peers, read_at, now).await?;
         let (timeline, node) = (records.timeline(), self.node.0);
-        if let Some((timeline, written)) =
-            state.written.as_ref().filter(|_| records.damaged.iter().any(|it| it.node == node))
-        {
-            records.intact.insert((*timeline, node), written.clone());
-        }
         match &state.evidence {
             None => {
                 let known = records.timelines().remove(&timeline).unwrap_or_default();
@@ -187,7 +204,7 @@ impl Shipper {
         store: &BackupStore,
         record: &ClusterState,
         shards: Shards<'_>,
-        records: &Records,
+        records: &mut Records,
         patience: Duration,
         state: &mut State,
     ) -> Result<Shipment, BackupStoreError> {
@@ -203,7 +220,7 @@ impl Shipper {
         if evidence.timeline != expected && record.version.has(Feature::Timelines) {
             return Ok(Shipment { bytes: 0, is_full: false, through: None, found_rollback: true });
         }
-        let (timeline, evidence) = (evidence.timeline, state.evidence.insert(evidence));
+        let timeline = state.evidence.insert(evidence.clone()).timeline;
         let (known, stored) =
             (records.timelines().remove(&timeline).unwrap_or_default(), records.intact.get(&(timeline, node)));
         // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
@@ -225,20 +242,18 @@ impl Shipper {
                 own.shards.insert(shard, draft.progress.spans(shard).to_vec());
             }
         }
-        let Draft { progress, segment, bytes, cold } = draft;
+        let Draft { progress, segment, added, bytes, cold } = draft;
         // These entries drop old messages, so their segments go first. If that fails, they stay pending like files.
         let _ = timeout(COLD_WITHIN, self.parts.copy(store, cold.into_iter().collect())).await;
         if !segment.runs.is_empty() {
-            let segment = LogSegment { timeline, copies_files: Some(self.parts.copies_files), ..segment };
-            let content = blocking::run(move || seal(segment.to_wire())).await.map_err(unreadable)?;
-            store.put(&new_place(origin, self.clock.agreed()), content).await?;
+            self.put_segment(store, origin, LogSegment { timeline, ..segment }, &added).await?;
         }
         own.splits.clone_from(&progress.splits);
         own.files = self.parts.copies_files;
         own.pending_parts = self.parts.pending().iter().map(|(file, part)| (file.0, *part)).collect();
         if Some(&own) != stored || records.damaged.iter().any(|name| name.node == node) {
-            let hour = now / HOUR_MS;
-            records.replace(store, origin, RecordName { node, timeline, hour }, &own).await?;
+            let written = Box::pin(records.append(store, origin, (timeline, node), now, &own)).await?;
+            state.add_version(store, written.place(origin)).await;
         }
         let mut shipped = BTreeMap::new();
         for &(_, (shard, replica)) in &shards {
@@ -251,13 +266,26 @@ impl Shipper {
         // The leader of an idle shard records its time only occasionally, but has nothing to ship.
         let behind = shards.iter().filter(|(_, (shard, log))| !is_shipped(&shipped, *shard, *log));
         let through = behind.map(|(_, (shard, _))| progress.through(*shard)).min().unwrap_or(Some(now));
-        (state.shipped, state.written) = (own.pending_parts.is_empty().then_some(shipped), Some((timeline, own)));
+        state.shipped = own.pending_parts.is_empty().then_some(shipped);
         Ok(Shipment {
             bytes: bytes as u64,
             is_full: bytes >= SEGMENT_BYTES,
             through: through.map(Millis),
             found_rollback: false,
         })
+    }
+
+    async fn put_segment(
+        &self,
+        store: &BackupStore,
+        origin: Origin,
+        segment: LogSegment,
+        entries: &Progress,
+    ) -> Result<(), BackupStoreError> {
+        let summary = serde_json::to_vec(&(segment.timeline, entries)).map_err(unreadable)?;
+        let segment = LogSegment { copies_files: Some(self.parts.copies_files), ..segment };
+        let content = blocking::run(move || seal(segment.to_wire())).await.map_err(unreadable)?;
+        store.put_summarized(&new_place(origin, self.clock.agreed()), content, summary.into()).await
     }
 
     /// Adds a replica's unshipped entries up to `last`, and returns whether that included all of them.
@@ -290,7 +318,9 @@ impl Shipper {
             }
             draft.cold.extend(parts.iter().filter(|part| is_cold(part)));
             self.parts.add(parts.into_iter());
-            draft.progress.add(shard, Span { after, last: run.last(), through: last_stamp });
+            let span = Span { after, last: run.last(), through: last_stamp };
+            draft.progress.add(shard, span);
+            draft.added.add(shard, span);
             draft.bytes += run.batches.iter().map(Bytes::len).sum::<usize>();
             draft.segment.runs.push(run);
         }

@@ -28,6 +28,7 @@ fn backup(time: u64, applied: &[u64]) -> Manifest {
         files: None,
         missing_segments: 0,
         missing_messages: 0,
+        generation: crate::Generation::Plain,
     };
     let (made_at, finished_at) = (Rfc3339(Millis(time)), Some(Rfc3339(Millis(time + 10))));
     Manifest { made_at, finished_at, ..manifest(1, (0..).zip(applied).map(entry).collect()) }
@@ -131,7 +132,7 @@ async fn overlapping_segments_are_read_once_and_only_obsolete_ones_are_pruned() 
         store.put(&place, seal(segment.to_wire())).await.unwrap();
         places.push(place);
     }
-    records::RecordName { node: 1, timeline: 0, hour: 0 }
+    records::RecordName { node: 1, timeline: 0, hour: 0, time: 0 }
         .write(&store, origin, &shipped(&[(0, 0, 9, 520_000)]))
         .await
         .unwrap();
@@ -146,11 +147,31 @@ async fn overlapping_segments_are_read_once_and_only_obsolete_ones_are_pruned() 
     }
     assert_eq!(read, [4, 5, 6, 7, 8, 9].map(entry));
     assert!(faults().await.is_empty());
-    store.put(&places[3], Bytes::from_static(b"something else")).await.unwrap();
+    store.put_shared(&places[3], Bytes::from_static(b"something else"), Bytes::new()).await.unwrap();
     assert_eq!(
         faults().await,
         ["shard 0: log entries 7 to 8 are damaged or missing", &format!("{} in {store} is damaged", places[3])]
     );
+}
+
+#[tokio::test]
+async fn nodes_of_both_releases_read_each_others_progress() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = BackupStore::open(directory.path().to_str().unwrap()).unwrap();
+    let (origin, nodes, now) = (backup(0, &[]).origin(), [1, 2].into(), 5 * 3_600_000 + 600_000);
+    let hourly = |node| records::RecordName { node, timeline: 0, hour: 5, time: 0 };
+    let mut read = records::Records::default();
+    for last in [3, 4] {
+        // Release 0.5.0 overwrites its hourly object.
+        store.delete(&hourly(1).place(origin)).await.unwrap();
+        hourly(1).write(&store, origin, &shipped(&[(0, 0, last, now)])).await.unwrap();
+        read = read.read_again(&store, origin, &nodes, None, now).await.unwrap();
+        assert_eq!(read.timelines()[&0].spans(0)[0].last, last);
+        read.append(&store, origin, (0, 2), now, &shipped(&[(1, 0, last, now)])).await.unwrap();
+    }
+    assert!(store.exists(&hourly(2).place(origin)).await.unwrap(), "release 0.5.0 reads only this object");
+    let all = records::Records::read(&store, origin, None).await.unwrap().timelines();
+    assert_eq!(all[&0], shipped(&[(0, 0, 4, now), (1, 0, 4, now)]));
 }
 
 #[test]

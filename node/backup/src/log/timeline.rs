@@ -9,7 +9,7 @@
 //! Invariants: the location is read before a leader is confirmed, so the leader has every entry that the location proves.
 
 use super::super::manifest::Origin;
-use super::super::store::{BackupStore, BackupStoreError, unless_damaged};
+use super::super::store::{BackupStore, BackupStoreError, if_readable};
 use super::progress::Progress;
 use super::scan::{Scan, inspect};
 use super::segments::{Downloads, LogRun};
@@ -46,8 +46,11 @@ impl Evidence {
         known: &Progress,
     ) -> Result<Self, BackupStoreError> {
         let since = known.shards.keys().filter_map(|shard| known.through(*shard)).min().unwrap_or(0);
-        let mut found =
-            Scan::read(Downloads::since(store, origin, Millis(since)).await?.newest(RECENT)).await?.timelines;
+        let newest = Downloads::since(store, origin, Millis(since)).await?.newest(RECENT);
+        let mut found = match Scan::read(newest.clone()).await {
+            Err(BackupStoreError::MissingKey(_)) => Box::pin(newest.summaries()).await?,
+            scan => scan?.timelines,
+        };
         found.entry(timeline).or_default().merge(known);
         let (timeline, progress) = found.pop_last().unwrap_or_default();
         let mut evidence = Self::none(timeline);
@@ -58,7 +61,7 @@ impl Evidence {
             );
         }
         for id in store.backups().await?.into_iter().rev().take(RECENT) {
-            let Some(backup) = unless_damaged(store.manifest(id).await)? else { continue };
+            let Some(backup) = if_readable(store.manifest(id).await)? else { continue };
             let Some(time) = backup.finished_at.filter(|_| backup.origin() == origin && backup.made_at.0.0 >= timeline)
             else {
                 continue;

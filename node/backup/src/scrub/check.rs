@@ -185,7 +185,10 @@ impl Step<'_> {
         let Some(store) = &self.backups else { return Ok(()) };
         let verification =
             Verification { scope: Scope::Cluster(self.origin), media: self.files.as_ref(), repairs: true };
-        let found = verification.run(store).await?;
+        let found = match verification.run(store).await {
+            Err(BackupStoreError::MissingKey(_)) => return Box::pin(self.list_all_backups()).await,
+            found => found?,
+        };
         let damage = found.damage().map(|line| (line.clone(), found.paths.get(line).cloned())).collect();
         self.add(Findings {
             repaired: found.repaired,
@@ -194,6 +197,18 @@ impl Step<'_> {
             listed_bytes: 0,
         })
         .await
+    }
+
+    /// Checks what can be checked without the secret keys: that every object exists, and has the right size.
+    async fn list_all_backups(&mut self) -> Result<(), BackupStoreError> {
+        let Some(store) = &self.backups else { return Ok(()) };
+        let mut inspection = Inspection::begin(store, self.files.as_ref(), self.origin).await?;
+        inspection.list_shared().await?;
+        for shard in 0..inspection.shards() {
+            Box::pin(inspection.list_shard(shard, &|_| true)).await?;
+        }
+        let found = inspection.finish();
+        self.add(found).await
     }
 
     async fn list_backups(&mut self, shard: u32, mut bytes: u64) -> Result<Cursor, BackupStoreError> {
@@ -242,7 +257,8 @@ impl Step<'_> {
 
     /// Returns the next position, and whether the allowance is spent.
     async fn read_backups(&mut self, after: String) -> Result<(Option<Reading>, bool), BackupStoreError> {
-        let Some(store) = &self.backups else { return Ok((None, false)) };
+        let readable = self.backups.as_ref().filter(|store| store.require_secret_keys().is_ok());
+        let Some(store) = readable else { return Ok((None, false)) };
         let (allowance, pass, until) = (self.allowance(), self.pass, Instant::now() + BACKUP_STEP_FOR);
         let (is_spent, objects) = (AtomicBool::new(false), AtomicU32::new(0));
         let may_read = |size: u64| {

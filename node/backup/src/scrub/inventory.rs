@@ -12,6 +12,7 @@ use super::media::MediaStep;
 use super::progress::one_line;
 use super::{REQUEST_WITHIN, Scrubber, open_backups, outage};
 use crate::inventory::Comparison;
+use crate::store::if_readable;
 use crate::{LocalFiles, log};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
@@ -122,8 +123,9 @@ impl Scrubber {
                 backups = Box::pin(comparison.run(backups, ignored)).await.map_err(outage)?;
                 if let Some(newest) = backups.last().filter(|it| lists_log && it.lacks_log && !it.is_missing) {
                     // The schedule then makes a backup that does not need the lost log.
-                    let manifest = store.manifest(newest.backup_id()).await.map_err(outage)?;
-                    log::mark_damaged(&store, &manifest).await.map_err(outage)?;
+                    if let Some(manifest) = if_readable(store.manifest(newest.backup_id()).await).map_err(outage)? {
+                        log::mark_damaged(&store, &manifest).await.map_err(outage)?;
+                    }
                 }
             }
             let place = if backups.is_empty() { 0 } else { place };

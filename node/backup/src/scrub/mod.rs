@@ -202,6 +202,10 @@ impl Scrubber {
                     every_seconds,
                     budget: self.router.has(Feature::ScrubBudget).then(|| budget::status(&used, &self.config, now)),
                     backups: expects_backups.then(|| progress::expected_backups(inventory)),
+                    unpruned_backups: self
+                        .backup
+                        .as_ref()
+                        .map_or(0, |config| progress::unpruned(inventory, config, now)),
                     ..status
                 };
             }

@@ -8,6 +8,7 @@ use super::findings::{Checked, Kind, Target};
 use super::inventory::OUTAGE_REPORTED_MS;
 use bytes::Bytes;
 use messenger_base::api::time::Rfc3339;
+use messenger_base::config::BackupConfig;
 use messenger_base::operator_api::{ExpectedBackupsRow, ScrubActivity, ScrubPassRow, ScrubStatus};
 use messenger_proto::ids::{IncarnationId, Millis};
 use messenger_proto::scrub::{ExpectedBackup, ScrubDamage, ScrubPass, ScrubState, StorageInventory};
@@ -23,6 +24,9 @@ const REPAIR_AFTER_S: u64 = 60;
 const REPAIR_EVERY_S: u64 = 600;
 /// However short the interval is, no check is overdue before this time.
 const OVERDUE_MIN_S: u64 = 3_600;
+const DAY_S: u64 = 86_400;
+/// How long an expired backup can remain without a warning. It allows for a daily pruning that fails once.
+const PRUNED_WITHIN_S: u64 = 3 * DAY_S;
 
 /// Discards a state that came from another cluster's backup.
 pub(super) fn of_cluster(stored: ScrubState, incarnation: Option<IncarnationId>) -> ScrubState {
@@ -147,6 +151,19 @@ pub(super) fn expected_backups(inventory: &StorageInventory) -> ExpectedBackupsR
         missing: ids(|backup| backup.is_missing),
         missing_log: ids(|backup| backup.lacks_log && !backup.is_missing),
     }
+}
+
+/// The number of backups that the schedule's retention would have deleted days ago.
+pub(super) fn unpruned(inventory: &StorageInventory, config: &BackupConfig, now: Millis) -> u64 {
+    if config.keep == 0 || config.every_seconds == 0 {
+        return 0;
+    }
+    let existing = inventory.backups.iter().filter(|backup| !backup.is_missing);
+    let ages: Vec<u64> = existing.map(|backup| seconds_since(crate::begun_at(backup.backup_id()), now)).collect();
+    let period_s = (u64::from(config.keep_days) * DAY_S).max(u64::from(config.keep) * u64::from(config.every_seconds));
+    // Each backup is paired with the one that displaced it.
+    let displaced = ages.iter().zip(ages.iter().skip(config.keep as usize));
+    displaced.filter(|(age, later)| **age > period_s + PRUNED_WITHIN_S && **later > PRUNED_WITHIN_S).count() as u64
 }
 
 /// The state as operators see it, without the parts that depend on the configuration.

@@ -3,7 +3,7 @@
 use super::budget;
 use super::findings::{Checked, Target};
 use super::inventory::{DAMAGED_MAX, remember};
-use super::progress::{advance, begin, is_due, is_repair_due, of_cluster, running};
+use super::progress::{advance, begin, is_due, is_repair_due, of_cluster, running, unpruned};
 use super::restorable::RestorableCache;
 use crate::inventory::EXPECTED_MAX;
 use messenger_base::config::ScrubConfig;
@@ -170,4 +170,24 @@ fn the_inventory_is_bounded() {
         (0..2 * DAMAGED_MAX).map(|number| (Target::Backup(format!("{number:0150}")), "€".repeat(1_000))).collect();
     remember(&mut inventory, &Checked { objects, ..Checked::default() });
     assert!(inventory.damaged.len() == DAMAGED_MAX && inventory.to_wire().len() < INVENTORY_BYTES_MAX);
+}
+
+#[test]
+fn backups_count_as_unpruned_three_days_after_they_expire() {
+    let unpruned_on = |today: u64, last_backup: u64, every_seconds: u32| {
+        let backup = |day: u64| ExpectedBackup {
+            id: crate::fresh_id(hour(24 * day)).0.to_be_bytes(),
+            ..ExpectedBackup::default()
+        };
+        let inventory =
+            StorageInventory { backups: (1..=last_backup).map(backup).collect(), ..StorageInventory::default() };
+        let config = serde_json::json!({ "place": "b", "every_seconds": every_seconds });
+        unpruned(&inventory, &serde_json::from_value(config).unwrap(), hour(24 * today))
+    };
+    assert_eq!([unpruned_on(18, 18, DAILY), unpruned_on(19, 19, DAILY), unpruned_on(30, 30, DAILY)], [0, 1, 12]);
+    assert_eq!(
+        [unpruned_on(90, 14, DAILY), unpruned_on(30, 30, 0)],
+        [0, 0],
+        "none is displaced, or another job prunes"
+    );
 }

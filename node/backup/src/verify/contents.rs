@@ -7,9 +7,10 @@
 use super::super::chunks::ChunkName;
 use super::super::files::segments;
 use super::super::files::{self, BackupFile, FileSource, part_at};
+use super::super::key::Generation;
 use super::super::log::{self, LOG};
-use super::super::manifest::ChunkEntry;
-use super::super::store::{BackupStoreError, CHUNKS, HISTORY, unless_damaged};
+use super::super::manifest::{ChunkEntry, Manifest};
+use super::super::store::{BackupStore, BackupStoreError, CHUNKS, HISTORY, unless_damaged};
 use super::copies::{Finding, Requirement};
 use super::inspection::{Inspection, note_damage};
 use messenger_machine::cold::codec;
@@ -27,7 +28,7 @@ pub(super) struct Index {
     /// The folder whose chunks are in `chunks`.
     folder: String,
     /// Each with the newest backup that needs it.
-    chunks: BTreeMap<Place, (u32, ChunkName, BackupId)>,
+    chunks: BTreeMap<Place, (Generation, u32, ChunkName, BackupId)>,
     /// The chunks with rows of files in the shard of each backup that was last searched.
     file_chunks: BTreeMap<BackupId, (u32, Vec<ChunkEntry>)>,
     /// The files in the chunk of each backup that was last searched.
@@ -54,8 +55,12 @@ impl Inspection<'_> {
         may_read: &(dyn Fn(u64) -> bool + Sync),
     ) -> Result<Option<String>, BackupStoreError> {
         let mut folders = vec![HISTORY.to_owned(), log::file_folder(self.origin), log::segment_folder(self.origin)];
-        folders.extend((0..self.shards()).flat_map(|shard| [format!("{CHUNKS}/{shard:04}"), files::folder(shard)]));
-        folders.sort_unstable();
+        for entry in self.backups.iter().flat_map(|backup| &backup.shards) {
+            folders.extend([format!("{CHUNKS}/{:04}", entry.shard), files::folder(entry.generation, entry.shard)]);
+        }
+        // This is the order of the positions, in which `files/0000-KEY/` precedes `files/0000/`.
+        folders.sort_by_cached_key(|folder| format!("{folder}/"));
+        folders.dedup();
         folders.retain(|folder| *folder > after || after.starts_with(folder.as_str()));
         for folder in folders {
             let listed = self.store.list(&folder).await?.into_iter();
@@ -81,8 +86,31 @@ impl Inspection<'_> {
         Box::pin(self.read(&Place::from(path), 0, &|_| true)).await.map(drop)
     }
 
-    /// Checks one object, if a backup needs it. Returns false if `may_read` rejected it.
+    /// Checks one object, if a backup needs it and its key is available. Returns false if `may_read` rejected it.
     async fn read(
+        &mut self,
+        place: &Place,
+        size: u64,
+        may_read: &(dyn Fn(u64) -> bool + Sync),
+    ) -> Result<bool, BackupStoreError> {
+        match Box::pin(self.check(place, size, may_read)).await {
+            Err(BackupStoreError::MissingKey(_)) => Ok(true),
+            result => result,
+        }
+    }
+
+    /// The store for the generation of a folder with copies; `None` if no backup uses that folder.
+    fn store_of(&self, folder: &str) -> Option<BackupStore> {
+        if folder.starts_with(LOG) {
+            return Some(self.store.clone());
+        }
+        let (_, name) = folder.rsplit_once('/')?;
+        let number = name.split('-').next()?.parse().ok()?;
+        let generation = self.backups.iter().map(Manifest::generation).find(|it| it.folder(number) == name)?;
+        Some(self.store.of(generation))
+    }
+
+    async fn check(
         &mut self,
         place: &Place,
         size: u64,
@@ -92,6 +120,7 @@ impl Inspection<'_> {
         if !may_read(size) {
             return Ok(false);
         }
+        self.store.require_secret_keys()?;
         let part = part_at(place);
         let segment = part.map_or_else(|| SegmentId::parse(name), |(file, part)| SegmentId::of_part(file, part));
         let found = if let Some(segment) = segment {
@@ -99,12 +128,12 @@ impl Inspection<'_> {
         } else if let Some((id, part)) = part {
             // The whole file is read at its first part.
             let found = self.find_file(id, part).await?.filter(|(_, file)| file.parts.first() == Some(&part));
-            let Some((backup, file)) = found else { return Ok(true) };
+            let Some(((backup, file), store)) = found.zip(self.store_of(folder)) else { return Ok(true) };
             if !may_read(file.size) {
                 return Ok(false);
             }
             let requirement = if folder.starts_with(LOG) { Requirement::Pending } else { Requirement::Own };
-            Some((backup, self.checker.files(folder, &[(file, requirement)]).await?))
+            Some((backup, self.checker.files(&store, folder, &[(file, requirement)]).await?))
         } else if folder.starts_with(CHUNKS) {
             self.read_chunk(place, folder).await?
         } else {
@@ -121,19 +150,20 @@ impl Inspection<'_> {
             let Some(shard) = folder.rsplit('/').next().and_then(|shard| shard.parse().ok()) else { return Ok(None) };
             self.index.chunks.clear();
             for (backup, entry) in self.entries(shard) {
+                let store = self.store.of(entry.generation);
                 // A damaged list is reported by the comparison with the listing.
                 for chunk in unless_damaged(self.store.listed(&entry).await)?.unwrap_or_default() {
-                    let place = self.store.chunk_place(shard, chunk.name);
-                    self.index.chunks.entry(place).or_insert((shard, chunk.name, backup));
+                    let place = store.chunk_place(shard, chunk.name);
+                    self.index.chunks.entry(place).or_insert((entry.generation, shard, chunk.name, backup));
                 }
             }
             folder.clone_into(&mut self.index.folder);
         }
-        let Some(&(shard, name, backup)) = self.index.chunks.get(place) else { return Ok(None) };
-        let mut findings = Vec::new();
+        let Some(&(generation, shard, name, backup)) = self.index.chunks.get(place) else { return Ok(None) };
+        let (store, mut findings) = (self.store.of(generation), Vec::new());
         // A download can be corrupted in transit, so a second one must confirm the damage.
-        if unless_damaged(self.store.chunk(shard, name).await)?.is_none() {
-            note_damage(self.store.chunk(shard, name).await, &mut findings)?;
+        if unless_damaged(store.chunk(shard, name).await)?.is_none() {
+            note_damage(store.chunk(shard, name).await, &mut findings)?;
         }
         Ok(Some((backup, findings)))
     }
@@ -156,6 +186,7 @@ impl Inspection<'_> {
         folder: &str,
         segment: SegmentId,
     ) -> Result<Option<Found>, BackupStoreError> {
+        let Some(store) = self.store_of(folder) else { return Ok(None) };
         let is_intact = |object: &bytes::Bytes| codec::is_intact(segment, object);
         if self.store.find(place).await?.as_ref().is_some_and(is_intact) || !self.store.exists(place).await? {
             return Ok(None);
@@ -168,7 +199,7 @@ impl Inspection<'_> {
                 blocks.extend(needed.into_iter().filter(|(id, _)| *id == segment).flat_map(|(_, blocks)| blocks));
             }
             if !blocks.is_empty() {
-                let findings = self.checker.segments(log, &vec![(segment, blocks)], Requirement::Own).await?;
+                let findings = self.checker.segments(&store, log, &vec![(segment, blocks)], Requirement::Own).await?;
                 return Ok(Some((backup.backup_id, findings)));
             }
         }
@@ -176,8 +207,9 @@ impl Inspection<'_> {
         let Some(base) = base.filter(|_| log.is_some()) else { return Ok(None) };
         let (file, part) = segment.as_part();
         let original = if let Some(media) = self.checker.media { media.read(file, part).await? } else { None };
-        let finding = if let Some(original) = original.filter(is_intact) {
-            self.store.put(place, original).await?;
+        let finding = if let Some(original) = original.filter(is_intact)
+            && unless_damaged(store.put_shared(place, original, bytes::Bytes::new()).await)?.is_some()
+        {
             Finding::Repaired
         } else {
             Finding::Damaged(segments::damage(self.store, place), None)
@@ -199,7 +231,8 @@ impl Inspection<'_> {
             let chunks = &index.file_chunks[&backup].1;
             let Some(chunk) = chunks.iter().rfind(|chunk| chunk.first[..] <= key[..]) else { continue };
             if !index.files.values().any(|(name, _)| *name == chunk.name) {
-                let rows = unless_damaged(files::rows_in(self.store, shard, chunk).await)?.unwrap_or_default();
+                let store = self.store.of(entry.generation);
+                let rows = unless_damaged(files::rows_in(&store, shard, chunk).await)?.unwrap_or_default();
                 index.files.insert(backup, (chunk.name, rows.into_iter().filter_map(BackupFile::in_row).collect()));
             }
             let mut files = index.files.values().filter(|(name, _)| *name == chunk.name).flat_map(|(_, files)| files);

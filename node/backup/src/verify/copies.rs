@@ -5,7 +5,7 @@
 
 use super::super::files::segments::{self, NeededBlocks};
 use super::super::files::{self, BackupFile, Condition, Folders, LocalFiles, Spares};
-use super::super::store::BackupStoreError;
+use super::super::store::{BackupStore, BackupStoreError, unless_damaged};
 use super::CONCURRENCY;
 use futures_util::future::try_join_all;
 use messenger_machine::cold::salvage::Salvage;
@@ -48,15 +48,17 @@ impl Checker<'_> {
         self.media.is_none() && !self.repairs
     }
 
+    /// `store` has the generation of the folder.
     pub(super) async fn files(
         &self,
+        store: &BackupStore,
         folder: &str,
         files: &[(BackupFile, Requirement)],
     ) -> Result<Vec<Finding>, BackupStoreError> {
         let mut findings = Vec::new();
         for batch in files.chunks(CONCURRENCY) {
             let checks: Vec<_> =
-                batch.iter().map(|(file, requirement)| self.file(folder, file, *requirement)).collect();
+                batch.iter().map(|(file, requirement)| self.file(store, folder, file, *requirement)).collect();
             findings.extend(try_join_all(checks).await?);
         }
         Ok(findings)
@@ -64,11 +66,12 @@ impl Checker<'_> {
 
     async fn file(
         &self,
+        store: &BackupStore,
         folder: &str,
         file: &BackupFile,
         requirement: Requirement,
     ) -> Result<Finding, BackupStoreError> {
-        let own = Folders(&self.spares.store, vec![folder.to_owned()]);
+        let own = Folders(store, vec![folder.to_owned()]);
         let condition = file.condition(&own).await?;
         if condition == Condition::Intact
             || (condition == Condition::Absent && requirement != Requirement::Own && self.spares.has_file(file).await?)
@@ -78,19 +81,22 @@ impl Checker<'_> {
         if requirement == Requirement::Optional {
             return Ok(Finding::Omitted(file.id));
         }
+        // A repair fails as damage if the credentials cannot overwrite the copy.
         let is_copied = match self.media.filter(|_| self.repairs) {
-            Some(media) => file.replace::<_, _, BackupStoreError>(media, &own).await?,
+            Some(media) => unless_damaged(file.replace::<_, _, BackupStoreError>(media, &own).await)? == Some(true),
             None => false,
         };
-        let is_repaired = is_copied || (self.repairs && self.spares.repair_file(file, &own).await?);
+        let is_repaired =
+            is_copied || (self.repairs && unless_damaged(self.spares.repair_file(file, &own).await)? == Some(true));
         let is_pending = requirement == Requirement::Pending && condition == Condition::Absent;
         let place = file.parts.first().map(|part| files::place_in(folder, file.id, *part));
         Ok(Finding::of(is_repaired, is_pending, files::damage(own.0, folder, file.id), place))
     }
 
-    /// Checks the copies in a folder of the log, or else those of backups.
+    /// Checks the copies in a folder of the log, or else those of the backups in the store's generation.
     pub(super) async fn segments(
         &self,
+        store: &BackupStore,
         log: Option<&str>,
         needed: &NeededBlocks,
         requirement: Requirement,
@@ -98,7 +104,7 @@ impl Checker<'_> {
         let mut findings = Vec::new();
         for batch in needed.chunks(CONCURRENCY) {
             let checks: Vec<_> =
-                batch.iter().map(|(segment, blocks)| self.segment(log, *segment, blocks, requirement)).collect();
+                batch.iter().map(|(segment, blocks)| self.segment(store, log, *segment, blocks, requirement)).collect();
             findings.extend(try_join_all(checks).await?);
         }
         Ok(findings)
@@ -106,17 +112,21 @@ impl Checker<'_> {
 
     async fn segment(
         &self,
+        store: &BackupStore,
         log: Option<&str>,
         segment: SegmentId,
         blocks: &[StoredBlock],
         requirement: Requirement,
     ) -> Result<Finding, BackupStoreError> {
-        let (store, (file, part)) = (&self.spares.store, segment.as_part());
-        let place = log.map_or_else(|| segments::place(segment), |folder| files::place_in(folder, file, part));
-        let mut existing = store.find(&place).await?;
+        let (file, part) = segment.as_part();
+        let place = log
+            .map_or_else(|| segments::place(store.generation(), segment), |folder| files::place_in(folder, file, part));
+        let mut existing = store.find_copy(&place).await?;
         let is_pending = requirement == Requirement::Pending && existing.is_none();
-        if existing.is_none() && requirement != Requirement::Own {
-            existing = store.find(&segments::place(segment)).await?;
+        for other in segments::places(store, segment) {
+            if existing.is_none() && requirement != Requirement::Own {
+                existing = store.find_copy(&other).await?;
+            }
         }
         let mut salvage = Salvage::new(segment, blocks, existing);
         if salvage.is_sound() {

@@ -8,6 +8,7 @@
 use super::super::chunks::ChunkName;
 use super::super::files::segments::{self, block_in_row, by_segment};
 use super::super::files::{self, BackupFile, Copies, LocalFiles, Spares};
+use super::super::key::Generation;
 use super::super::log;
 use super::super::manifest::{ChunkEntry, Manifest, Origin, ShardEntry};
 use super::super::store::{BackupStore, BackupStoreError, HISTORY};
@@ -19,6 +20,7 @@ use messenger_machine::rows::key::Key;
 use messenger_proto::cold::SegmentId;
 use messenger_proto::ids::BackupId;
 use object_store::ObjectMeta;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The result of an [`Inspection`].
@@ -46,7 +48,7 @@ pub struct Inspection<'a> {
     unreadable: Vec<(BackupId, String)>,
 }
 
-/// The listings for one shard.
+/// The listings for one shard in one generation.
 struct Listed {
     chunks: BTreeMap<ChunkName, u64>,
     files: Copies,
@@ -66,7 +68,8 @@ impl<'a> Inspection<'a> {
         media: Option<&'a LocalFiles>,
         origin: Origin,
     ) -> Result<Self, BackupStoreError> {
-        let catalog = store.catalog().await?;
+        let mut catalog = store.catalog().await?;
+        catalog.unreadable.retain(|(id, _)| !catalog.locked.contains(id));
         Ok(Self {
             store,
             checker: Checker { spares: Spares::new(store), media, repairs: true },
@@ -134,22 +137,28 @@ impl<'a> Inspection<'a> {
         shard: u32,
         affordable: &(dyn Fn(u64) -> bool + Sync),
     ) -> Result<(), BackupStoreError> {
-        let (chunks, files) = (self.store.chunks(shard).await?, files::copies(self.store, shard).await?);
-        self.found.listed_bytes += chunks.values().chain(files.values()).sum::<u64>();
-        let mut listed = Listed { chunks, files, segments: BTreeMap::new(), compared: BTreeSet::new() };
+        let mut listings: BTreeMap<Generation, Listed> = BTreeMap::new();
         for (age, (backup, entry)) in self.entries(shard).into_iter().enumerate() {
-            let mut findings = Vec::new();
-            let chunks = note_damage(self.store.listed(&entry).await, &mut findings)?.unwrap_or_default();
+            let (store, mut findings) = (&self.store.of(entry.generation), Vec::new());
+            let listed = match listings.entry(entry.generation) {
+                Entry::Occupied(listed) => listed.into_mut(),
+                Entry::Vacant(slot) => {
+                    let (chunks, files) = (store.chunks(shard).await?, files::copies(store, shard).await?);
+                    self.found.listed_bytes += chunks.values().chain(files.values()).sum::<u64>();
+                    slot.insert(Listed { chunks, files, segments: BTreeMap::new(), compared: BTreeSet::new() })
+                }
+            };
+            let chunks = note_damage(store.listed(&entry).await, &mut findings)?.unwrap_or_default();
             for chunk in &chunks {
-                if !self.store.has_size(listed.chunks.get(&chunk.name), chunk.bytes) {
-                    note_damage(self.store.chunk(shard, chunk.name).await, &mut findings)?;
+                if !store.has_size(listed.chunks.get(&chunk.name), chunk.bytes) {
+                    note_damage(store.check_chunk(shard, chunk).await, &mut findings)?;
                 }
             }
             let mut rows = files::of_family(&chunks, ColdBlockKey::TAG);
             rows.extend(entry.files.iter().flat_map(|_| files::of_family(&chunks, AssetKey::TAG)));
             rows.retain(|chunk| listed.compared.insert((chunk.name, entry.files.is_some())));
             if age == 0 || affordable(rows.iter().map(|chunk| chunk.bytes).sum()) {
-                findings.extend(Box::pin(self.compare_rows(&entry, &rows, &mut listed)).await?);
+                findings.extend(Box::pin(self.compare_rows(&entry, &rows, listed)).await?);
             }
             self.record(backup, None, findings).await?;
         }
@@ -168,29 +177,30 @@ impl<'a> Inspection<'a> {
         chunks: &[ChunkEntry],
         listed: &mut Listed,
     ) -> Result<Vec<Finding>, BackupStoreError> {
-        let (omitted, mut findings) = (files::omitted(self.store, entry).await?, Vec::new());
+        let store = &self.store.of(entry.generation);
+        let (omitted, mut findings) = (files::omitted(store, entry).await?, Vec::new());
         let (mut blocks, mut absent) = (Vec::new(), Vec::new());
         for chunk in chunks {
-            let rows = note_damage(files::rows_in(self.store, entry.shard, chunk).await, &mut findings)?;
+            let rows = note_damage(store.references(entry.shard, chunk).await, &mut findings)?;
             for row in rows.unwrap_or_default() {
                 blocks.extend(block_in_row(&row.key, &row.value));
                 let file = BackupFile::in_row(row).filter(|file| entry.files.is_some() && file.sha256.is_some());
-                let file = file.filter(|file| !omitted.contains(&file.id) && !file.is_in(self.store, &listed.files));
+                let file = file.filter(|file| !omitted.contains(&file.id) && !file.is_in(store, &listed.files));
                 absent.extend(file.map(|file| (file, Requirement::Own)));
             }
         }
-        findings.extend(self.checker.files(&files::folder(entry.shard), &absent).await?);
+        findings.extend(self.checker.files(store, &files::folder(entry.generation, entry.shard), &absent).await?);
         let mut needed = by_segment(blocks);
         for folder in needed.iter().map(|(segment, _)| segment.folder()).collect::<BTreeSet<u32>>() {
-            if let std::collections::btree_map::Entry::Vacant(slot) = listed.segments.entry(folder) {
-                slot.insert(segments::copies(self.store, &format!("{HISTORY}/{folder:04}")).await?);
+            if let Entry::Vacant(slot) = listed.segments.entry(folder) {
+                slot.insert(segments::copies(store, folder).await?);
             }
         }
         needed.retain(|(segment, blocks)| {
             let copy = listed.segments.get(&segment.folder()).and_then(|copies| copies.get(segment));
             copy.is_none_or(|copy| blocks.iter().any(|it| it.block.location.range().end > copy.size))
         });
-        findings.extend(self.checker.segments(None, &needed, Requirement::Own).await?);
+        findings.extend(self.checker.segments(store, None, &needed, Requirement::Own).await?);
         Ok(findings)
     }
 }

@@ -36,6 +36,7 @@ pub(in super::super) async fn has_all_messages(
     backup: &Manifest,
     oldest: Option<&Manifest>,
 ) -> Result<bool, BackupStoreError> {
+    let oldest = oldest.filter(|oldest| oldest.generation() == backup.generation());
     let (mut sample, mut has_all) = (Reuse::default(), backup.missing_segments() == 0);
     sample.trusted_before = oldest.map(|oldest| Millis(oldest.made_at.0.0.saturating_sub(LOG_OVERLAP_MS)));
     for entry in &backup.shards {
@@ -51,6 +52,7 @@ async fn shard_has_all(
     oldest: Option<&ShardEntry>,
     sample: &mut Reuse,
 ) -> Result<bool, BackupStoreError> {
+    let store = &store.of(entry.generation);
     let mut chunks = store.listed(entry).await?;
     if let Some(oldest) = oldest
         && let Some(shared) = unless_damaged(names(store, oldest).await)?
@@ -67,5 +69,9 @@ async fn shard_has_all(
         !(Some(segment.created_at()) < sample.trusted_before && sample.skips(bytes))
     });
     let checker = Checker { spares: Spares::new(store), media: None, repairs: false };
-    Ok(checker.segments(None, &needed, Requirement::Own).await?.iter().all(|finding| *finding == Finding::Intact))
+    Ok(checker
+        .segments(store, None, &needed, Requirement::Own)
+        .await?
+        .iter()
+        .all(|finding| *finding == Finding::Intact))
 }

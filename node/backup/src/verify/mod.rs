@@ -8,14 +8,17 @@ mod contents;
 mod copies;
 mod inspection;
 mod messages;
+mod removal;
 
 pub use inspection::{Findings, Inspection};
 pub(super) use messages::{check_rows, has_all_messages};
+pub use removal::remove_damaged;
 
 use super::catalog::Catalog;
 use super::chunks::ChunkName;
 use super::files::segments::{block_in_row, by_segment};
 use super::files::{self, BackupFile, LocalFiles, Spares};
+use super::key::Generation;
 use super::log::{self, History, Uploads};
 use super::manifest::{Manifest, Origin, ShardEntry};
 use super::store::{BackupStore, BackupStoreError, unless_damaged};
@@ -115,13 +118,16 @@ impl Verification<'_> {
     /// Reads everything in the scope.
     ///
     /// # Errors
-    /// [`BackupStoreError`] if a store is unavailable, which implies nothing about the backups.
+    /// [`BackupStoreError`] if a store is unavailable or a secret key is missing, which implies nothing about the backups.
     pub async fn run(&self, store: &BackupStore) -> Result<Verified, BackupStoreError> {
-        let Catalog { mut backups, unreadable } = match self.scope {
-            Scope::Backup(id) => Catalog { backups: vec![store.manifest(id).await?], unreadable: Vec::new() },
+        store.require_secret_keys()?;
+        let Catalog { mut backups, mut unreadable, locked } = match self.scope {
+            Scope::Backup(id) => Catalog { backups: vec![store.manifest(id).await?], ..Catalog::default() },
             _ => store.catalog().await?,
         };
         backups.retain(|backup| !matches!(self.scope, Scope::Cluster(origin) if origin != backup.origin()));
+        // Nodes need not keep the keys of old backups.
+        unreadable.retain(|(id, _)| !(matches!(self.scope, Scope::Cluster(_)) && locked.contains(id)));
         let histories = History::of_backups(store, &backups).await?;
         let checker = Checker { spares: Spares::new(store), media: self.media, repairs: self.repairs };
         let mut walk =
@@ -168,6 +174,7 @@ impl Verification<'_> {
 /// What has been checked for the current shard.
 #[derive(Default)]
 struct Seen {
+    generation: Generation,
     /// Each with the requirement and the list of omissions that its files were checked with.
     chunks: HashSet<(ChunkName, Option<Requirement>, Option<ChunkName>)>,
     files: HashSet<(AssetId, Option<u64>, Requirement)>,
@@ -214,8 +221,15 @@ impl Walk<'_> {
     }
 
     async fn shard(&mut self, entry: &ShardEntry, ships_files: bool, is_newest: bool) -> Result<(), BackupStoreError> {
-        let (store, shard) = (self.store, entry.shard);
-        let Some(mut chunks) = self.readable(store.listed(entry).await)? else { return Ok(()) };
+        let (store, shard) = (&self.store.of(entry.generation), entry.shard);
+        if self.seen.generation != entry.generation {
+            self.seen = Seen { generation: entry.generation, ..Seen::default() };
+        }
+        let listed = store.listed(entry).await;
+        if let Err(BackupStoreError::Damaged(line)) = &listed {
+            self.found.paths.insert(line.clone(), store.chunk_place(shard, entry.list).to_string());
+        }
+        let Some(mut chunks) = self.readable(listed)? else { return Ok(()) };
         // A restore uses any copy of a file, even if it starts from a backup without files.
         let optional = (ships_files || self.checker.reports_omissions()).then_some(Requirement::Optional);
         let requirement = entry.files.map(|_| Requirement::Own).or(optional);
@@ -239,14 +253,14 @@ impl Walk<'_> {
                     self.count_files(&rows).await?;
                 }
                 let needed = self.unchecked_files(rows, requirement, &omitted);
-                self.found.record(self.checker.files(&files::folder(shard), &needed).await?);
+                self.found.record(self.checker.files(store, &files::folder(entry.generation, shard), &needed).await?);
             }
         }
         if unread == 0 && !entry.is_of(&whole) {
             self.found.faults.push(format!("shard {shard}: its rows do not match the rows that were backed up"));
         }
         blocks.retain(|it| self.seen.blocks.insert(it.block.location));
-        self.found.record(self.checker.segments(None, &by_segment(blocks), Requirement::Own).await?);
+        self.found.record(self.checker.segments(store, None, &by_segment(blocks), Requirement::Own).await?);
         Ok(())
     }
 
@@ -306,8 +320,10 @@ impl Walk<'_> {
             };
             let (files, before): (Vec<_>, _) =
                 (needs.files.into_iter().map(|file| (file, requirement)).collect(), self.found.damaged_files.len());
-            self.found.record(self.checker.files(&folder, &files).await?);
-            self.found.record(self.checker.segments(Some(&folder), &by_segment(needs.blocks), requirement).await?);
+            self.found.record(self.checker.files(self.store, &folder, &files).await?);
+            self.found.record(
+                self.checker.segments(self.store, Some(&folder), &by_segment(needs.blocks), requirement).await?,
+            );
             self.found.is_newest_damaged |= has_newest && group.is_latest && self.found.damaged_files.len() > before;
         }
         Ok(())

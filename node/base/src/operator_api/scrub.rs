@@ -112,6 +112,9 @@ pub struct ScrubStatus {
     pub restorable: Option<RestorableRow>,
     /// `None` without a backup location, or before version 12.
     pub backups: Option<ExpectedBackupsRow>,
+    /// The number of backups that should have been pruned days ago.
+    #[serde(default)]
+    pub unpruned_backups: u64,
     /// `None` before version 12.
     pub budget: Option<ScrubBudgetRow>,
     /// When a read last failed because file storage did not respond, unless it has responded since.
@@ -150,6 +153,10 @@ impl ScrubStatus {
         if let Some(error) = &self.error {
             let what = format!("The check of stored data is incomplete: {error}");
             add(Level::Warn, what, "Check that the nodes can reach file storage and the backup location");
+        }
+        if self.unpruned_backups > 0 {
+            let what = format!("Expired backups still hold deleted content (not pruned: {})", self.unpruned_backups);
+            add(Level::Warn, what, "Run messenger backup prune regularly, with the secret key and the right to delete");
         }
         if self.overdue {
             let what = "The check of stored data is overdue".to_owned();

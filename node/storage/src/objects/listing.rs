@@ -143,7 +143,19 @@ impl ObjectStore for Filtered {
     }
 
     fn delete_stream(&self, locations: BoxStream<'static, Result<Location>>) -> BoxStream<'static, Result<Location>> {
-        self.store.delete_stream(locations)
+        let deleted = self.store.delete_stream(locations);
+        let Some(root) = self.root.clone() else { return deleted };
+        let tidy = move |location: Location| {
+            let folder = names::hourly_folder(location.as_ref()).map(|folder| root.join(folder));
+            async move {
+                if let Some(folder) = folder {
+                    // This fails unless the folder is empty.
+                    let _ = tokio::task::spawn_blocking(move || fs::remove_dir(folder)).await;
+                }
+                Ok::<_, Error>(location)
+            }
+        };
+        deleted.and_then(tidy).boxed()
     }
 
     fn list(&self, prefix: Option<&Location>) -> BoxStream<'static, Result<ObjectMeta>> {

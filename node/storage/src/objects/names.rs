@@ -27,24 +27,39 @@ enum Part {
 
 const FILE: Part = Joined(&Is("asset"), '-', &Id);
 const FILE_PART: Part = Joined(&FILE, '.', &Hex(&[16]));
+/// A shard's folder for the objects of one backup key.
+const KEYED: Part = Joined(&Digits, '-', &Hex(&[16]));
+const HOUR: Part = Joined(&Is("hour"), '-', &Digits);
+/// The renewal of a lease, or its end.
+const RENEWAL: Part = Joined(&Id, '.', &Digits);
+const RELEASE: Part = Joined(&Id, '.', &Is("end"));
 
 const OBJECTS: &[&[Part]] = &[
     &[Is("assets"), Group, FILE, Hex(&[16])],
     &[Is("history"), Cluster, Digits, Id],
     &[Is("clusters"), Cluster],
     &[Is("clusters"), Digits, Cluster],
-    &[Is("timelines"), Hex(&[32]), Is("current")],
-    &[Is("timelines"), Hex(&[32]), Is("runs"), Cluster, Digits, Digits],
+    &[Is("timelines"), Hex(&[32]), Is("owner"), Joined(&Digits, '-', &Hex(&[16]))],
+    &[Is("timelines"), Hex(&[32]), Is("runs"), Cluster, Digits, HOUR, Digits],
     &[Is("backups"), Joined(&Id, '.', &Is("json"))],
     &[Is("deleted"), Id],
     &[Is("running"), Joined(&Is("backup"), '-', &Id)],
     &[Is("running"), Joined(&Is("prune"), '-', &Id)],
+    &[Is("running"), Joined(&Is("backup"), '-', &RENEWAL)],
+    &[Is("running"), Joined(&Is("prune"), '-', &RENEWAL)],
+    &[Is("running"), Joined(&Is("backup"), '-', &RELEASE)],
+    &[Is("running"), Joined(&Is("prune"), '-', &RELEASE)],
+    &[Is("keys"), Hex(&[16])],
     &[Is("chunks"), Digits, Hex(&[64, 128])],
     &[Is("files"), Digits, FILE_PART],
+    &[Is("files"), KEYED, FILE_PART],
     &[Is("history"), Digits, Id],
+    &[Is("history"), KEYED, Id],
     &[Is("log"), Cluster, Is("damaged")],
+    &[Is("log"), Cluster, Joined(&Is("damaged"), '-', &Id)],
     &[Is("log"), Cluster, Is("segments"), Joined(&Digits, '-', &Hex(&[16]))],
     &[Is("log"), Cluster, Is("progress"), Numbers],
+    &[Is("log"), Cluster, Is("progress"), HOUR, Numbers],
     &[Is("log"), Cluster, Is("files"), FILE_PART],
 ];
 
@@ -88,6 +103,12 @@ pub(super) fn is_folder(path: &str) -> bool {
     matches(path, usize::lt)
 }
 
+/// The folder of an object, if it receives the objects of only one hour.
+pub(super) fn hourly_folder(path: &str) -> Option<&str> {
+    let (folder, _) = path.rsplit_once('/')?;
+    HOUR.matches(folder.rsplit_once('/')?.1).then_some(folder)
+}
+
 /// Whether this is the temporary file of a write to a directory.
 pub(super) fn is_temporary(path: &str) -> bool {
     path.rsplit_once('#').is_some_and(|(object, attempt)| Digits.matches(attempt) && is_object(object))
@@ -104,7 +125,15 @@ mod tests {
         for path in [
             format!("assets/07/{file}/{part}"),
             format!("history/{cluster}-{cluster}/0003/{id}"),
-            format!("timelines/{cluster}/runs/{cluster}/1/41000"),
+            format!("timelines/{cluster}/runs/{cluster}/1/hour-494489/1780162931000"),
+            format!("timelines/{cluster}/owner/1780162931000-{part}"),
+            format!("running/backup-{id}.12"),
+            format!("running/backup-{id}.end"),
+            format!("keys/{part}"),
+            format!("history/0003-{part}/{id}"),
+            format!("files/0001-{part}/{file}.{part}"),
+            format!("log/{cluster}/damaged-{id}"),
+            format!("log/{cluster}/progress/hour-494489/001780162931000-1-0-494489"),
             format!("backups/{id}.json"),
             format!("running/prune-{id}"),
             format!("chunks/0000/{}", part.repeat(8)),

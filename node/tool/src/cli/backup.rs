@@ -54,16 +54,17 @@ const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify s3://bucket/messenger --backup 01K8ZB2M5T9Q4W7X3V6N0PRSEH
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
-Reads all backups with their files and logs, and lists damaged or missing data. It writes nothing. Exits with
-status 6 on damage, and with status 14 if a backup refers to a file that has no copy in the location.";
+Reads all backups with their files and logs, and lists damaged or missing data. It needs the secret keys, and
+reports which of them are still needed. Exits with status 6 on damage, and with status 14 if a backup refers to a file
+that has no copy in the location.";
 
 const PRUNE_EXAMPLES: &str = "Examples:
   messenger backup prune /var/backups/messenger --keep 14 --dry-run
   messenger backup prune /var/backups/messenger --keep 14
 
 Also deletes files that only the deleted backups included, the log before the oldest remaining backup, and data left
-by interrupted backups. Older backups are kept until a later one is verified to have all of its messages. Fails while a
-backup is in progress.";
+by interrupted backups. Older backups are kept until a later one is verified to have all of its messages. Needs the
+secret keys of all backups. Fails while a backup is in progress.";
 
 /// Create, list, verify and prune backups
 #[derive(Debug, Args)]
@@ -92,7 +93,7 @@ enum BackupCommand {
     /// Generate a key for encrypted backups
     #[command(after_help = key::KEYGEN_EXAMPLES)]
     Keygen {
-        /// File to create
+        /// File to create for the secret key; FILE.pub receives the public key
         file: PathBuf,
     },
 }
@@ -158,6 +159,9 @@ struct VerifyArgs {
     /// Also check that the backup's photos and files exist in this media location (`media.place`)
     #[arg(long, value_name = "PLACE")]
     media: Option<String>,
+    /// Delete damaged objects, so that nodes that cannot overwrite them write them again
+    #[arg(long)]
+    remove_damaged: bool,
 }
 
 #[derive(Debug, Args)]
@@ -179,7 +183,7 @@ impl From<BackupStoreError> for CliError {
     fn from(error: BackupStoreError) -> Self {
         let text = error.to_string().replace('\n', " ");
         match error {
-            BackupStoreError::Unusable(_) => Self::Usage(text),
+            BackupStoreError::Unusable(_) | BackupStoreError::MissingKey(_) => Self::Usage(text),
             BackupStoreError::Busy(_) => Self::Refused(text),
             BackupStoreError::Failed { .. } => Self::Failed(text),
             BackupStoreError::Damaged(_) => Self::CorruptData(text),
@@ -364,6 +368,7 @@ pub(super) fn row(manifest: &Manifest) -> serde_json::Value {
         "bytes": bytes,
         "included_files": files,
         "replayed": manifest.replayed,
+        "key": manifest.generation().key().map(|key| key.to_string()),
         "missing_segments": manifest.missing_segments(),
         "missing_messages": missing_messages(manifest),
     })
@@ -378,7 +383,10 @@ pub(super) fn line(manifest: &Manifest) -> String {
     let (shards, bytes, files) = (shards.len(), size(bytes), files.unwrap_or_default());
     let kind = if manifest.replayed { "  (point in time)" } else { "" };
     let state = if manifest.missing_segments() > 0 { "  (incomplete)" } else { "" };
-    format!("{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}{kind}{state}")
+    let key = manifest.generation().key().map(|key| format!("  key {key}")).unwrap_or_default();
+    format!(
+        "{backup_id}  {made_at}  cluster {cluster_id}  {shards} shards  {rows} rows  {bytes}{files}{key}{kind}{state}"
+    )
 }
 
 pub(super) fn size(bytes: u64) -> String {

@@ -187,6 +187,7 @@ async fn restore_listed(restorer: &mut Restorer<'_, ClusterFiles>, storage: &Clu
 
 async fn restore(args: &RestoreArgs) -> Result<(), CliError> {
     let store = args.place.open().await?;
+    store.require_secret_keys()?;
     let manifest = own_backup(&store, args).await?;
     let backup_id = manifest.backup_id.to_string();
     let storage = ClusterFiles::new(&args.admin);

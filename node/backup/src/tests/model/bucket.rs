@@ -96,16 +96,26 @@ pub(super) struct State {
     pub(super) versions_max: u64,
 }
 
+/// The last field is whether the credentials permit only conditional writes, and no deletions.
 #[derive(Debug, Clone)]
-pub(super) struct Bucket(Arc<Mutex<State>>, Arc<Process>);
+pub(super) struct Bucket(Arc<Mutex<State>>, Arc<Process>, bool);
 
 fn failure(why: &'static str) -> Error {
     Error::Generic { store: "model", source: why.into() }
 }
 
+fn denied(place: &Place) -> Error {
+    Error::PermissionDenied { path: place.to_string(), source: "<Code>AccessDenied</Code>".into() }
+}
+
 impl Bucket {
     pub(super) fn new(process: &Arc<Process>) -> Self {
-        Self(Arc::default(), Arc::clone(process))
+        Self(Arc::default(), Arc::clone(process), false)
+    }
+
+    /// The same bucket, with credentials that can neither delete nor overwrite.
+    pub(super) fn append_only(&self) -> Self {
+        Self(Arc::clone(&self.0), Arc::clone(&self.1), true)
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
@@ -164,6 +174,9 @@ impl std::fmt::Display for Bucket {
 #[async_trait::async_trait]
 impl ObjectStore for Bucket {
     async fn put_opts(&self, place: &Place, payload: PutPayload, options: PutOptions) -> Result<PutResult> {
+        if self.2 && options.mode != PutMode::Create {
+            return Err(denied(place));
+        }
         let (mut state, bytes, written) = (self.request(true)?, Bytes::from(payload), self.1.advance(1));
         let versions = state.objects.get(place.as_ref()).map_or(1, |old| old.versions + 1);
         if versions > 1 && options.mode == PutMode::Create {
@@ -199,7 +212,11 @@ impl ObjectStore for Bucket {
         let bucket = self.clone();
         let delete = move |place: Result<Place>| {
             let place = place?;
-            bucket.request(true)?.objects.remove(place.as_ref());
+            let mut state = bucket.request(true)?;
+            if bucket.2 {
+                return Err(denied(&place));
+            }
+            state.objects.remove(place.as_ref());
             Ok(place)
         };
         places.map(delete).boxed()

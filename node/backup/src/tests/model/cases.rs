@@ -55,7 +55,7 @@ pub(super) async fn after(steps: &[Step]) -> World {
 }
 
 /// Returns whether the restore warned.
-async fn assert_restores_everything(world: &World, target: Target) -> bool {
+pub(super) async fn assert_restores_everything(world: &World, target: Target) -> bool {
     let restored = world.live.restore(&world.store, target, &Bucket::new(&world.process)).await.unwrap();
     assert_eq!(restored.cluster.contents().readable, world.messages.iter().fold(0, |all, it| all | it.items));
     restored.has_warned
@@ -188,18 +188,22 @@ fn an_idle_node_makes_few_requests_and_no_key_collects_many_versions() {
         }
         let requests = world.backups.state().requests;
         assert!(requests < 4 * 200 && world.backups.state().versions_max < 80, "{requests} requests in four hours");
-        assert_eq!(world.backups.state().objects.keys().filter(|name| name.contains("/progress/")).count(), 2);
+        let progress = world.backups.state().objects.keys().filter(|name| name.contains("/progress/")).count();
+        assert_eq!(progress, 2 + 8, "two hourly objects, and the last versions");
         world.live.send(super::cluster::THREADS[0], 100, Vec::new()).await;
         round().await;
         assert_eq!(world.backups.items(|_, _| true) >> 100, 1, "a change is shipped in the next round");
 
         let (records, record, mut last) = (world.live.media.timeline_records(), world.live.shards.record(), None);
+        let mut written = None;
         for synced in 1..=13_000 {
             let progress = RunProgress { run: Run { number: 1, id: RunId([1; 16]) }, synced };
             let run = RunRecord::new(progress, world.process.advance(10_000), true);
-            records.record_run((&record, NodeId(1)), &run, last.replace(run).as_ref()).await.unwrap();
+            written = Some(records.record_run((&record, NodeId(1)), &run, written).await.unwrap());
+            last = Some(run);
         }
         assert_eq!(records.last_run(&record, NodeId(1)).await.unwrap(), last);
+        assert_eq!(world.live.bucket.state().objects.keys().filter(|name| name.contains("/runs/")).count(), 2);
         assert!(world.live.bucket.state().versions_max < 5_000);
     });
 }

@@ -10,6 +10,7 @@ mod cases;
 mod cluster;
 mod commands;
 mod oracle;
+mod protected;
 mod shards;
 mod steps;
 mod world;

@@ -12,7 +12,7 @@ use futures_util::{Stream, TryStreamExt, stream};
 use http::{HeaderValue, Method, header};
 use messenger_backup::frames::{FrameReader, Held, KnownChunk, ShardFrame};
 use messenger_backup::manifest::ShardEntry;
-use messenger_backup::{BackupStore, BackupStoreError, MadeShard, MakeError, Making};
+use messenger_backup::{BackupStore, BackupStoreError, MadeShard, MakeError, Making, without_hidden_keys};
 use messenger_base::operator_api::ClusterStatus;
 use messenger_client::{Call, Download};
 use messenger_proto::ids::LogIndex;
@@ -60,6 +60,7 @@ impl Earlier {
                 KnownChunk { name, bytes: chunk.bytes, rows: chunk.rows, first: chunk.first }
             })
             .collect();
+        let chunks = if store.require_secret_keys().is_ok() { chunks } else { without_hidden_keys(chunks) };
         let bytes: usize = chunks.iter().map(|chunk| chunk.first.len() + 64).sum();
         if bytes > EARLIER_MAX || chunks.iter().any(|chunk| chunk.first.is_empty()) {
             return Ok(nothing);

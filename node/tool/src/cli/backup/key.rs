@@ -8,6 +8,7 @@ use crate::cli::CliError;
 use clap::Args;
 use messenger_backup::{BackupKey, BackupStore};
 use messenger_storage::objects;
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -15,15 +16,16 @@ use std::path::{Path, PathBuf};
 
 pub(super) const KEYGEN_EXAMPLES: &str = "Examples:
   messenger backup keygen backup.key
-  messenger backup create s3://bucket/messenger --key-file backup.key
+  messenger backup create s3://bucket/messenger --key-file backup.key.pub
 
-The key is an age identity. See docs/operating/backup-encryption.md.";
+The key is an age identity. The public key makes backups, and only the secret key reads them.
+See docs/operating/backup-encryption.md.";
 
 /// The key of a backup location.
 #[derive(Debug, Clone, Args)]
 #[group(id = "backup_key")]
 pub(in crate::cli) struct KeyArgs {
-    /// File with the key that encrypts the backups, from `messenger backup keygen`
+    /// File with the keys of encrypted backups, from `messenger backup keygen`; the first encrypts new backups
     #[arg(long, value_name = "FILE", env = "MESSENGER_BACKUP_KEY_FILE")]
     pub(in crate::cli) key_file: Option<PathBuf>,
 }
@@ -47,17 +49,35 @@ impl KeyArgs {
     }
 }
 
-/// Writes a new key file.
-pub(super) fn generate(path: &Path) -> Result<(), CliError> {
+fn create(path: &Path, text: &str) -> Result<(), CliError> {
     let written = File::options().write(true).create_new(true).mode(0o600).open(path).and_then(|mut file| {
-        file.write_all(BackupKey::generate().as_bytes())?;
+        file.write_all(text.as_bytes())?;
         file.sync_all()
     });
     let path = path.display();
     written.map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => CliError::Usage(format!("{path} already exists, and backups may depend on it")),
+        ErrorKind::AlreadyExists => exists(&path),
         _ => CliError::Failed(format!("cannot write {path}: {error}")),
-    })?;
-    outln!("Created {path}. Keep a copy outside the cluster: backups cannot be restored without it.");
+    })
+}
+
+fn exists(path: &impl Display) -> CliError {
+    CliError::Usage(format!("{path} already exists, and backups may depend on it"))
+}
+
+/// Writes a new secret key, and its public key to a second file.
+pub(super) fn generate(path: &Path) -> Result<(), CliError> {
+    let mut public = path.as_os_str().to_owned();
+    public.push(".pub");
+    let public = PathBuf::from(public);
+    if public.exists() {
+        return Err(exists(&public.display()));
+    }
+    create(path, &BackupKey::generate())?;
+    let key = BackupKey::read(path)?;
+    create(&public, &key.public_text())?;
+    let (id, path, public) = (key.first(), path.display(), public.display());
+    outln!("Created the key {id} in {path}. Keep a copy outside the cluster: backups cannot be restored without it.");
+    outln!("Nodes need only its public key, {public}.");
     Ok(())
 }

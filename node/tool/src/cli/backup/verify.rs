@@ -6,7 +6,7 @@
 use super::super::{CliError, Output, terminal};
 use super::{VerifyArgs, line, size};
 use messenger_backup::manifest::Manifest;
-use messenger_backup::{LocalFiles, Scope, Verification, Verified};
+use messenger_backup::{BackupStore, LocalFiles, Scope, Verification, Verified, remove_damaged};
 use messenger_storage::media::{Media, Pace};
 use serde_json::json;
 
@@ -26,6 +26,11 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             .await;
     spinner.finish_and_clear();
     let found = found?;
+    if args.remove_damaged {
+        for path in Box::pin(remove_damaged(&store, &found)).await? {
+            eprintln!("deleted the damaged object {path}");
+        }
+    }
     let Some(newest) = found.backups.last() else {
         return Err(found.faults.first().map_or_else(
             || CliError::Usage(format!("no backup found in {store}")),
@@ -41,6 +46,7 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             "log_faults": log_faults, "missing_files": media.is_some().then_some(missing_files),
             "damaged_files": of_files(damaged_files), "omitted_files": of_files(&omitted),
             "pending_files": found.pending_files, "backups": found.backups.len(),
+            "needed_keys": needed_keys(&store),
             "intact": found.is_intact() && missing_files.is_empty(),
         });
         outln!("{result}");
@@ -54,10 +60,19 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     }
     verdict(newest, &found)?;
     print_success(newest, &found);
+    if args.backup.is_none() {
+        for (key, is_used) in store.key_usage() {
+            outln!("key {key} is {}", if is_used { "needed" } else { "not needed by these backups or their log" });
+        }
+    }
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
     }
     completeness(&found, media.is_some())
+}
+
+fn needed_keys(store: &BackupStore) -> Vec<String> {
+    store.key_usage().into_iter().filter(|(_, is_used)| *is_used).map(|(key, _)| key.to_string()).collect()
 }
 
 /// With `--media`, files that have no copy are expected, and [`verdict`] covers those that file storage lacks.

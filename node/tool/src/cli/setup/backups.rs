@@ -3,14 +3,15 @@
 //! Owns: the checks of `--backups`, its credentials, and what setup prints about the location.
 //! Must not know: how backups are made.
 
-use super::layout::Layout;
+use super::layout::{self, Layout, write_private};
 use super::restore::save_bucket_variables;
 use crate::cli::CliError;
 use crate::cli::config::test_store;
 use crate::cli::init::absolute;
-use messenger_backup::BackupStore;
+use messenger_backup::{BackupKey, BackupStore};
 use messenger_base::config::Config;
 use messenger_storage::objects::{Purpose, is_same_medium, variable_prefix};
+use std::fs;
 use std::path::Path;
 
 /// The directories that `ProtectHome` and `PrivateTmp` hide from the service.
@@ -27,6 +28,7 @@ pub(super) async fn choose(given: Option<&str>, key_file: Option<&Path>, layout:
             "--backups: the service cannot access {hidden}; choose another directory"
         )));
     }
+    key_file.map(BackupKey::read).transpose()?;
     if given.is_some() {
         test_store("backup.place", &place).await?;
     }
@@ -63,6 +65,24 @@ pub(super) fn save_credentials(given: Option<&str>, layout: &Layout) -> Result<(
     let mut existing = files.iter().filter(|file| file.exists());
     // Only root reads the file: systemd, or setup itself, passes the variables to the node.
     existing.try_for_each(|file| save_bucket_variables(file, variable_prefix(Purpose::Backups), None))
+}
+
+/// Adds the key to the generated files, unless they are already installed.
+pub(super) fn save_key(key_file: Option<&Path>, layout: &Layout) -> Result<(), CliError> {
+    let Some(file) = key_file.filter(|_| !layout.is_configured()) else { return Ok(()) };
+    BackupKey::read(file)?;
+    install_key(&layout.cluster().join("node-1"), &fs::read(file)?, None)
+}
+
+/// Makes the node whose configuration is in `directory` encrypt its backups with a key.
+pub(super) fn install_key(directory: &Path, key: &[u8], group: Option<u32>) -> Result<(), CliError> {
+    write_private(&directory.join("backup.key"), key, group)?;
+    let file = directory.join("node.toml");
+    if layout::read(&file)?.backup.is_some_and(|backup| backup.key_file.is_none()) {
+        let text = fs::read_to_string(&file)?.replacen("\n[backup]\n", "\n[backup]\nkey_file = \"backup.key\"\n", 1);
+        write_private(&file, text.as_bytes(), group)?;
+    }
+    Ok(())
 }
 
 pub(super) fn describe(layout: &Layout, config: &Config) {

@@ -33,7 +33,7 @@ use std::time::Duration;
 const EXAMPLES: &str = "Examples:
   sudo messenger setup chat.example.org
   sudo messenger setup chat.example.org --agree-tos --email ops@example.org --address 10.0.0.1
-  sudo messenger setup chat.example.org --backups /mnt/backups
+  sudo messenger setup chat.example.org --backups /mnt/backups --key-file backup.key.pub
   sudo messenger setup chat.example.org --restore /mnt/backups --old-keys /mnt/etc-messenger
   messenger setup chat.example.org --dir chat --port 8443 --acme-directory https://ca.example.org/directory
 
@@ -109,6 +109,7 @@ pub async fn run(args: SetupArgs) -> Result<(), CliError> {
         create(&args, &layout, &place)?
     };
     backups::save_credentials(args.backups.as_deref(), &layout)?;
+    backups::save_key(args.restore.key_file(), &layout)?;
     let mut service = Service::install(&layout)?;
     match &restore {
         Some(restore) => restore.prepare(&layout, service.group())?,

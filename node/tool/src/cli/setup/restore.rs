@@ -5,6 +5,7 @@
 //! Invariants: only a cluster that was created for this restore is changed, and no data is deleted. [`PENDING`] exists from
 //! before the node first starts until the restore is complete.
 
+use super::backups;
 use super::layout::{self, Layout, has_data, write_private};
 use super::node::LocalNode;
 use super::old_keys::OldKeys;
@@ -117,6 +118,7 @@ impl RestoreOptions {
 
     async fn check_backups(&self, place: &str) -> Result<(), CliError> {
         let store = self.key.open(place).await?;
+        store.require_secret_keys()?;
         if store.backups().await?.into_iter().any(|found| self.backup.is_none_or(|wanted| wanted == found)) {
             return Ok(());
         }
@@ -167,16 +169,13 @@ impl Restore {
         if let Some(keys) = &self.keys {
             keys.install(directory, group)?;
         }
+        if let Some(key) = &self.backup_key {
+            backups::install_key(directory, key, group)?;
+        }
         let file = directory.join("node.toml");
         let (config, mut text) = (layout::read(&file)?, fs::read_to_string(&file)?);
         if !config.cluster.restore {
             text = text.replacen("\n[cluster]\n", "\n[cluster]\nrestore = true\n", 1);
-        }
-        if let Some(key) = &self.backup_key {
-            write_private(&directory.join("backup.key"), key, group)?;
-            if config.backup.as_ref().is_some_and(|backup| backup.key_file.is_none()) {
-                text = text.replacen("\n[backup]\n", "\n[backup]\nkey_file = \"backup.key\"\n", 1);
-            }
         }
         if let Some((new, old)) = self.media.as_ref().zip(config.media) {
             let line = |place: &str| format!("\nplace = {}\n", toml::Value::from(place));
