@@ -15,7 +15,10 @@ pub fn below(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let mut folders = vec![directory.to_owned()];
     while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).expect("the directory is readable").flatten() {
+        let entries = fs::read_dir(&folder);
+        // A running node deletes its superseded records, and their empty folders.
+        assert!(entries.is_ok() || (folder != directory && !folder.exists()), "{entries:?}");
+        for entry in entries.into_iter().flatten().flatten() {
             if entry.path().is_dir() { folders.push(entry.path()) } else { found.push(entry.path()) }
         }
     }
@@ -30,6 +33,7 @@ pub fn copy(from: &Path, to: &Path) {
     for file in below(from) {
         let target = to.join(file.strip_prefix(from).expect("it lies below"));
         fs::create_dir_all(target.parent().expect("it lies below")).expect("the directory is writable");
-        fs::copy(file, target).expect("the file can be copied");
+        let copied = fs::copy(&file, target);
+        assert!(copied.is_ok() || !file.exists(), "{copied:?}");
     }
 }

@@ -4,6 +4,7 @@
 //! Must not know: what is stored.
 //! Invariants: what S3 would refuse for its form is refused here, as far as this looks at it.
 
+use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -15,6 +16,8 @@ use tokio::net::{TcpListener, TcpStream};
 pub const BUCKET: &str = "backups";
 /// Who may come in.
 pub const KEY_ID: &str = "AKIDEXAMPLE";
+/// A key that can neither delete nor write without `If-None-Match`.
+pub const APPEND_ONLY_KEY_ID: &str = "AKIDEXAMPLEAPPEND";
 /// And what it signs with, which no request ever holds.
 pub const SECRET: &str = "wJalrXUtnFEMI-K7MDENG";
 /// Objects of a page.
@@ -33,6 +36,8 @@ pub struct Contents {
     pub is_minimal: bool,
     /// Whether a write must have a checksum header, as with Object Lock, or must not have one. `None` accepts both.
     pub wants_checksum: Option<bool>,
+    /// The time at which the store's own milliseconds begin.
+    started: Timestamp,
     now: u32,
 }
 
@@ -95,9 +100,8 @@ async fn read(stream: &mut BufReader<TcpStream>) -> Option<Request> {
 
 /// Whether a request is signed by version 4, by whom, and over what it must be.
 fn is_signed(authorization: &str) -> bool {
-    let Some(rest) = authorization.strip_prefix(&format!("AWS4-HMAC-SHA256 Credential={KEY_ID}/")) else {
-        return false;
-    };
+    let after_key = |key: &str| authorization.strip_prefix(format!("AWS4-HMAC-SHA256 Credential={key}/").as_str());
+    let Some(rest) = after_key(KEY_ID).or_else(|| after_key(APPEND_ONLY_KEY_ID)) else { return false };
     let part = |name: &str| rest.split(", ").find_map(|part| part.strip_prefix(name));
     let scoped = rest.split(',').next().is_some_and(|scope| scope.ends_with("/us-east-1/s3/aws4_request"));
     let headers: Vec<&str> = part("SignedHeaders=").unwrap_or_default().split(';').collect();
@@ -112,6 +116,10 @@ impl Contents {
             self.refused += 1;
             return ("403 Forbidden", b"<Error><Code>AccessDenied</Code></Error>".to_vec());
         }
+        let changes = !matches!(request.method.as_str(), "GET" | "HEAD") && !request.is_conditional;
+        if changes && request.authorization.contains(APPEND_ONLY_KEY_ID) {
+            return ("403 Forbidden", b"<Error><Code>AccessDenied</Code></Error>".to_vec());
+        }
         if self.is_minimal && (request.is_conditional || request.query.contains_key("delete")) {
             return ("501 Not Implemented", b"<Error><Code>NotImplemented</Code></Error>".to_vec());
         }
@@ -124,6 +132,9 @@ impl Contents {
         match (request.method.as_str(), key.as_str()) {
             ("GET", "") => ("200 OK", self.list(&request.query).into_bytes()),
             ("GET" | "HEAD", key) => self.objects.get(key).map_or(missing, |(content, _)| ("200 OK", content.clone())),
+            ("PUT", key) if request.is_conditional && self.objects.contains_key(key) => {
+                ("412 Precondition Failed", b"<Error><Code>PreconditionFailed</Code></Error>".to_vec())
+            }
             ("PUT", key) => {
                 self.now += 1;
                 self.objects.insert(key.to_owned(), (request.body, self.now));
@@ -170,9 +181,8 @@ impl Contents {
                 Some((size, at)) => write!(
                     answer,
                     "<Contents><Key>{key}</Key><Size>{size}</Size><ETag>\"{at}\"</ETag>\
-                     <LastModified>2026-01-01T00:00:{:02}.{:03}Z</LastModified></Contents>",
-                    at / 1_000,
-                    at % 1_000
+                     <LastModified>{:.3}</LastModified></Contents>",
+                    self.started + SignedDuration::from_millis(at.into())
                 ),
             };
             last = key;
@@ -192,7 +202,8 @@ impl S3 {
     pub async fn start() -> Self {
         let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a loopback port is free");
         let addr = listener.local_addr().expect("a listener has an address");
-        let store = Self { contents: Arc::default(), addr };
+        let contents = Contents { started: Timestamp::now(), ..Contents::default() };
+        let store = Self { contents: Arc::new(Mutex::new(contents)), addr };
         let serving = store.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {

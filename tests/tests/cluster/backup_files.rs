@@ -65,9 +65,14 @@ fn write(path: &Path) {
     fs::write(path, "left over").expect("the directory is writable");
 }
 
-/// Makes every file below a directory appear two days old.
+/// The files below a directory, except the records that a running node keeps replacing.
+fn lasting(directory: &Path) -> Vec<PathBuf> {
+    below(directory).into_iter().filter(|path| !path.starts_with(directory.join("timelines"))).collect()
+}
+
+/// Makes those files appear two days old.
 fn backdate(directory: &Path) {
-    for path in below(directory) {
+    for path in lasting(directory) {
         let file = fs::File::open(path).expect("the file exists");
         file.set_modified(SystemTime::now() - Duration::from_hours(48)).expect("the file is ours");
     }
@@ -305,7 +310,7 @@ async fn only_orphans_are_deleted_and_never_the_files_of_another_cluster() {
     write(&folder(&media, &live).join("notes.txt"));
     write(&media.join("assets/logo.png"));
     wait_for_claims(&media, 1);
-    let needed = below(&media);
+    let needed = lasting(&media);
     let unknown = "asset-01K8ZB2M5T9Q4W7X3V6N0PRSEH";
     for name in ["00000000000000bb", "00000000000000cc#1"] {
         write(&folder(&media, unknown).join(name));
@@ -316,9 +321,9 @@ async fn only_orphans_are_deleted_and_never_the_files_of_another_cluster() {
     let mut expected = vec![unknown.to_owned(), live.clone()];
     expected.sort();
     assert_eq!(orphans(&cluster, &[]), (expected.clone(), Some(0)));
-    assert_eq!(below(&media).len(), needed.len() + 4, "listing deletes nothing");
+    assert_eq!(lasting(&media).len(), needed.len() + 4, "listing deletes nothing");
     assert_eq!(orphans(&cluster, &["--delete"]), (expected, Some(0)));
-    assert!(below(&media).len() == needed.len() && needed.iter().all(|path| path.exists()));
+    assert!(lasting(&media).len() == needed.len() && needed.iter().all(|path| path.exists()));
     assert_eq!(download(&ann, &live).await.as_deref(), Some(&b"live"[..]));
 
     // A second cluster uses the same storage.

@@ -269,8 +269,9 @@ async fn a_copy_from_disk_snapshots_deletes_no_segment() {
     // The operator returns to the original, as the manual describes.
     cluster.terminate(1);
     cluster.wait_gone(1);
-    let owner = files::below(&media.join("timelines")).into_iter().find(|path| path.ends_with("current"));
-    fs::remove_file(owner.expect("file storage names a timeline")).expect("the file is writable");
+    let records = files::below(&media.join("timelines"));
+    let owner = records.iter().filter_map(|path| path.parent()).find(|folder| folder.ends_with("owner"));
+    fs::remove_dir_all(owner.expect("file storage names a timeline")).expect("the folder is writable");
     switch_disks(&retired, &original);
     cluster.confirm_restore();
     for (device, (thread, history)) in [("phone", shared), ("tablet", newer)] {

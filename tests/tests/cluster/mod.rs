@@ -24,6 +24,7 @@ mod recover;
 mod redundancy;
 pub(crate) mod released;
 mod restore_order;
+mod restores;
 mod scrub;
 pub(crate) mod split;
 mod timelines;

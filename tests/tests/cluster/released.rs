@@ -146,7 +146,10 @@ async fn restores_with_its_log(release: &str) {
     let threads: [String; 2] = serde_json::from_value(recorded["ids"]["threads"].clone()).expect("two threads");
     let files: [String; 3] = serde_json::from_value(people["files"].clone()).expect("three files");
     let cluster = Cluster::restored_encrypted(Size { nodes: 1, shards: 4 }, &path("backups"), &path("backup.key"));
-    let verified = cluster.backup(&["verify", &path("backups"), "--key-file", &path("backup.key")], &Vec::new());
+    let (place, key) = (path("backups"), path("backup.key"));
+    let pruned = cluster.backup(&["prune", &place, "--keep", "1", "--key-file", &key], &Vec::new());
+    assert_eq!(super::backup_files::parsed(&pruned)["warnings"], json!([]), "{pruned:?}");
+    let verified = cluster.backup(&["verify", &place, "--key-file", &key], &Vec::new());
     assert_eq!(super::backup_files::parsed(&verified)["intact"], true, "{verified:?}");
 
     let mut found = Vec::new();

@@ -1,0 +1,3 @@
+//! Tests of protected backups, and of the ways to restore them.
+
+mod keys;
