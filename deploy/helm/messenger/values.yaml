@@ -126,6 +126,7 @@ backup:
   # The volume source of /tmp in the Jobs, such as `ephemeral` or `persistentVolumeClaim`. Default: an emptyDir.
   tmpVolume: {}
   # A Secret with backup.key, from `messenger backup keygen`. If set, backups are encrypted.
+  # It can hold only the public key, if `keep` is 0 and another host prunes: see docs/operating/backups/protect.md.
   keySecret: ""
   keep: 14 # the number of scheduled backups to keep; 0 keeps all backups, including the deleted messages in them
   timeoutSeconds: 43200
