@@ -63,7 +63,7 @@ pub async fn parts(
     known: u64,
 ) -> Result<impl Stream<Item = Result<Part, BackupStoreError>> + use<>, BackupStoreError> {
     let groups = groups(store.listed(entry).await?, known);
-    let (store, shard) = (store.clone(), entry.shard);
+    let (store, shard) = (store.of(entry.generation), entry.shard);
     let start = move |(after, names): (u64, Vec<ChunkName>)| {
         // A task continues while the caller handles the previous part, and computes its hashes on another core.
         let task = AbortOnDropHandle::new(messenger_erased::spawn(read(store.clone(), shard, after, names)));
